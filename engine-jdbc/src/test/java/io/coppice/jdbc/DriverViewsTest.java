@@ -53,4 +53,34 @@ class DriverViewsTest {
       }
     }
   }
+
+  @Test
+  void batchesOfAProducerCountOnceInTheTableAndItsView() throws SQLException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute("CREATE TABLE t (n Int64) ENGINE = MergeTree ORDER BY n");
+      statement.execute(
+          "CREATE MATERIALIZED VIEW total ENGINE = MergeTree ORDER BY n AS SELECT sum(n) AS n FROM t");
+      try (PreparedStatement insert = connection.prepareStatement("INSERT INTO t VALUES (?)")) {
+        for (int first : new int[] {0, 0, 2}) {
+          statement.execute("SET coppice_producer = 'p', coppice_producer_sequence = " + first);
+          for (int n = first; n < first + 3; n++) {
+            insert.setInt(1, n);
+            insert.addBatch();
+          }
+          insert.executeBatch();
+        }
+        insert.setInt(1, 100);
+        assertThatThrownBy(insert::executeUpdate).hasMessageContaining("coppice_producer_sequence");
+      }
+
+      try (ResultSet rows =
+          statement.executeQuery(
+              "SELECT sum(n), (SELECT next_sequence FROM system.coppice_producers) FROM total")) {
+        assertThat(rows.next()).isTrue();
+        assertThat(rows.getLong(1)).isEqualTo(10);
+        assertThat(rows.getLong(2)).isEqualTo(5);
+      }
+    }
+  }
 }

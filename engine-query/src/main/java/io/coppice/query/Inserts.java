@@ -7,9 +7,11 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
+import io.coppice.engine.ProducerSequence;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Insert;
@@ -37,8 +39,11 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.zip.ZipException;
@@ -57,6 +62,10 @@ final class Inserts {
 
   /** Carries out an INSERT; says what it wrote. */
   InsertResult insert(Insert insert, InsertData data) throws IOException {
+    if (insert.function().isPresent() && sequence().isPresent()) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED, "a table function takes no inserts of producers");
+    }
     if (insert.function().isPresent()) {
       return new InsertResult(
           intoFunction(insert, insert.function().get(), data), List.of(), 0, 0, 0);
@@ -137,6 +146,10 @@ final class Inserts {
 
   private StorageInsert begin(InsertRoute table) {
     InsertSettings settings = InsertSetting.insert(context.settings());
+    Optional<ProducerSequence> sequence = sequence();
+    if (sequence.isPresent()) {
+      return table.begin(settings, sequence.get());
+    }
     InsertOptions options =
         new InsertOptions(
             context.settings(),
@@ -145,6 +158,41 @@ final class Inserts {
     return fromSpool()
         ? table.receive(settings, options)
         : table.begin(settings, options, context.surroundings(), context.allocator());
+  }
+
+  /**
+   * A session's settings after an insert. A sequence number holds for one: the rows of the next
+   * would be taken for a retry, and left out.
+   */
+  static Map<String, Literal> settingsAfter(Map<String, Literal> settings) {
+    if (!settings.containsKey(InsertKeys.COPPICE_PRODUCER_SEQUENCE.name())) {
+      return settings;
+    }
+    Map<String, Literal> rest = new LinkedHashMap<>(settings);
+    rest.remove(InsertKeys.COPPICE_PRODUCER_SEQUENCE.name());
+    return Collections.unmodifiableMap(rest);
+  }
+
+  /** The numbers of the rows, if they are a producer's. */
+  private Optional<ProducerSequence> sequence() {
+    Map<String, Literal> settings = context.settings();
+    String producer = InsertKeys.COPPICE_PRODUCER.in(settings);
+    long epoch = InsertKeys.COPPICE_PRODUCER_EPOCH.in(settings);
+    Optional<Long> first = InsertKeys.COPPICE_PRODUCER_SEQUENCE.given(settings);
+    Optional<String> column =
+        Optional.of(InsertKeys.COPPICE_PRODUCER_SEQUENCE_COLUMN.in(settings))
+            .filter(name -> !name.isEmpty());
+    if (producer.isEmpty() && epoch == 0 && first.orElse(0L) == 0 && column.isEmpty()) {
+      return Optional.empty();
+    }
+    if (producer.isEmpty() || first.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "the insert of a producer needs both %s and %s",
+          InsertKeys.COPPICE_PRODUCER,
+          InsertKeys.COPPICE_PRODUCER_SEQUENCE);
+    }
+    return Optional.of(new ProducerSequence(producer, epoch, first.get(), column));
   }
 
   /** Whether the blocks are files of another server's spool, each with an id of its own. */
@@ -156,7 +204,8 @@ final class Inserts {
   private boolean queues(Insert insert, InsertRoute table) {
     return QueuedInsert.wanted(insert, context)
         && table.table().table().isPresent()
-        && !fromSpool();
+        && !fromSpool()
+        && sequence().isEmpty();
   }
 
   private Optional<String> token() {

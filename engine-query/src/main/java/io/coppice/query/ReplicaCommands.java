@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Replication;
 import io.coppice.engine.Table;
+import io.coppice.language.statement.DropProducer;
 import io.coppice.language.statement.DropReplica;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SyncReplica;
@@ -14,12 +15,13 @@ import io.coppice.query.settings.ReplicationSettings;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.table.SyncMode;
+import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The SYSTEM statements that are about replicas. */
+/** The SYSTEM statements that are about replicas and producers. */
 final class ReplicaCommands {
   private final Context context;
   private final Engine engine;
@@ -30,7 +32,18 @@ final class ReplicaCommands {
   }
 
   /** Carries out a statement if it is one of these, and says whether it was. */
-  boolean run(Statement statement) {
+  boolean run(Statement statement) throws IOException {
+    if (statement instanceof DropProducer drop) {
+      TableName name = drop.table().in(context.database());
+      if (!engine.storage(name).dropProducer(drop.producer())) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "table %s has no producer '%s'; see system.producers",
+            name.text(),
+            drop.producer());
+      }
+      return true;
+    }
     if (statement instanceof SyncReplica sync) {
       sync(sync);
       return true;

@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
+import io.coppice.engine.InsertResult;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
@@ -564,7 +565,9 @@ public final class Session {
       return new ViewStatements(context).create(create);
     }
     if (statement instanceof Insert insert) {
-      return QueryResult.inserted(new Inserts(context).insert(insert, data));
+      InsertResult inserted = new Inserts(context).insert(insert, data);
+      settings = Inserts.settingsAfter(settings);
+      return QueryResult.inserted(inserted);
     }
     if (new ReplicaCommands(context).run(statement)) {
       return QueryResult.written(0);

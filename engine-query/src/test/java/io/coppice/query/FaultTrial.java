@@ -339,6 +339,7 @@ final class FaultTrial {
           sql(
               "SELECT arraySort(groupUniqArray((table, partition_id))) FROM system.detached_parts"
                   + " WHERE NOT startsWith(name, 'tmp_') AND NOT startsWith(name, 'deleting_')"));
+      lines.add(sql("SELECT groupArray((producer, next_sequence)) FROM system.coppice_producers"));
       lines.add(sql("SELECT count() FROM system.mutations WHERE command LIKE '%throwIf%'"));
       int frozen = 0;
       for (String root : List.of("data", "slow", "far")) {

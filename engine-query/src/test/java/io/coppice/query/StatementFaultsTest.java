@@ -43,6 +43,8 @@ class StatementFaultsTest {
   private static final long FIRST_SEED = Seeds.seed();
   private static final String COLUMNS = "(k UInt32, p UInt8, v Int64, s String DEFAULT 'x')";
   private static final String PARTED = "ENGINE = MergeTree PARTITION BY p ORDER BY k";
+  private static final String PRODUCING =
+      " SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0";
   private static final String THREE =
       " SELECT number + 100, number % 3, number, 'n' FROM numbers(6)";
 
@@ -54,6 +56,8 @@ class StatementFaultsTest {
           "INSERT INTO t SETTINGS async_insert = 1, async_insert_busy_timeout_max_ms = 1 VALUES (51, 1, 5, 'a'), (52, 2, 5, 'b')",
           "INSERT INTO once VALUES (53, 1, 5, 'a')",
           "INSERT INTO source" + THREE,
+          "INSERT INTO t" + PRODUCING + THREE,
+          "INSERT INTO t" + PRODUCING + THREE + "; SYSTEM DROP PRODUCER 'p' FROM TABLE t",
           "CREATE DATABASE e",
           "DROP DATABASE d",
           "RENAME DATABASE d TO e",

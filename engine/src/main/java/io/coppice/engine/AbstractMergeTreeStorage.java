@@ -99,6 +99,8 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   abstract Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings)
       throws IOException;
 
+  abstract MarkStore marks();
+
   abstract List<MergeInfo> runningMerges();
 
   abstract List<MutationInfo> mutations();
@@ -132,7 +134,8 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     return inserts;
   }
 
-  InsertRoute route() {
+  @Override
+  public InsertRoute route() {
     return context.tables().route(this);
   }
 

@@ -42,7 +42,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
  *
  * <p>A row with a value that its column cannot hold is refused at once, and the appender goes on. A
  * batch that cannot be inserted ends the appender: no later row is written, and every later call
- * throws. Equal batches are never deduplicated.
+ * throws. Equal batches are never deduplicated, but rows can have {@link
+ * AppenderSettings#withSequence sequence numbers}.
  *
  * <p>Thread-safe. At most two batches are on the heap; appending waits while both are full. The
  * owner closes it, or else the engine does when it is closed.
@@ -82,10 +83,14 @@ public final class Appender implements AutoCloseable {
   private boolean stopped;
   private Throwable failure;
 
+  /** The numbers of the next batch. Confined to the writer's thread. */
+  private Optional<ProducerSequence> sequence;
+
   private Appender(Storage table, AppenderSettings settings, EngineResources resources) {
     this.table = table;
     this.settings = settings;
     this.resources = resources;
+    sequence = settings.sequence();
     time = resources.config().time();
     schema = schemaOf(table, settings.columns());
     names = schema.getFields().stream().map(Field::getName).toList();
@@ -97,6 +102,9 @@ public final class Appender implements AutoCloseable {
     Appender appender = new Appender(table, settings, resources);
     if (table instanceof AbstractMergeTreeStorage mergeTree) {
       mergeTree.inserts().admit(settings.insert());
+    }
+    if (settings.sequence().isPresent()) {
+      ProducerTree.of(appender.table().route()).requireSupported();
     }
     resources.appenders().add(appender);
     Thread writer = new Thread(appender::writeBatches, "coppice-appender");
@@ -400,11 +408,17 @@ public final class Appender implements AutoCloseable {
   }
 
   private void insert(RowBuffer rows) throws IOException {
-    try (StorageInsert insert = table.insert(settings.insert()).withoutDeduplication()) {
+    try (StorageInsert insert =
+        sequence
+            .map(numbers -> table.insert(settings.insert(), numbers))
+            .orElseGet(() -> table.insert(settings.insert()).withoutDeduplication())) {
       try (VectorSchemaRoot batch = rows.toBatch(resources.allocator())) {
         insert.add(batch);
       }
       insert.finish();
+      if (insert instanceof ProducerInsert numbered) {
+        sequence = Optional.of(numbered.following());
+      }
     }
   }
 

@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.check.Check;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Which columns an {@link Appender} fills, and when it writes a batch. Immutable.
@@ -12,9 +13,15 @@ import java.util.List;
  * @param batchBytes or when its values take about so many bytes
  * @param delay or when its first row has waited so long
  * @param insert how each batch is inserted
+ * @param sequence numbers the rows, so that those that the table has are left out
  */
 public record AppenderSettings(
-    List<String> columns, int batchRows, long batchBytes, Duration delay, InsertSettings insert) {
+    List<String> columns,
+    int batchRows,
+    long batchBytes,
+    Duration delay,
+    InsertSettings insert,
+    Optional<ProducerSequence> sequence) {
   /** All columns; 262,144 rows, 16 MiB or one second. */
   public static final AppenderSettings DEFAULT =
       new AppenderSettings(
@@ -28,24 +35,35 @@ public record AppenderSettings(
     Check.argument(!delay.isNegative(), "a delay of %s", delay);
   }
 
+  /** Settings for rows without sequence numbers. */
+  public AppenderSettings(
+      List<String> columns, int batchRows, long batchBytes, Duration delay, InsertSettings insert) {
+    this(columns, batchRows, batchBytes, delay, insert, Optional.empty());
+  }
+
+  /** Appends the rows of an idempotent producer, beginning with these numbers. */
+  public AppenderSettings withSequence(ProducerSequence first) {
+    return new AppenderSettings(columns, batchRows, batchBytes, delay, insert, Optional.of(first));
+  }
+
   /** Fills only these columns. The others get their defaults. */
   public AppenderSettings withColumns(String... names) {
-    return new AppenderSettings(List.of(names), batchRows, batchBytes, delay, insert);
+    return new AppenderSettings(List.of(names), batchRows, batchBytes, delay, insert, sequence);
   }
 
   public AppenderSettings withBatchRows(int rows) {
-    return new AppenderSettings(columns, rows, batchBytes, delay, insert);
+    return new AppenderSettings(columns, rows, batchBytes, delay, insert, sequence);
   }
 
   public AppenderSettings withBatchBytes(long bytes) {
-    return new AppenderSettings(columns, batchRows, bytes, delay, insert);
+    return new AppenderSettings(columns, batchRows, bytes, delay, insert, sequence);
   }
 
   public AppenderSettings withDelay(Duration longest) {
-    return new AppenderSettings(columns, batchRows, batchBytes, longest, insert);
+    return new AppenderSettings(columns, batchRows, batchBytes, longest, insert, sequence);
   }
 
   public AppenderSettings withInsert(InsertSettings other) {
-    return new AppenderSettings(columns, batchRows, batchBytes, delay, other);
+    return new AppenderSettings(columns, batchRows, batchBytes, delay, other, sequence);
   }
 }

@@ -130,6 +130,11 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
   // Statements
 
   @Override
+  public InsertRoute route() {
+    return context.tables().route(this);
+  }
+
+  @Override
   public StorageInsert insert(InsertSettings settings) {
     return insert(ShardSettings.named(settings));
   }

@@ -60,6 +60,11 @@ public final class InsertRoute {
     return BlockwiseInsert.begin(this, settings, options, context.resources());
   }
 
+  /** Begins the insert of an idempotent producer. The caller closes it. */
+  public StorageInsert begin(InsertSettings settings, ProducerSequence sequence) {
+    return new ProducerInsert(this, settings, sequence);
+  }
+
   FeedingInsert begin(InsertSettings settings) {
     return ViewFeed.begin(this, settings);
   }

@@ -8,6 +8,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.disks.Disks;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.producer.Mark;
+import io.coppice.replicated.producer.MarkChange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -16,10 +18,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Makes an insert of several parts, into one plain table or several, atomic across a crash or an
@@ -34,11 +39,19 @@ import java.util.regex.Pattern;
  * end
  * </pre>
  *
+ * <p>Version 2 is the commit of a producer into one table. Before {@code end} it has this line,
+ * with the names that the parts get. The mark counts if the table has all of them.
+ *
+ * <pre>
+ * TABLE-UUID \t mark \t KEY \t EPOCH FIRST NEXT \t NAME NAME
+ * </pre>
+ *
  * <p>A file without its last line counts for nothing. Thread-safe.
  */
 final class JointCommits {
   private static final String DIRECTORY = "view_commits";
   private static final String HEAD = "format version: 1\n";
+  private static final String HEAD_WITH_MARK = "format version: 2\n";
   private static final String END = "end\n";
   private static final int LIMIT_BYTES = 1 << 28;
   private static final Pattern MUTATION = Pattern.compile("mutation_([0-9]{1,18})\\.txt");
@@ -73,6 +86,13 @@ final class JointCommits {
       fulfilled = true;
     }
 
+    /** Says that the table has committed. The caller deletes the record, whose path this is. */
+    String keep() {
+      String kept = path.orElseThrow();
+      path = Optional.empty();
+      return kept;
+    }
+
     @Override
     public void close() throws IOException {
       try {
@@ -101,6 +121,15 @@ final class JointCommits {
 
   /** Places the parts of some inserts in their tables. The caller activates them. */
   Intent begin(List<PlainCommit> commits) throws IOException {
+    return begin(commits, Optional.empty());
+  }
+
+  /** The same for the parts of a producer, and their mark. */
+  Intent begin(PlainCommit commit, MarkChange mark) throws IOException {
+    return begin(List.of(commit), Optional.of(mark));
+  }
+
+  private Intent begin(List<PlainCommit> commits, Optional<MarkChange> mark) throws IOException {
     // In the order in which a statement about two tables takes their locks.
     List<PlainCommit> ordered = new ArrayList<>(commits);
     ordered.sort(Comparator.comparing(PlainCommit::table));
@@ -109,8 +138,9 @@ final class JointCommits {
       for (PlainCommit commit : ordered) {
         commit.lock();
       }
-      if (commits.stream().mapToInt(commit -> commit.written().size()).sum() > 1) {
-        record(intent);
+      if (mark.isPresent()
+          || commits.stream().mapToInt(commit -> commit.written().size()).sum() > 1) {
+        record(intent, mark);
       }
       for (PlainCommit commit : commits) {
         commit.place();
@@ -126,13 +156,13 @@ final class JointCommits {
     }
   }
 
-  private void record(Intent intent) throws IOException {
+  private void record(Intent intent, Optional<MarkChange> mark) throws IOException {
     if (!directoryMade) {
       disk.createDirectories(DIRECTORY);
       disk.syncDirectory("");
       directoryMade = true;
     }
-    StringBuilder text = new StringBuilder(HEAD);
+    StringBuilder text = new StringBuilder(mark.isPresent() ? HEAD_WITH_MARK : HEAD);
     for (PlainCommit insert : intent.commits) {
       if (durable) {
         insert.directory().syncDirectory("");
@@ -143,6 +173,11 @@ final class JointCommits {
       }
     }
     PlainCommit first = intent.commits.get(0);
+    if (mark.isPresent()) {
+      String names = first.number().stream().map(PartName::text).collect(Collectors.joining(" "));
+      text.append(first.table() + "\tmark\t" + mark.get().key() + "\t" + mark.get().after().text());
+      text.append("\t" + names + "\n");
+    }
     String path = DIRECTORY + "/" + first.table() + "." + first.prefix() + ".txt";
     try (WritableFile file = disk.create(path)) {
       intent.path = Optional.of(path);
@@ -167,6 +202,29 @@ final class JointCommits {
     }
   }
 
+  /** Throws while a start would carry out a commit that has failed. Its retry would be doubled. */
+  void requireNoneAbandoned() {
+    deleteAbandoned();
+    if (!abandoned.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
+          "can't delete the records of failed commits, %s; try again when the disk works",
+          abandoned);
+    }
+  }
+
+  /** Deletes a record that was {@link Intent#keep kept}. It may come back after a crash. */
+  void delete(String path) throws IOException {
+    disk.deleteRecursively(path);
+  }
+
+  /** Makes sure that no deleted record comes back. */
+  void syncDeletions() throws IOException {
+    if (directoryMade) {
+      disk.syncDirectory(DIRECTORY);
+    }
+  }
+
   /** Finishes the commits that a crash has interrupted, before any table is opened. */
   void recover() throws IOException {
     if (!disk.exists(DIRECTORY)) {
@@ -176,12 +234,20 @@ final class JointCommits {
       String path = DIRECTORY + "/" + file.name();
       String text = new String(disk.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8);
       if (text.endsWith("\n" + END) && text.indexOf('\0') < 0) {
-        if (!text.startsWith(HEAD)) {
+        if (!text.startsWith(HEAD) && !text.startsWith(HEAD_WITH_MARK)) {
           throw damaged(path);
         }
-        for (String line :
-            text.substring(HEAD.length(), text.length() - END.length()).lines().toList()) {
-          recover(line.split("\t", -1), path);
+        List<String[]> lines =
+            text.substring(HEAD.length(), text.length() - END.length())
+                .lines()
+                .map(line -> line.split("\t", -1))
+                .toList();
+        if (text.startsWith(HEAD_WITH_MARK)) {
+          recoverMarked(lines, path);
+        } else {
+          for (String[] line : lines) {
+            recover(line, path, Optional.empty());
+          }
         }
       }
       disk.delete(path);
@@ -192,7 +258,7 @@ final class JointCommits {
   private EngineException damaged(String path) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s is not a list of parts in format version 1; deleting it leaves its insert out of some tables",
+        "%s is not a list of parts in format version 1 or 2; deleting it leaves its insert out of some tables",
         disk.describe(path));
   }
 
@@ -200,7 +266,43 @@ final class JointCommits {
     return PartName.tryParse(text).or(() -> PartName.tryParseWithDays(text));
   }
 
-  private void recover(String[] fields, String path) throws IOException {
+  private void recoverMarked(List<String[]> lines, String path) throws IOException {
+    String[] last = lines.get(lines.size() - 1);
+    if (last.length != 5 || lines.size() < 2 || !last[0].equals(lines.get(0)[0])) {
+      throw damaged(path);
+    }
+    Mark mark = Mark.parse(last[3]).orElseThrow(() -> damaged(path));
+    List<PartName> names =
+        Stream.of(last[4].split(" "))
+            .map(name -> partName(name).orElseThrow(() -> damaged(path)))
+            .toList();
+    if (names.size() != lines.size() - 1) {
+      throw damaged(path);
+    }
+    for (int i = 0; i < names.size(); i++) {
+      recover(lines.get(i), path, Optional.of(names.get(i)));
+    }
+    UUID uuid = UUID.fromString(last[0]);
+    if (!disk.exists(Layout.store(uuid))) {
+      return;
+    }
+    List<PartName> there =
+        disks.everywhere(uuid).list("").stream()
+            .flatMap(entry -> partName(entry.name()).stream())
+            .toList();
+    if (names.stream().allMatch(name -> there.stream().anyMatch(part -> part.covers(name)))) {
+      Disk home = disk.within(Layout.store(uuid));
+      SortedMap<String, Mark> marks = MarkFile.read(home);
+      marks.merge(last[2], mark, Mark::raisedTo);
+      MarkFile.write(home, marks);
+    }
+  }
+
+  /**
+   * @param numbered the name that the part was to get; without one it gets a new number
+   */
+  private void recover(String[] fields, String path, Optional<PartName> numbered)
+      throws IOException {
     if (fields.length != 4
         || !fields[0].matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
         || !fields[1].matches("-?[0-9]{1,18}")
@@ -231,7 +333,9 @@ final class JointCommits {
       }
       long block = Math.max(lastBlock, lastMutation) + 1;
       String name =
-          new PartName(part.partition(), block, block, part.level(), 0, part.days()).text();
+          numbered
+              .orElse(new PartName(part.partition(), block, block, part.level(), 0, part.days()))
+              .text();
       if (lastMutation > Long.parseLong(fields[1])) {
         detach(table, staged, name);
       } else {

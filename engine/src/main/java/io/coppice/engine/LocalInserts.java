@@ -8,6 +8,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.producer.MarkChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,16 @@ final class LocalInserts {
             return new TableInsert.Committed(commit.number(), List.of(), 0);
           }
         });
+  }
+
+  /** Puts parts into the table together with a producer's mark. */
+  TableInsert.Committed commit(PlainCommit commit, LocalMarks marks, MarkChange change)
+      throws IOException {
+    if (commit.written().isEmpty()) {
+      marks.change(change);
+      return new TableInsert.Committed(List.of(), List.of(), 0);
+    }
+    return committing(() -> new TableInsert.Committed(marks.commit(commit, change), List.of(), 0));
   }
 
   /** Puts the parts whose blocks are new into the table, all at once. */

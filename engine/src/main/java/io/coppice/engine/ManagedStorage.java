@@ -30,6 +30,9 @@ interface ManagedStorage extends Storage, WorkSource {
     return new TableVersion(this);
   }
 
+  /** The table with its materialized views as they are now. */
+  InsertRoute route();
+
   /** Begins an insert of a version's columns that feeds no view yet; {@link ViewFeed} adds them. */
   default FeedingInsert insertAlone(
       TableVersion version, InsertSettings settings, InsertOptions options) {

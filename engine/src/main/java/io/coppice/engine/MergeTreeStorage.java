@@ -37,6 +37,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   static final int GROUP_WRITERS = 2;
 
   private final LocalInserts localInserts;
+  private final LocalMarks marks;
   private final BlockOrigins origins;
   private final InsertGroups groups =
       new InsertGroups(GROUP_WRITERS, this::beginGroup, CompletableFuture::join);
@@ -47,6 +48,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     this.localInserts =
         new LocalInserts(table, context.tables().jointCommits(), this::lookAfterInsert);
     table.beforeMerges(localInserts::saveForgotten);
+    this.marks = new LocalMarks(table, context.tables().jointCommits());
     this.origins = new BlockOrigins(table);
     table.onUnused(localInserts::close);
     if (!table.readOnly()) {
@@ -67,6 +69,11 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
       unseenInserts.set(0);
       lookForWork();
     }
+  }
+
+  @Override
+  LocalMarks marks() {
+    return marks;
   }
 
   @Override
@@ -102,6 +109,9 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
       @Override
       public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
           throws IOException {
+        if (blocks.mark().isPresent()) {
+          return localInserts.commit(staged(written).orElseThrow(), marks, blocks.mark().get());
+        }
         return offered(
             blocks.ids().isEmpty()
                 ? localInserts.commit(staged(written).orElseThrow())

@@ -18,6 +18,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.producer.MarkChange;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -221,7 +223,43 @@ public final class PartImport implements AutoCloseable {
   public InsertResult commit() throws IOException {
     return storage instanceof MergeTreeStorage local
         ? adopt(local, partition -> false)
-        : replicate(Optional.empty());
+        : insert(Optional.empty(), Optional.empty());
+  }
+
+  /**
+   * Commits the parts as the one item that has a producer's sequence number: all or none, in any
+   * table. If the table has that item already, their rows count as duplicates.
+   *
+   * @throws EngineException as {@link Storage#insert(InsertSettings, ProducerSequence)} does
+   */
+  public InsertResult commit(ProducerSequence sequence) throws IOException {
+    Check.argument(sequence.column().isEmpty(), "imported parts have one sequence number");
+    ProducerTree alone = ProducerTree.alone(storage);
+    ProducerPosition position = position(sequence);
+    if (position.from() > sequence.first()) {
+      end();
+      position.awaitRepeated(settings);
+      return result(
+          new TableInsert.Committed(Collections.nCopies(parts.size(), null), List.of(), 0));
+    }
+    long next = Math.addExact(sequence.first(), 1);
+    return insert(Optional.empty(), Optional.of(position.change(alone, sequence.epoch(), next)));
+  }
+
+  /**
+   * Whether the table has the item with a producer's sequence number.
+   *
+   * @throws EngineException as {@link #commit(ProducerSequence)} does
+   */
+  public boolean has(ProducerSequence sequence) {
+    return position(sequence).from() > sequence.first();
+  }
+
+  private ProducerPosition position(ProducerSequence sequence) {
+    ProducerPosition position = new ProducerPosition(ProducerTree.alone(storage), sequence, true);
+    position.requireInOrder();
+    position.requireNotBeforeFirst(sequence.first());
+    return position;
   }
 
   /**
@@ -230,7 +268,7 @@ public final class PartImport implements AutoCloseable {
    */
   public InsertResult commit(String token) throws IOException {
     Check.argument(storage.replicated().isPresent(), "only a replicated table takes a token");
-    return replicate(Optional.of(token));
+    return insert(Optional.of(token), Optional.empty());
   }
 
   /**
@@ -294,7 +332,8 @@ public final class PartImport implements AutoCloseable {
   }
 
   @SuppressWarnings("try") // the entry only has to be there
-  private InsertResult replicate(Optional<String> token) throws IOException {
+  private InsertResult insert(Optional<String> token, Optional<MarkChange> mark)
+      throws IOException {
     List<PartBuilder.Block> blocks = new ArrayList<>();
     List<String> ids = new ArrayList<>();
     for (WrittenPart part : token.isPresent() ? parts : List.<WrittenPart>of()) {
@@ -308,7 +347,7 @@ public final class PartImport implements AutoCloseable {
       return result(
           storage
               .commit(temporary, begun, settings)
-              .run(parts, new TableInsert.Blocks(ids, blocks, token, false)));
+              .run(parts, new TableInsert.Blocks(ids, blocks, token, false, mark)));
     } finally {
       table.end();
     }

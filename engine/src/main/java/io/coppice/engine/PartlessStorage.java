@@ -84,8 +84,13 @@ abstract class PartlessStorage implements ManagedStorage {
   }
 
   @Override
+  public InsertRoute route() {
+    return context.tables().route(this);
+  }
+
+  @Override
   public StorageInsert insert(InsertSettings settings) {
-    return context.tables().route(this).begin(settings);
+    return route().begin(settings);
   }
 
   /** Throws if the table was dropped or detached. */

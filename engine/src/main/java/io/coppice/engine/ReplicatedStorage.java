@@ -29,6 +29,7 @@ import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.plan.Alters;
 import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Optimizing;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -66,6 +67,7 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   private final Replica replica;
   private final ReplicatedTable protocol;
   private final ReplicatedPartitions partitions;
+  private final ReplicatedMarks marks;
 
   /** One writer, so that its commits follow each other and can reserve their block numbers. */
   private final InsertGroups groups = new InsertGroups(1, this::beginGroup, this::awaitGroup);
@@ -82,6 +84,7 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
     this.replica = replication.replica(table.entry(), store);
     this.protocol = new ReplicatedTable(replica);
     this.partitions = new ReplicatedPartitions(table, replication, store, protocol);
+    this.marks = new ReplicatedMarks(protocol, new ProducerZnodes(replica));
     table.hooks(this);
     table.onRetire(protocol::halt);
   }
@@ -200,6 +203,11 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   }
 
   // Inserting
+
+  @Override
+  ReplicatedMarks marks() {
+    return marks;
+  }
 
   @Override
   public long deduplicationWindow() {
@@ -343,7 +351,15 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
           written(
               temporary, part, history, header -> ids(blocks, index, partition, header, asked)));
     }
-    InsertCommit.Result result = new InsertCommit(protocol.tenures(), asked).run(parts);
+    if (parts.isEmpty()) {
+      blocks.mark().ifPresent(marks::change);
+    }
+    InsertCommit commit = new InsertCommit(protocol.tenures(), asked);
+    InsertCommit.Result result =
+        blocks
+            .mark()
+            .map(change -> commit.run(parts, marks.znodes(), change))
+            .orElseGet(() -> commit.run(parts));
     return new TableInsert.Committed(
         result.outcomes().stream().map(outcome -> outcome.part().orElse(null)).toList(),
         result.outcomes().stream()

@@ -4,6 +4,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -35,4 +36,31 @@ public interface Storage {
 
   /** Begins an insert of any number of batches. The caller closes it. */
   StorageInsert insert(InsertSettings settings);
+
+  /**
+   * Begins the insert of an idempotent producer. Only its rows from the table's mark on are stored,
+   * also through materialized views. The caller closes it.
+   *
+   * @throws EngineException NOT_IMPLEMENTED unless the table and the targets of its views are
+   *     MergeTree or Null tables. Its methods throw INVALID_TRANSACTION if a higher epoch has
+   *     written, and ARGUMENT_OUT_OF_BOUND if earlier rows are missing
+   */
+  default StorageInsert insert(InsertSettings settings, ProducerSequence sequence) {
+    return ((ManagedStorage) this).route().begin(settings, sequence);
+  }
+
+  /** Fences all earlier writers of a producer with a new epoch, and tells where to resume. */
+  default ProducerMark openProducer(String producer) throws IOException {
+    return ProducerInsert.open(((ManagedStorage) this).route(), producer);
+  }
+
+  /** The marks of the producers that insert into this table, in the order of their names. */
+  default List<ProducerMark> producers() {
+    return ProducerTree.producers(((ManagedStorage) this).route());
+  }
+
+  /** Forgets a producer, so that its numbers can begin anew. Returns false if there is none. */
+  default boolean dropProducer(String producer) throws IOException {
+    return ProducerTree.of(((ManagedStorage) this).route()).drop(producer);
+  }
 }

@@ -181,6 +181,26 @@ public final class Table {
     return storage.insert(settings);
   }
 
+  /** As {@link Storage#insert(InsertSettings, ProducerSequence)}. */
+  public StorageInsert insert(InsertSettings settings, ProducerSequence sequence) {
+    return storage.insert(settings, sequence);
+  }
+
+  /** Fences all earlier writers of a producer with a new epoch, and tells where to resume. */
+  public ProducerMark openProducer(String producer) throws IOException {
+    return storage.openProducer(producer);
+  }
+
+  /** The marks of the producers that insert into this table, in the order of their names. */
+  public List<ProducerMark> producers() {
+    return storage.producers();
+  }
+
+  /** Forgets a producer, so that its numbers can begin anew. Returns false if there is none. */
+  public boolean dropProducer(String producer) throws IOException {
+    return storage.dropProducer(producer);
+  }
+
   /** Begins an insert of parts that other processes build, which the caller closes. */
   public PartImport importParts(InsertSettings settings) {
     return new PartImport(storage, settings);

@@ -19,6 +19,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.producer.Mark;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -98,12 +100,19 @@ record TableBackups(TableRegistry registry, EngineResources resources, Scheduler
         }
       }
     }
-    Taken taken = new Taken(elements, replicaWait.map(any -> synced));
-    try {
-      return registry.lock().reading(() -> taken.take(withData));
-    } catch (IOException | RuntimeException e) {
-      taken.close();
-      throw e;
+    try (BackupMarks marks = new BackupMarks()) {
+      synced.keySet().stream()
+          .filter(replica -> replica.state().isOpen())
+          .forEach(replica -> marks.add(replica, replicaWait.orElseThrow()));
+      Taken taken = new Taken(elements, replicaWait.map(any -> synced), marks);
+      try {
+        registry.lock().reading(() -> taken.take(withData));
+        taken.unsynced = taken.unsynced.or(marks::obstacle);
+        return taken;
+      } catch (IOException | RuntimeException e) {
+        taken.close();
+        throw e;
+      }
     }
   }
 
@@ -130,10 +139,16 @@ record TableBackups(TableRegistry registry, EngineResources resources, Scheduler
     private final Map<TableName, TableCopy> definitions = new HashMap<>();
     private final Map<TableName, TableEntry> owners = new HashMap<>();
     private final Map<TableName, String> places = new HashMap<>();
+    private final BackupMarks replicaMarks;
+    private final Map<TableName, SortedMap<String, Mark>> marks = new HashMap<>();
     private Optional<String> unsynced = Optional.empty();
     private Selection selection;
 
-    Taken(List<Backup.Element> elements, Optional<Map<ReplicatedStorage, Integer>> synced) {
+    Taken(
+        List<Backup.Element> elements,
+        Optional<Map<ReplicatedStorage, Integer>> synced,
+        BackupMarks replicaMarks) {
+      this.replicaMarks = replicaMarks;
       this.elements = elements;
       this.synced = synced;
     }
@@ -197,8 +212,15 @@ record TableBackups(TableRegistry registry, EngineResources resources, Scheduler
           item.partitions().isEmpty()
               ? part -> true
               : PartitionIds.anyOf(storage.definition(), item.partitions(), resources.allocator());
-      tables.put(item.name(), new TableSnapshot(storage, withData, chosen));
+      boolean whole = withData && item.partitions().isEmpty();
+      Runnable taking = () -> tables.put(item.name(), new TableSnapshot(storage, withData, chosen));
+      if (whole && storage instanceof MergeTreeStorage plain) {
+        marks.put(item.name(), plain.marks().during(taking));
+      } else {
+        taking.run();
+      }
       if (storage instanceof ReplicatedStorage replica) {
+        replicaMarks.of(replica).filter(any -> whole).ifPresent(own -> marks.put(item.name(), own));
         places.put(
             item.name(), resources.replication().orElseThrow().place(storage.state().entry()).id());
         if (synced.filter(all -> !all.containsKey(replica)).isPresent()) {
@@ -277,19 +299,25 @@ record TableBackups(TableRegistry registry, EngineResources resources, Scheduler
           tables.containsKey(name)
               ? tables.get(name).copy(places.getOrDefault(name, ""))
               : definitions.get(name);
+      String producers =
+          Optional.ofNullable(marks.get(name))
+              .filter(own -> !own.isEmpty())
+              .map(MarkFile::text)
+              .orElse("");
+      Optional<CreateTable> create = copy.create();
       TableEntry view = owners.get(name);
-      if (view == null) {
-        return copy;
+      if (view != null) {
+        // The inner table's own definition is the one that its parts match.
+        create =
+            Optional.of(
+                create
+                    .orElseThrow()
+                    .named(false, name, view.create().uuid())
+                    .withComment(view.create().comment())
+                    .from(view.create().source()));
       }
-      // The inner table's own definition is the one that its parts match.
-      CreateTable create =
-          copy.create()
-              .orElseThrow()
-              .named(false, name, view.create().uuid())
-              .withComment(view.create().comment())
-              .from(view.create().source());
       return new TableCopy(
-          Optional.of(create), "", copy.replicaOf(), copy.parts(), copy.mutations());
+          create, copy.text(), copy.replicaOf(), copy.parts(), copy.mutations(), producers);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.producer.MarkChange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -38,6 +39,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   private Optional<String> token = Optional.empty();
   private Map<String, String> sourceHolders = Map.of();
   private List<String> holders = List.of();
+  private Optional<MarkChange> mark = Optional.empty();
   private boolean built;
 
   /** Whether the rows went to a group, and so must not be written from here. */
@@ -86,9 +88,14 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    * @param ids of each part's block, none if blocks are not to be deduplicated
    * @param blocks that each part is of
    * @param ownFiles whether the parts have no hard links to files of other parts
+   * @param mark of a producer, which is committed with the parts
    */
   record Blocks(
-      List<String> ids, List<PartBuilder.Block> blocks, Optional<String> token, boolean ownFiles) {}
+      List<String> ids,
+      List<PartBuilder.Block> blocks,
+      Optional<String> token,
+      boolean ownFiles,
+      Optional<MarkChange> mark) {}
 
   /**
    * What became of parts.
@@ -202,6 +209,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     return commit();
   }
 
+  /** Makes the commit change a producer's mark. */
+  void advancing(MarkChange change) {
+    mark = Optional.of(change);
+  }
+
   /** Adds the rows of another insert of its group. */
   void addPending(PartBuilder other) throws IOException {
     builder.addPending(other);
@@ -280,7 +292,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                 deduplicated ? blockIds(written) : List.of(),
                 builder.blocks(),
                 token.map(text -> sourceHolders.isEmpty() ? text : text + sourceHolders),
-                !builder.reuses()));
+                !builder.reuses(),
+                mark));
     holders = deduplicated ? committed.holders() : List.of();
     return committed.counted(written, statistics);
   }

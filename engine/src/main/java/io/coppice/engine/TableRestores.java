@@ -23,6 +23,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.replicated.producer.Mark;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -373,6 +374,28 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
       throw e.within(
           "can't apply the pending mutations to part %s of %s; coppice_skip_mutations = 1 restores the rows without them"
               .formatted(part.name(), table.name().text()));
+    }
+  }
+
+  @Override
+  public void checkProducers(String text) {
+    MarkFile.parse(text, "the backup's producers.txt");
+  }
+
+  /** A table that was empty has just the backup's rows, so later marks of its own are void. */
+  @Override
+  public void restoreProducers(Wanted wanted, String text) throws IOException {
+    MarkStore marks = existing(wanted).orElseThrow().storage().marks();
+    for (Map.Entry<String, Mark> one : MarkFile.parse(text, "producers.txt").entrySet()) {
+      Mark saved = one.getValue();
+      marks.update(
+          one.getKey(),
+          own ->
+              own.map(
+                      mark ->
+                          saved.raisedTo(
+                              wanted.mustBeEmpty() ? new Mark(mark.epoch(), 0, 0) : mark))
+                  .orElse(saved));
     }
   }
 

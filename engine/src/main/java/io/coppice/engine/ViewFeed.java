@@ -9,6 +9,7 @@ import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.write.GatheredBlock;
+import io.coppice.replicated.producer.MarkChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +33,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * each target gets a token made of the block's id, the parts that hold it, and the path of views; a
  * retry then gives each table just what it lacks. Otherwise nothing deduplicates, and the plain
  * tables commit together through {@link JointCommits}.
+ *
+ * <p>The insert of a producer has a third way: see {@link ProducerInsert}.
  *
  * <p>A view that reads a table which the rows have passed must find them there. Its blocks are held
  * in memory, and it runs when those tables have committed.
@@ -60,6 +63,7 @@ final class ViewFeed implements GatheredBlock.Observer {
   /** The tables and views that the rows have passed, the source last. */
   private final List<TableVersion> path;
 
+  private boolean targetsFirst;
   private InsertOptions options;
   private UnaryOperator<String> origins = UnaryOperator.identity();
 
@@ -126,13 +130,7 @@ final class ViewFeed implements GatheredBlock.Observer {
       InsertOptions options) {
     List<TableVersion> path = new ArrayList<>(before);
     List<Branch> branches = new ArrayList<>();
-    InsertRoute table = named;
-    enter(table, path, branches, settings);
-    while (table.version().target().isPresent()) {
-      table = table.target();
-      enter(table, path, branches, settings);
-    }
-    plan(table, branches, path);
+    InsertRoute table = resolve(named, path, branches, settings);
     ManagedStorage storage = table.version().storage();
     RunningInserts.Entry counted = table.context().tables().running().enter(storage);
     FeedingInsert insert;
@@ -147,6 +145,58 @@ final class ViewFeed implements GatheredBlock.Observer {
       insert.feed(new ViewFeed(insert, table, branches, path, settings, options));
     }
     return insert;
+  }
+
+  /** The table that stores the rows of a name. Adds the views that these rows feed. */
+  private static InsertRoute resolve(
+      InsertRoute named, List<TableVersion> path, List<Branch> branches, InsertSettings settings) {
+    InsertRoute table = named;
+    enter(table, path, branches, settings);
+    while (table.version().target().isPresent()) {
+      table = table.target();
+      enter(table, path, branches, settings);
+    }
+    plan(table, branches, path);
+    return table;
+  }
+
+  /**
+   * The table and the views that an insert would feed.
+   *
+   * @param path what the rows have passed then
+   */
+  record Outline(ManagedStorage table, List<TableVersion> path, List<View> views) {
+    record View(InsertRoute route, String label, boolean late) {}
+  }
+
+  static Outline outline(InsertRoute named, List<TableVersion> before) {
+    List<TableVersion> path = new ArrayList<>(before);
+    List<Branch> branches = new ArrayList<>();
+    InsertRoute table = resolve(named, path, branches, InsertSettings.DEFAULT.withoutViews(true));
+    return new Outline(
+        table.version().storage(),
+        path,
+        branches.stream().map(one -> new Outline.View(one.view, one.label, one.late)).toList());
+  }
+
+  /**
+   * Begins the one insert that takes all results of a view, and commits before the source. Before
+   * the first block.
+   *
+   * @param wanted false to leave the view out
+   */
+  Optional<FeedingInsert> lead(ManagedStorage view, boolean wanted) throws IOException {
+    targetsFirst = true;
+    Branch branch =
+        branches.stream().filter(one -> one.view.table().equals(view)).findFirst().orElseThrow();
+    branch.failed = !wanted;
+    attempt(
+        branch,
+        () -> {
+          branch.shared = Optional.of(begin(branch.view, path, settings, options));
+          deliveries.add(new Delivery(this, branch, 0, branch.shared.get()));
+        });
+    return branch.shared;
   }
 
   /** Makes an insert into a Distributed table that has no batch yet feed the table's views. */
@@ -313,6 +363,8 @@ final class ViewFeed implements GatheredBlock.Observer {
     String view = "materialized view " + branch.view.version().name().text();
     try {
       step.run();
+    } catch (MarkChange.Overtaken e) {
+      throw e;
     } catch (EngineException e) {
       boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
       if (!(settings.withoutViews() || gone) || cancellation.ended()) {
@@ -355,6 +407,12 @@ final class ViewFeed implements GatheredBlock.Observer {
   InsertResult commit() throws IOException {
     Set<FeedingInsert> committed = new HashSet<>(List.of(source));
     try (ViewCommitGate.Pass pass = table.context().resources().viewCommits().enter()) {
+      if (targetsFirst) {
+        for (Delivery delivery : deliveries) {
+          attempt(delivery.branch(), delivery.insert()::commit);
+        }
+        return source.commitOwn();
+      }
       InsertResult result = commit(Optional.of(source), committed).orElseThrow();
       while (runLate(committed)) {
         commit(Optional.empty(), committed);

@@ -194,6 +194,12 @@ final class BackupContents implements Selection.Listing {
     return parts;
   }
 
+  /** The text of a table's producers; empty if it has none. */
+  Optional<String> producers(TableName table) throws IOException {
+    Optional<FileInfo> file = chain.find(paths.data(table) + "/" + BackupPaths.PRODUCERS);
+    return file.isPresent() ? Optional.of(ByteText.of(bytes(file.get()))) : Optional.empty();
+  }
+
   List<PendingMutation> mutations(TableName table) throws IOException {
     List<PendingMutation> mutations = new ArrayList<>();
     for (FileInfo file : chain.filesIn(paths.data(table) + "/" + BackupPaths.MUTATIONS)) {

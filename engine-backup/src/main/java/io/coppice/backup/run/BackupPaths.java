@@ -12,6 +12,7 @@ import io.coppice.parts.name.FileNames;
  * metadata/DATABASE/TABLE.sql
  * data/DATABASE/TABLE/PART/FILE
  * data/DATABASE/TABLE/mutations/NNNNNNNNNN.txt
+ * data/DATABASE/TABLE/mutations/coppice/producers.txt
  * </pre>
  *
  * @param root empty, or {@code shards/N/replicas/M} in the backup of a cluster
@@ -19,6 +20,9 @@ import io.coppice.parts.name.FileNames;
 record BackupPaths(String root) {
   static final String SQL = ".sql";
   static final String MUTATIONS = "mutations";
+
+  /** ClickHouse and earlier releases take every other name for a part or a mutation. */
+  static final String PRODUCERS = MUTATIONS + "/coppice/producers.txt";
 
   String metadata() {
     return DiskPath.join(root, "metadata");

@@ -102,11 +102,23 @@ public interface BackupSource {
    * @param text that text
    * @param replicaOf its place in ZooKeeper, which all its replicas share; else empty text
    * @param parts the directory of each; they match the definition
+   * @param producers the marks that match the parts, as the engine spells them; else empty text
    */
   record TableCopy(
       Optional<CreateTable> create,
       String text,
       String replicaOf,
       Map<PartName, Disk> parts,
-      List<PendingMutation> mutations) {}
+      List<PendingMutation> mutations,
+      String producers) {
+    /** A table without producers. */
+    public TableCopy(
+        Optional<CreateTable> create,
+        String text,
+        String replicaOf,
+        Map<PartName, Disk> parts,
+        List<PendingMutation> mutations) {
+      this(create, text, replicaOf, parts, mutations, "");
+    }
+  }
 }

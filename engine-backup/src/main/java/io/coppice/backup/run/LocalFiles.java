@@ -95,6 +95,9 @@ final class LocalFiles {
       files.add(
           text(directory + "/" + BackupPaths.MUTATIONS + "/" + mutation.file(), mutation.bytes()));
     }
+    if (!table.producers().isEmpty()) {
+      files.add(text(directory + "/" + BackupPaths.PRODUCERS, ByteText.bytes(table.producers())));
+    }
     files.sort(FileInfo.BY_NAME);
     return files;
   }

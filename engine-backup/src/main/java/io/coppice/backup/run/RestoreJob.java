@@ -111,6 +111,10 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       if (staged.containsKey(one.source())) {
         target.fill(one.table(), staged.get(one.source()), operation.locations().scratch());
       }
+      if (one.producers().isPresent()
+          && (staged.containsKey(one.source()) || one.parts().isEmpty())) {
+        target.restoreProducers(one.table(), one.producers().get());
+      }
     }
     plan.others.forEach(target::keepDefinition);
     barrier.accept("inserting data to tables");

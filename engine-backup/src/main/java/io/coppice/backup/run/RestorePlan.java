@@ -43,7 +43,11 @@ final class RestorePlan {
    * @param replicaOf its place in ZooKeeper
    */
   record TablePlan(
-      TableName source, RestoreTarget.Wanted table, Optional<String> replicaOf, List<Part> parts) {}
+      TableName source,
+      RestoreTarget.Wanted table,
+      Optional<String> replicaOf,
+      List<Part> parts,
+      Optional<String> producers) {}
 
   /**
    * A part of the backup.
@@ -168,7 +172,12 @@ final class RestorePlan {
     RestoreTarget.Wanted table =
         new RestoreTarget.Wanted(
             create, backup.key(source), !parts.isEmpty() && !settings.allowNonEmpty());
-    tables.add(new TablePlan(source, table, target.check(table), parts));
+    Optional<String> producers =
+        settings.withData() && item.partitions().isEmpty()
+            ? backup.producers(source)
+            : Optional.empty();
+    producers.ifPresent(target::checkProducers);
+    tables.add(new TablePlan(source, table, target.check(table), parts, producers));
   }
 
   private List<Part> parts(Selection.Item item, CreateTable create) throws IOException {

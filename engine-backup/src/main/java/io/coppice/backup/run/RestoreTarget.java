@@ -101,4 +101,14 @@ public interface RestoreTarget {
 
   /** Forgets which parts were added, once all tables are restored. */
   void finish(Wanted table) throws IOException;
+
+  /** Throws unless the text of {@link BackupSource.TableCopy#producers} can be restored. */
+  default void checkProducers(String text) {
+    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "producers cannot be restored here");
+  }
+
+  /** Gives a table that has been filled the marks of its producers. It may be repeated. */
+  default void restoreProducers(Wanted table, String text) throws IOException {
+    checkProducers(text);
+  }
 }

@@ -14,6 +14,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Detach;
 import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.DropProducer;
 import io.coppice.language.statement.DropReplica;
 import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.OptimizeTable;
@@ -149,6 +150,9 @@ public final class DdlStatements {
     }
     if (statement instanceof SyncReplica s) {
       return new SyncReplica(to.apply(s.table()), s.ifExists(), s.mode(), s.from());
+    }
+    if (statement instanceof DropProducer s) {
+      return new DropProducer(s.producer(), to.apply(s.table()));
     }
     if (statement instanceof DropReplica s) {
       return new DropReplica(s.replica(), s.table().map(to), s.database(), s.path());

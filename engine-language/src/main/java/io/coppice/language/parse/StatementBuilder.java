@@ -17,6 +17,7 @@ import io.coppice.language.statement.Detach;
 import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.DropDatabaseReplica;
 import io.coppice.language.statement.DropFunction;
+import io.coppice.language.statement.DropProducer;
 import io.coppice.language.statement.DropReplica;
 import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.Exists;
@@ -988,7 +989,12 @@ final class StatementBuilder {
   }
 
   private static Statement dropReplica(ClickHouseParser.DropReplicaContext node) {
-    word(node.ID(0), "REPLICA");
+    String[] kinds =
+        node.tableName() == null ? new String[] {"REPLICA"} : new String[] {"REPLICA", "PRODUCER"};
+    if (word(node.ID(0), kinds).equals("PRODUCER")) {
+      return new DropProducer(
+          TreeBuilder.string(node.STRING(0).getSymbol()), QueryBuilder.tableName(node.tableName()));
+    }
     if (node.ID(1) != null) {
       word(node.ID(1), "ZKPATH");
     }

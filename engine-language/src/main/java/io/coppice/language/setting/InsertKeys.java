@@ -174,6 +174,27 @@ public final class InsertKeys {
               "",
               "The ids of the blocks that a spool sends. Only servers set it.")
           .with(SENT_WITH_ROWS, OWN);
+  public static final SettingKey<String> COPPICE_PRODUCER =
+      KEYS.text(
+              "coppice_producer",
+              "",
+              "Names the idempotent producer of an insert, whose rows are then known by their sequence numbers.")
+          .with(OWN);
+  public static final SettingKey<Long> COPPICE_PRODUCER_EPOCH =
+      KEYS.count("coppice_producer_epoch", 0, "An insert fences the producer's lower epochs.")
+          .with(OWN);
+  public static final SettingKey<Long> COPPICE_PRODUCER_SEQUENCE =
+      KEYS.count(
+              "coppice_producer_sequence",
+              0,
+              "The sequence number at which a producer's insert begins. Each insert needs it anew.")
+          .with(OWN);
+  public static final SettingKey<String> COPPICE_PRODUCER_SEQUENCE_COLUMN =
+      KEYS.text(
+              "coppice_producer_sequence_column",
+              "",
+              "The column with each row's sequence number; without one the numbers are consecutive.")
+          .with(OWN);
   public static final SettingKey<OptionalLong> INSERT_QUORUM =
       KEYS.countOrAuto(
               "insert_quorum",

@@ -24,6 +24,7 @@ public sealed interface Statement
         Detach,
         Drop,
         DropDatabaseReplica,
+        DropProducer,
         DropReplica,
         ExchangeTables,
         Exists,

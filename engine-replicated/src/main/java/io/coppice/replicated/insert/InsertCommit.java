@@ -13,6 +13,8 @@ import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.producer.MarkChange;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.ReplicationQueue;
 import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.PartRegistry;
@@ -26,6 +28,7 @@ import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.QuorumEntry;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -33,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * The parts of one insert on their way through the coordinator, all in the same two round trips:
@@ -55,6 +59,7 @@ public final class InsertCommit {
   private final ReplicatedInsert asked;
   private final QuorumWait quorum;
   private final int schemaVersion;
+  private Optional<Marking> marking = Optional.empty();
   private int roundTrips;
 
   /**
@@ -67,6 +72,8 @@ public final class InsertCommit {
 
   /** The outcome of each part, and how often the coordinator was waited for, quorums apart. */
   public record Result(List<Outcome> outcomes, int roundTrips) {}
+
+  private record Marking(ProducerZnodes znodes, MarkChange change) {}
 
   private static final class Slice {
     final NewPart part;
@@ -131,6 +138,28 @@ public final class InsertCommit {
         slices.stream().map(slice -> new Outcome(slice.taken(), slice.known)).toList(), roundTrips);
   }
 
+  /**
+   * Commits parts that have no ids, and a producer's mark, in one transaction. No part is abandoned
+   * for lack of a quorum, because the mark says that its rows are there.
+   *
+   * @throws MarkChange.Overtaken if nothing was committed, because the mark has changed
+   */
+  public Result run(List<NewPart> parts, ProducerZnodes znodes, MarkChange change) {
+    marking = Optional.of(new Marking(znodes, change));
+    quorum.neverAbandon();
+    return run(parts);
+  }
+
+  /** Waits until the parts of an earlier insert have the quorum of this one, if it has one. */
+  public void awaitEarlier(Supplier<List<PartName>> parts) {
+    quorum.neverAbandon();
+    quorum.prepare();
+    if (quorum.required() > 0) {
+      parts.get().forEach(part -> quorum.expect(part, 0));
+      quorum.await();
+    }
+  }
+
   private void commit(List<Slice> slices) {
     for (int attempt = 0; slices.stream().anyMatch(Slice::open); attempt++) {
       if (attempt == Znodes.MOST_ATTEMPTS) {
@@ -165,6 +194,8 @@ public final class InsertCommit {
 
   private Void attempt(Tenure tenure, List<Slice> slices) throws IOException {
     replica.requireNotRestoredSince(schemaVersion);
+    Optional<ProducerZnodes.Step> step =
+        marking.map(one -> one.znodes().step(tenure, one.change()));
     Map<Slice, ReservedNumbers.Commit> commits = new LinkedHashMap<>();
     slices.forEach(
         slice -> commits.put(slice, tenure.reserved().begin(slice.part.like().partition())));
@@ -188,8 +219,8 @@ public final class InsertCommit {
         lock.ifPresent(
             one -> numbered.put(slice, new Numbered(one.number(), lock, commits.get(slice))));
       }
-      if (!numbered.isEmpty()) {
-        publish(tenure, numbered, locks);
+      if (step.isPresent() ? numbered.size() == slices.size() : !numbered.isEmpty()) {
+        publish(tenure, numbered, locks, step);
       }
     } finally {
       commits.values().forEach(ReservedNumbers.Commit::close);
@@ -199,7 +230,11 @@ public final class InsertCommit {
     return null;
   }
 
-  private void publish(Tenure tenure, Map<Slice, Numbered> numbered, BlockLocks locks)
+  private void publish(
+      Tenure tenure,
+      Map<Slice, Numbered> numbered,
+      BlockLocks locks,
+      Optional<ProducerZnodes.Step> step)
       throws IOException {
     List<Slice> slices = List.copyOf(numbered.keySet());
     List<PartName> names =
@@ -228,7 +263,10 @@ public final class InsertCommit {
         slice.placed = Optional.of(placed.get(i));
       }
       roundTrips++;
-      List<MultiResult> results = tenure.pipeline(transactions); // 1 RTT
+      List<MultiResult> results =
+          step.isPresent()
+              ? together(tenure, transactions, step.get(), names)
+              : tenure.pipeline(transactions); // 1 RTT
       List<PartRegistry.Placed> committed = new ArrayList<>();
       for (int i = 0; i < slices.size(); i++) {
         if (results.get(i) instanceof Committed) {
@@ -240,7 +278,7 @@ public final class InsertCommit {
       }
       replica.registry().accept(committed, Optional.empty());
       for (int i = 0; i < slices.size(); i++) {
-        if (Znodes.answered(results.get(i)) instanceof Refused refused) {
+        if (Znodes.answered(results.get(i)) instanceof Refused refused && refused.index() >= 0) {
           explain(slices.get(i).part, numbered.get(slices.get(i)), transactions.get(i), refused);
         }
       }
@@ -258,6 +296,34 @@ public final class InsertCommit {
         replica.registry().abandon(tenure, placed);
       }
     }
+  }
+
+  /**
+   * Sends the transactions of all parts as one, behind the change of a mark. A refusal has the
+   * index -1 for each part that is not its cause.
+   */
+  private static List<MultiResult> together(
+      Tenure tenure, List<List<Op>> transactions, ProducerZnodes.Step step, List<PartName> names) {
+    List<Op> ops = new ArrayList<>(step.ops(names));
+    int first = ops.size();
+    transactions.forEach(ops::addAll);
+    MultiResult result = tenure.pipeline(List.of(ops)).get(0);
+    if (!(result instanceof Refused refused)) {
+      if (result instanceof Committed) {
+        step.committed(names);
+      }
+      return Collections.nCopies(transactions.size(), result);
+    }
+    if (refused.index() < first) {
+      step.refused();
+    }
+    List<MultiResult> results = new ArrayList<>();
+    for (List<Op> own : transactions) {
+      int index = refused.index() - first;
+      results.add(new Refused(index >= 0 && index < own.size() ? index : -1, refused.reason()));
+      first += own.size();
+    }
+    return results;
   }
 
   private List<Op> transaction(NewPart part, PartName name, Numbered number) {

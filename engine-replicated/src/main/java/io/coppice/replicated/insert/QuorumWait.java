@@ -37,6 +37,7 @@ final class QuorumWait {
   private final long startedNanos;
   private final Map<PartName, Integer> expected = new TreeMap<>();
   private int required;
+  private boolean abandonable = true;
 
   QuorumWait(Tenures tenures, ReplicatedInsert asked) {
     this.tenures = tenures;
@@ -45,13 +46,18 @@ final class QuorumWait {
     this.startedNanos = replica.time().monotonicNanos();
   }
 
+  /** Makes it only wait: no znode says that a part lacks its quorum, so nobody gives it up. */
+  void neverAbandon() {
+    abandonable = false;
+  }
+
   private boolean wanted() {
     return asked.quorum() > 1 || asked.quorum() == ReplicatedInsert.MAJORITY;
   }
 
   /** Whether parts go one at a time; 18.16 knows no other way. */
   boolean inLine() {
-    return wanted() && (!asked.parallel() || replica.settings().classic());
+    return abandonable && wanted() && (!asked.parallel() || replica.settings().classic());
   }
 
   /** Replicas that must have a part; 0 if this one is enough. */
@@ -107,7 +113,7 @@ final class QuorumWait {
 
   /** What says that a part waits for its quorum. */
   Optional<Op> opening(PartName part) {
-    if (required == 0) {
+    if (required == 0 || !abandonable) {
       return Optional.empty();
     }
     String path =
@@ -169,7 +175,9 @@ final class QuorumWait {
                     Replica.partNames(Znodes.names(node)).stream()
                         .anyMatch(there -> there.covers(part)))
             .count();
-    if (holders == 0) {
+    if (holders == 0 && !abandonable) {
+      return true; // dropped, and no retry would store it again
+    } else if (holders == 0) {
       throw unknown(part, "was dropped meanwhile");
     }
     boolean excused = replica.loader() && replica.parts().covering(part).isEmpty();

@@ -3,6 +3,7 @@ package io.coppice.simulation.hunt;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.simulation.EarlierRelease;
 import io.coppice.simulation.SimBucket;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
@@ -78,7 +79,9 @@ final class Cast {
                 bucket
                     .map(one -> one.configure(name, config, (SimDisk) config.disk()))
                     .orElse(config)),
-        variant.sessions());
+        name.equals("r1") && plot.has(Feature.EARLIER_RELEASE)
+            ? session -> variant.sessions().apply(new EarlierRelease(session))
+            : variant.sessions());
   }
 
   private String settings(int replica) {

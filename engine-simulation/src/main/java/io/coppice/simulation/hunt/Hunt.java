@@ -148,7 +148,7 @@ public final class Hunt {
   List<Probe> neverHit() {
     return Stream.of(Probe.values())
         .filter(probe -> !probe.name().startsWith("SHARED_")) // they have their own scenario
-        .filter(probe -> probe != Probe.BACKLOG_SHORTENED) // so has this
+        .filter(probe -> probe != Probe.BACKLOG_SHORTENED && probe != Probe.PRODUCER_OVERTAKEN)
         .filter(probe -> seedsByProbe.getOrDefault(probe, 0L) == 0)
         .toList();
   }

@@ -51,6 +51,8 @@ record Plot(
     ODD_REPLICA(0.25),
     /** SYSTEM STOP and START. */
     STOPS(0.25),
+    /** The second replica is a model of release 60fa973e. */
+    EARLIER_RELEASE(0.1),
     /**
      * The first replica is a model of a ClickHouse server. Never drawn; see {@link #besideServer}.
      */

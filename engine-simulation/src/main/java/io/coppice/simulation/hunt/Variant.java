@@ -11,6 +11,8 @@ import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.znode.ReplicaMark;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -44,7 +46,11 @@ enum Variant {
   /** A restore does not record which parts it has added. */
   RESTORES_WITHOUT_IDS,
   /** A ClickHouse server is taken for a Coppice replica. */
-  OVERLOOKS_SERVERS;
+  OVERLOOKS_SERVERS,
+  /** A reserved block number is used although others have taken numbers since. */
+  RESERVES_UNCHECKED,
+  /** The log pointer passes open entries that have no znodes. */
+  POINTER_WITHOUT_QUEUE;
 
   private static final Predicate<List<Op>> COMMITS_PART =
       SimEnsemble.touching("/log/log-")
@@ -85,8 +91,13 @@ enum Variant {
       case UNLINKS_BEFORE_COMMIT -> Hasty::new;
       case NO_FENCE -> Unfenced::new;
       case OVERLOOKS_SERVERS -> Overlooking::new;
+      case RESERVES_UNCHECKED ->
+          session ->
+              omitting(session, op -> op.kind() == Op.Kind.DELETE && op.path().contains("/next-"));
+      case POINTER_WITHOUT_QUEUE -> Unqueued::new;
       case RESTORES_UNCLAIMED -> Usurping::new;
-      case RESTORES_WITHOUT_IDS -> Forgetful::new;
+      case RESTORES_WITHOUT_IDS ->
+          session -> omitting(session, op -> op.path().contains("/coppice_restore/parts/"));
     };
   }
 
@@ -244,17 +255,34 @@ enum Variant {
     }
   }
 
-  private static final class Forgetful extends ForwardingCoordinator {
-    Forgetful(Coordinator session) {
+  private static Coordinator omitting(Coordinator sound, Predicate<Op> which) {
+    return new ForwardingCoordinator(sound) {
+      @Override
+      public List<MultiResult> pipeline(List<List<Op>> transactions) {
+        return session.pipeline(transactions.stream().map(ops -> without(ops, which)).toList());
+      }
+    };
+  }
+
+  /** The entries of inserts are stored as entries that have nothing to do. */
+  private static final class Unqueued extends ForwardingCoordinator {
+    private static final String EMPTY = LogEntry.of(0, "", new Action.SyncPinnedPartUuids()).text();
+
+    Unqueued(Coordinator session) {
       super(session);
     }
 
     @Override
     public List<MultiResult> pipeline(List<List<Op>> transactions) {
       return session.pipeline(
-          transactions.stream()
-              .map(ops -> without(ops, op -> op.path().contains("/coppice_restore/parts/")))
-              .toList());
+          transactions.stream().map(ops -> ops.stream().map(Unqueued::emptied).toList()).toList());
+    }
+
+    private static Op emptied(Op op) {
+      return op.path().endsWith("/queue-")
+              && new String(op.data(), StandardCharsets.UTF_8).contains("\nget\n")
+          ? Op.create(op.kind(), op.path(), EMPTY)
+          : op;
     }
   }
 

@@ -1,0 +1,280 @@
+package io.coppice.engine;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.runtime.BatchCopy;
+import io.coppice.replicated.producer.Mark;
+import io.coppice.replicated.producer.MarkChange;
+import io.coppice.replicated.replica.Znodes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * The insert of an idempotent producer. Rows that a table has are left out before anything is
+ * written, and each table commits its parts together with its mark.
+ *
+ * <p>If an earlier attempt has reached some targets of views and not the others, the rows are cut
+ * at their marks. Each range is then an insert of its own into the tables that lack it.
+ *
+ * <p>A small insert keeps its rows. It trusts the marks that this engine remembers, and begins
+ * again if they were out of date. A large one reads the marks first. Confined to one thread.
+ */
+final class ProducerInsert implements StorageInsert {
+  private static final long MOST_KEPT_BYTES = 8 << 20;
+
+  private final InsertRoute route;
+  private final InsertSettings settings;
+  private final ProducerSequence sequence;
+  private final ProducerTree tree;
+  private final SequenceNumbers numbers;
+  private final BufferAllocator allocator;
+  private final List<Kept> kept = new ArrayList<>();
+  private final List<InsertResult> results = new ArrayList<>();
+  private long keptBytes;
+  private long addedRows;
+  private long committedRows;
+  private boolean streaming;
+  private boolean fresh;
+  private Optional<ProducerPosition> position = Optional.empty();
+  private Optional<Range> range = Optional.empty();
+
+  private record Kept(VectorSchemaRoot rows, SequenceNumbers.OfBatch numbers, boolean ends) {}
+
+  /** The inserts for the rows from one mark to the next. */
+  private static final class Range {
+    final FeedingInsert root;
+    final Map<ProducerTree, TableInsert> inserts = new HashMap<>();
+    long rowCount;
+
+    Range(FeedingInsert root) {
+      this.root = root;
+    }
+  }
+
+  ProducerInsert(InsertRoute route, InsertSettings settings, ProducerSequence sequence) {
+    this.route = route;
+    this.settings = settings;
+    this.sequence = sequence;
+    this.tree = ProducerTree.of(route);
+    this.numbers = new SequenceNumbers(sequence);
+    this.allocator = route.context().resources().allocator();
+    tree.requireSupported();
+    tree.tops().forEach(top -> TableRegistry.mergeTree(top.table()).inserts().admit(settings));
+  }
+
+  /** Gives a producer an epoch that no other writer has, and returns its mark. */
+  static ProducerMark open(InsertRoute route, String producer) throws IOException {
+    ProducerTree tree = ProducerTree.of(route);
+    tree.requireSupported();
+    for (int attempt = 1; ; attempt++) {
+      ProducerPosition position =
+          new ProducerPosition(tree, ProducerSequence.of(producer, 0, 0), true);
+      if (position.epoch() == Long.MAX_VALUE) {
+        throw EngineException.of(
+            ErrorCode.LIMIT_EXCEEDED, "producer '%s' has the highest epoch already", producer);
+      }
+      long epoch = Math.max(1, position.epoch() + 1);
+      try {
+        position.store(epoch);
+        return ProducerTree.published(producer, new Mark(epoch, position.first(), position.from()));
+      } catch (MarkChange.Overtaken e) {
+        if (attempt == Znodes.MOST_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** The numbers of the insert that follows this one. */
+  ProducerSequence following() {
+    return sequence.withFirst(numbers.next());
+  }
+
+  @Override
+  public void add(VectorSchemaRoot batch) throws IOException {
+    add(batch, true);
+  }
+
+  @Override
+  public void add(VectorSchemaRoot batch, boolean ends) throws IOException {
+    Cancellation.current().check();
+    if (batch.getRowCount() == 0) {
+      return;
+    }
+    SequenceNumbers.OfBatch own = numbers.of(batch);
+    addedRows += batch.getRowCount();
+    keptBytes += BatchCopy.sizeBytes(batch);
+    if (!streaming && keptBytes <= MOST_KEPT_BYTES) {
+      kept.add(new Kept(BatchCopy.of(batch, allocator), own, ends));
+      return;
+    }
+    if (!streaming) {
+      streaming = true;
+      fresh = true;
+      writeKept();
+      release();
+    }
+    write(new Kept(batch, own, ends));
+  }
+
+  private void writeKept() throws IOException {
+    for (Kept batch : kept) {
+      write(batch);
+    }
+  }
+
+  private void write(Kept batch) throws IOException {
+    int rows = batch.rows().getRowCount();
+    while (true) {
+      ProducerPosition at = position();
+      at.requireNotBeforeFirst(batch.numbers().first());
+      int from = batch.numbers().rowsBelow(at.from());
+      int to = batch.numbers().rowsBelow(at.until());
+      if (to - from == rows) {
+        range().root.add(batch.rows(), batch.ends());
+      } else if (to > from) {
+        try (VectorSchemaRoot some = BatchCopy.of(batch.rows(), from, to - from, allocator)) {
+          range().root.add(some, batch.ends());
+        }
+      }
+      range.ifPresent(open -> open.rowCount += to - from);
+      if (to == rows) {
+        return;
+      }
+      commit(at.until());
+    }
+  }
+
+  private ProducerPosition position() throws IOException {
+    while (position.isEmpty()) {
+      ProducerPosition read = new ProducerPosition(tree, sequence, fresh);
+      read.requireInOrder();
+      if (read.needsStart()) {
+        read.store(sequence.epoch());
+        fresh = true;
+      } else {
+        read.awaitRepeated(settings);
+        position = Optional.of(read);
+      }
+    }
+    return position.get();
+  }
+
+  private Range range() throws IOException {
+    if (range.isEmpty()) {
+      range = Optional.of(new Range(route.begin(settings)));
+      attach(tree, range.get().root);
+    }
+    return range.get();
+  }
+
+  /** Every table that lacks the rows gets an insert, so that its mark moves even without any. */
+  private void attach(ProducerTree node, FeedingInsert insert) throws IOException {
+    insert.withoutDeduplication();
+    if (insert instanceof TableInsert parts) {
+      range.orElseThrow().inserts.put(node, parts);
+    }
+    if (insert.views().isEmpty()) {
+      return;
+    }
+    for (ProducerTree target : node.targets()) {
+      Optional<FeedingInsert> fed =
+          insert.views().get().lead(target.view().orElseThrow(), !position().isAhead(target));
+      if (fed.isPresent()) {
+        attach(target, fed.get());
+      }
+    }
+  }
+
+  /** Commits the rows below a number, and forgets the marks that were read. */
+  private void commit(long next) throws IOException {
+    ProducerPosition at = position();
+    Range open = range();
+    open.inserts.forEach(
+        (node, insert) -> insert.advancing(at.change(node, sequence.epoch(), next)));
+    open.root.prepare();
+    results.add(open.root.commit());
+    committedRows += open.rowCount;
+    abandonRange();
+  }
+
+  private void abandonRange() throws IOException {
+    Optional<Range> open = range;
+    range = Optional.empty();
+    position = Optional.empty();
+    fresh = true;
+    if (open.isPresent()) {
+      open.get().root.close();
+    }
+  }
+
+  @Override
+  public InsertResult finish() throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        writeKept();
+        commitRest();
+        break;
+      } catch (MarkChange.Overtaken e) {
+        if (streaming || attempt == Znodes.MOST_ATTEMPTS) {
+          throw e;
+        }
+        abandonRange();
+      }
+    }
+    return new InsertResult(
+        results.stream().mapToLong(InsertResult::rows).sum(),
+        results.stream().flatMap(result -> result.parts().stream()).toList(),
+        results.stream().mapToLong(InsertResult::sizeBytes).sum(),
+        addedRows - committedRows,
+        results.stream().mapToInt(InsertResult::roundTrips).sum());
+  }
+
+  private void commitRest() throws IOException {
+    fresh |= addedRows == 0; // no commit would notice that the writer is fenced
+    while (position().until() < numbers.next()) {
+      commit(position().until());
+    }
+    if (position().from() < numbers.next()) {
+      commit(numbers.next());
+    } else {
+      position().store(sequence.epoch());
+    }
+  }
+
+  @Override
+  public StorageInsert ofColumns(List<String> given) {
+    return this;
+  }
+
+  @Override
+  public StorageInsert withToken(String text) {
+    throw new EngineException(
+        ErrorCode.BAD_ARGUMENTS,
+        "a producer's rows are known by their sequence numbers; leave out the deduplication token");
+  }
+
+  /** The sequence numbers count in any case. */
+  @Override
+  public StorageInsert withoutDeduplication() {
+    return this;
+  }
+
+  private void release() {
+    kept.forEach(batch -> batch.rows().close());
+    kept.clear();
+  }
+
+  @Override
+  public void close() throws IOException {
+    release();
+    abandonRange();
+  }
+}
