@@ -11,10 +11,12 @@ import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Makes an engine a host for {@code ON CLUSTER} statements: its sessions can submit them, and it
- * runs those that name it. The engine needs ZooKeeper and its clusters.
+ * runs those that name it, and the logs of its Replicated databases. The engine needs ZooKeeper and
+ * its clusters.
  *
  * <pre>{@code
  * ClusterDdl.start(engine, DdlConfig.of("host1", 9000));
@@ -53,6 +55,11 @@ public final class ClusterDdl {
     if (statement instanceof Backup backup) {
       template.join(backup);
       return;
+    }
+    Optional<String> replicated =
+        template.engine().ddl().databases().statements().databaseOf(statement, database);
+    if (replicated.isPresent()) {
+      throw DatabaseStatements.onCluster(replicated.get());
     }
     // The query of CREATE TABLE AS SELECT is resolved in the database of the new table.
     Session session =

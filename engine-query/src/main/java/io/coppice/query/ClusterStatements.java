@@ -24,26 +24,17 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The initiator's side of ON CLUSTER: checks a statement, queues it and waits for its hosts. */
 final class ClusterStatements {
   /** The SYSTEM command that waits again for an entry. */
   private static final String WAIT = "WAIT DDL";
-
-  private static final Duration FOR_EVER = Duration.ofDays(36_500);
-
-  /** Settings about the initiator's own waiting, or that ClickHouse does not know. */
-  private static final Pattern NOT_FORWARDED =
-      Pattern.compile(
-          "distributed_ddl_.*|coppice_.*|max_execution_time|insert_deduplication_version");
 
   private final Context context;
   private final Map<String, Literal> settings;
@@ -54,9 +45,7 @@ final class ClusterStatements {
     this.context = context;
     this.settings = context.settings();
     this.output = DdlOutput.of(settings);
-    long seconds = ClusterKeys.DISTRIBUTED_DDL_TASK_TIMEOUT.in(settings);
-    this.timeout =
-        seconds < 0 || seconds > FOR_EVER.toSeconds() ? FOR_EVER : Duration.ofSeconds(seconds);
+    this.timeout = DdlOutput.timeout(settings);
   }
 
   private DdlNode node() {
@@ -137,7 +126,7 @@ final class ClusterStatements {
 
   private List<HostResult> tryOn(List<HostId> hosts, String name) {
     try {
-      Duration limit = timeout.isZero() ? FOR_EVER : timeout;
+      Duration limit = timeout.isZero() ? DdlOutput.FOR_EVER : timeout;
       List<HostResult> results = node().await(name, hosts, limit, false, this::note);
       DdlOutput.THROW.check(name, results, limit);
       return results;
@@ -147,8 +136,7 @@ final class ClusterStatements {
   }
 
   private String submit(DdlNode node, int version, String query, List<HostId> hosts) {
-    Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
-    forwarded.keySet().removeIf(name -> NOT_FORWARDED.matcher(name).matches());
+    Map<String, Literal> forwarded = DdlEntry.forwarded(settings);
     if (version == 1 && forwarded.containsKey(Settings.TIMEZONE)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
@@ -185,13 +173,7 @@ final class ClusterStatements {
         && !create.attach()
         && create.uuid().isEmpty()
         && version >= 3) {
-      return new CreateDatabase(
-          false,
-          create.ifNotExists(),
-          create.database(),
-          Optional.of(uuid().toString()),
-          create.engine(),
-          create.comment());
+      return create.named(create.database(), Optional.of(databaseUuid(create, cluster).toString()));
     }
     if (!(statement instanceof CreateTable create) || create.attach()) {
       return statement;
@@ -225,6 +207,11 @@ final class ClusterStatements {
                 named.from(
                     Optional.of(view.withInnerUuidOf(UUID.fromString(named.uuid().orElseThrow())))))
         .orElse(named);
+  }
+
+  /** A Replicated database whose path has its UUID must get that of its replicas on a new host. */
+  private UUID databaseUuid(CreateDatabase create, Cluster cluster) {
+    return new ExistingUuids(context).of(create, cluster).orElseGet(this::uuid);
   }
 
   /** Hosts with a {@code default_database} resolve names themselves. */

@@ -39,6 +39,15 @@ enum DdlOutput {
 
   private static final int MOST_NAMED_HOSTS = 50;
 
+  /** Stands for a wait without limit. */
+  static final Duration FOR_EVER = Duration.ofDays(36_500);
+
+  /** How long the initiator waits: {@code distributed_ddl_task_timeout}. */
+  static Duration timeout(Map<String, Literal> settings) {
+    long seconds = ClusterKeys.DISTRIBUTED_DDL_TASK_TIMEOUT.in(settings);
+    return seconds < 0 || seconds > FOR_EVER.toSeconds() ? FOR_EVER : Duration.ofSeconds(seconds);
+  }
+
   static DdlOutput of(Map<String, Literal> settings) {
     return valueOf(ClusterKeys.DISTRIBUTED_DDL_OUTPUT_MODE.in(settings).toUpperCase(Locale.ROOT));
   }
@@ -54,6 +63,11 @@ enum DdlOutput {
 
   /** Throws the first host's error, or TIMEOUT_EXCEEDED, if this mode does. */
   void check(String entry, List<HostResult> results, Duration timeout) {
+    check(entry, results, timeout, "SYSTEM WAIT DDL '" + entry + "' waits again");
+  }
+
+  /** The same, with another way to wait again. */
+  void check(String entry, List<HostResult> results, Duration timeout, String again) {
     for (HostResult result : results) {
       HostStatus status = result.status().orElse(new HostStatus(0, ""));
       if (status.code() != 0 && this != NEVER_THROW) {
@@ -70,13 +84,13 @@ enum DdlOutput {
     if (unfinished > 0 && !allowsTimeout()) {
       throw EngineException.of(
           ErrorCode.TIMEOUT_EXCEEDED,
-          "%s is not finished on %d of %d hosts after distributed_ddl_task_timeout = %d s: %s. Nothing is cancelled, and they run it in the background; SYSTEM WAIT DDL '%s' waits again",
+          "%s is not finished on %d of %d hosts after distributed_ddl_task_timeout = %d s: %s. Nothing is cancelled, and they run it in the background; %s",
           entry,
           unfinished,
           results.size(),
           timeout.toSeconds(),
           states(results),
-          entry);
+          again);
     }
   }
 
@@ -121,6 +135,40 @@ enum DdlOutput {
       }
       ((UInt8Vector) vectors.get(4)).setSafe(row, result.remaining());
       ((UInt8Vector) vectors.get(5)).setSafe(row, result.running());
+    }
+    vectors.forEach(vector -> vector.setValueCount(results.size()));
+    return Optional.of(new FixedRows(columns, vectors, results.size()));
+  }
+
+  /** A row for each replica of a Replicated database. */
+  Optional<Rows> rowsOfReplicas(List<HostResult> results, BufferAllocator allocator) {
+    if (name().startsWith("NONE")) {
+      return Optional.empty();
+    }
+    List<OutputColumn> columns =
+        List.of(
+            column("shard", "String"),
+            column("replica", "String"),
+            column("status", "String"),
+            column("num_hosts_remaining", "UInt64"),
+            column("num_hosts_active", "UInt64"));
+    List<FieldVector> vectors = Batches.vectors(columns, allocator);
+    for (int row = 0; row < results.size(); row++) {
+      HostResult result = results.get(row);
+      String name = result.host().name();
+      List<String> texts =
+          List.of(
+              name.substring(0, Math.max(0, name.indexOf('|'))),
+              name.substring(name.indexOf('|') + 1),
+              result
+                  .status()
+                  .map(status -> status.code() == 0 ? "OK" : "FAILED")
+                  .orElse(result.inactive() ? "UNFINISHED" : "IN_PROGRESS"));
+      for (int column = 0; column < texts.size(); column++) {
+        ((VarCharVector) vectors.get(column)).setSafe(row, ByteText.bytes(texts.get(column)));
+      }
+      ((UInt8Vector) vectors.get(3)).setSafe(row, result.remaining());
+      ((UInt8Vector) vectors.get(4)).setSafe(row, result.running());
     }
     vectors.forEach(vector -> vector.setValueCount(results.size()));
     return Optional.of(new FixedRows(columns, vectors, results.size()));

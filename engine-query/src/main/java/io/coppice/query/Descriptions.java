@@ -146,7 +146,15 @@ final class Descriptions {
                     "CREATE DATABASE "
                         + Identifiers.backQuoteIfNeeded(database)
                         + "\nENGINE = "
-                        + (database.equals(SystemTables.DATABASE) ? "Memory" : "Atomic")
+                        + (database.equals(SystemTables.DATABASE)
+                            ? "Memory"
+                            : context
+                                .engine()
+                                .ddl()
+                                .databases()
+                                .find(database)
+                                .map(one -> one.engineText("\n"))
+                                .orElse("Atomic"))
                         + comment)),
             context.allocator());
       }

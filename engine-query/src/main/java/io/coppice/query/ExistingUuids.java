@@ -4,9 +4,11 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Storage;
+import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
@@ -22,7 +24,7 @@ import java.util.UUID;
  */
 final class ExistingUuids {
   private static final String ASK =
-      "SELECT toString(uuid) FROM clusterAllReplicas(%s, system.tables) WHERE database = %s AND name = %s"
+      "SELECT toString(uuid) FROM clusterAllReplicas(%s, system.%s) WHERE %s"
           + " AND engine != '' SETTINGS skip_unavailable_shards = 1, connections_with_failover_max_tries = 1,"
           + " handshake_timeout_ms = 4000, log_queries = 0, max_execution_time = 15";
 
@@ -85,7 +87,14 @@ final class ExistingUuids {
     if (!mayMatter || create.orReplace() || create.database().isEmpty()) {
       return Optional.empty();
     }
-    List<String> found = ask(create.name(), cluster);
+    List<String> found =
+        ask(
+            cluster,
+            "tables",
+            "database = %s AND name = %s"
+                .formatted(
+                    Identifiers.quoteString(create.database().get()),
+                    Identifiers.quoteString(create.table())));
     List<String> distinct = found.stream().distinct().toList();
     long hosts = cluster.shards().stream().mapToLong(shard -> shard.replicas().size()).sum();
     if (distinct.size() > 1 && found.size() < hosts && create.engine().isPresent()) {
@@ -99,15 +108,29 @@ final class ExistingUuids {
     return distinct.stream().map(UUID::fromString).findFirst().or(() -> local(create.name()));
   }
 
-  private List<String> ask(TableName name, Cluster cluster) {
+  /** The UUID of a Replicated database on the hosts of a cluster, if its path may depend on it. */
+  Optional<UUID> of(CreateDatabase create, Cluster cluster) {
+    return create.engine().filter(ExistingUuids::pathHasUuid).isEmpty()
+        ? Optional.empty()
+        : ask(cluster, "databases", "name = " + Identifiers.quoteString(create.database())).stream()
+            .map(UUID::fromString)
+            .findFirst()
+            .or(
+                () ->
+                    context
+                        .engine()
+                        .ddl()
+                        .databases()
+                        .find(create.database())
+                        .map(DatabaseEntry::uuid));
+  }
+
+  private List<String> ask(Cluster cluster, String table, String condition) {
     try {
       return new Session(context.engine())
           .query(
               String.class,
-              ASK.formatted(
-                  Identifiers.quoteString(cluster.name()),
-                  Identifiers.quoteString(name.database().orElseThrow()),
-                  Identifiers.quoteString(name.table())));
+              ASK.formatted(Identifiers.quoteString(cluster.name()), table, condition));
     } catch (EngineException | IOException e) {
       context.read().refuseIfCancelled();
       context

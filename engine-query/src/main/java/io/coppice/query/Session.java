@@ -457,7 +457,10 @@ public final class Session {
           || statement instanceof Insert insert && insert.infile().isPresent()) {
         context.requireFiles();
       }
-      Optional<Rows> rows = rows(statement, context);
+      DatabaseStatements databases = new DatabaseStatements(context);
+      Statement own = databases.withoutOwnCluster(statement);
+      boolean logged = databases.logs(own);
+      Optional<Rows> rows = logged ? databases.run(own) : rows(own, context);
       if (rows.isPresent()) {
         if (statement instanceof Query query && query.outfile().isPresent()) {
           return QueryResult.written(new OutputFiles(context).write(query, rows.get()));
@@ -468,9 +471,9 @@ public final class Session {
         handedOver = true;
         return QueryResult.of(rows.get(), context, statement.format());
       }
-      return ClusterStatements.runs(statement)
+      return logged || ClusterStatements.runs(own)
           ? QueryResult.written(0)
-          : change(statement, data, context);
+          : change(own, data, context);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the statement");
     } finally {
@@ -569,7 +572,8 @@ public final class Session {
       settings = Inserts.settingsAfter(settings);
       return QueryResult.inserted(inserted);
     }
-    if (new ReplicaCommands(context).run(statement)) {
+    if (new ReplicaCommands(context).run(statement)
+        || new DatabaseStatements(context).command(statement)) {
       return QueryResult.written(0);
     }
     if (statement instanceof SystemCommand system) {

@@ -21,12 +21,18 @@ record DatabaseChanges(
 
   void create(CreateDatabase create) {
     String engine = create.engine().map(e -> e.name()).orElse("Atomic");
-    if (!engine.equals("Atomic")) {
+    if (!engine.matches("Atomic|Replicated")) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_DATABASE_ENGINE,
-          "database %s: engine %s is not supported, only Atomic",
+          "database %s: engine %s is not supported, only Atomic and Replicated",
           create.database(),
           engine);
+    }
+    if (engine.equals("Atomic") && !create.settings().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "database %s: engine Atomic takes no SETTINGS",
+          create.database());
     }
     if (create.attach()) {
       detaching.await(TableRegistry.in(create.database()));
@@ -46,7 +52,7 @@ record DatabaseChanges(
             catalog.attachDatabase(create);
             open.openTables(catalog.requireDatabase(create.database()));
           } else {
-            catalog.createDatabase(create);
+            open.openTables(catalog.createDatabase(create));
           }
         });
   }
@@ -87,7 +93,12 @@ record DatabaseChanges(
     lock.change(
         "rename database " + from,
         () -> {
-          catalog.requireDatabase(from);
+          if (catalog.requireDatabase(from).replicated()) {
+            throw EngineException.of(
+                ErrorCode.NOT_IMPLEMENTED,
+                "can't rename the Replicated database %s: the definitions that its replicas share name it",
+                from);
+          }
           if (catalog.database(to).isPresent()) {
             throw EngineException.of(
                 ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", to);

@@ -24,14 +24,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
  * Connects an engine to the queue of ON CLUSTER statements. Programs start it with {@code
  * io.coppice.query.ClusterDdl}, which supplies the SQL. Internal. Thread-safe.
  */
 public final class DdlQueue {
+  /** So many Replicated databases run an entry at a time. */
+  private static final int DATABASE_THREADS = 32;
+
   private final Engine engine;
   private final EngineResources resources;
+  private final ReplicatedDatabases databases;
   private final AtomicBoolean started = new AtomicBoolean();
   private final AtomicReference<Running> running = new AtomicReference<>();
 
@@ -42,7 +47,8 @@ public final class DdlQueue {
 
   private record Running(DdlNode node, Optional<ThreadScheduler> threads) {}
 
-  DdlQueue(Engine engine, EngineResources resources) {
+  DdlQueue(Engine engine, EngineResources resources, Supplier<TableRegistry> registry) {
+    this.databases = new ReplicatedDatabases(engine, resources, registry);
     this.engine = engine;
     this.resources = resources;
   }
@@ -68,6 +74,8 @@ public final class DdlQueue {
                     Map.of(
                         Scheduler.Lane.COORDINATION,
                         new ThreadScheduler.Threads("coppice-ddl-queue", 2),
+                        Scheduler.Lane.FETCH,
+                        new ThreadScheduler.Threads("coppice-database", DATABASE_THREADS),
                         Scheduler.Lane.MERGE,
                         new ThreadScheduler.Threads(
                             "coppice-ddl", config.poolSize() + DdlNode.EXTRA_SLOTS))));
@@ -81,6 +89,7 @@ public final class DdlQueue {
               resources.disk(),
               resources.config().uuids(),
               new Host(executor));
+      databases.start(node, new Host(executor)); // an entry may need the cluster of one
       node.start();
       running.set(new Running(node, threads));
     } catch (IOException e) {
@@ -88,10 +97,16 @@ public final class DdlQueue {
           ErrorCode.CANNOT_OPEN_FILE, "can't start the DDL worker: " + IoFailures.describe(e), e);
     } finally {
       if (running.get() == null) {
+        databases.stop();
         threads.ifPresent(ThreadScheduler::close);
         started.set(false);
       }
     }
+  }
+
+  /** The engine's Replicated databases. */
+  public ReplicatedDatabases databases() {
+    return databases;
   }
 
   /** This engine in the queue; empty unless the worker runs. */
@@ -115,6 +130,7 @@ public final class DdlQueue {
     if (was != null) {
       try {
         was.node().stop();
+        databases.stop();
       } finally {
         was.threads().ifPresent(ThreadScheduler::close);
         started.set(false);

@@ -55,8 +55,12 @@ final class DistributedFactory implements StorageFactory {
           TableDefinition.of(
               DistributedDefinition.asMergeTree(complete).with(settings), Profile.MODERN));
       definition.checkKey();
-      refuseLoop(
-          name, definition, context.resources().distribution().cluster(definition.cluster()));
+      // A database that is being restored is no cluster yet.
+      if (!allowing.containsKey(MergeTreeFactory.RESTORED)
+          || !name.database().equals(Optional.of(definition.cluster()))) {
+        refuseLoop(
+            name, definition, context.resources().distribution().cluster(definition.cluster()));
+      }
     }
     return complete;
   }

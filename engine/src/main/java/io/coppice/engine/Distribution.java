@@ -104,6 +104,11 @@ public final class Distribution {
     return new Clusters(all);
   }
 
+  /** The clusters of the configuration alone. */
+  public Clusters configured() {
+    return configured;
+  }
+
   /**
    * Replaces the configured clusters. Running statements keep the cluster that they began with.
    * Later statements, and the files in spools, go to the new one.

@@ -20,12 +20,19 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.Detach;
+import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Rename;
+import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.UndropTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.merge.select.MergePool;
 import io.coppice.parts.write.Workers;
@@ -102,7 +109,7 @@ public final class Engine implements AutoCloseable {
     this.config = config;
     this.openedNanos = config.time().monotonicNanos();
     resources = new EngineResources(config, this::registry);
-    ddl = new DdlQueue(this, resources);
+    ddl = new DdlQueue(this, resources, this::registry);
     boolean opened = false;
     // Finishing what a crash has interrupted can need room.
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
@@ -473,7 +480,7 @@ public final class Engine implements AutoCloseable {
    */
   public void createDatabase(CreateDatabase create) {
     refuseIfReadOnly("create database " + create.database());
-    registry.databases().create(create);
+    ddl.databases().create(create);
   }
 
   /**
@@ -483,14 +490,24 @@ public final class Engine implements AutoCloseable {
    */
   public void detachDatabase(String name, boolean ifExists) {
     refuseIfReadOnly("detach database " + name);
-    waiting.change(TableRegistry.in(name), () -> registry.databases().detach(name, ifExists));
+    ddl.databases()
+        .detach(
+            name,
+            () ->
+                waiting.change(
+                    TableRegistry.in(name), () -> registry.databases().detach(name, ifExists)));
   }
 
   /** Drops a database with all its tables; fine if it is absent and {@code ifExists} says so. */
   public void dropDatabase(String name, boolean ifExists) {
     refuseIfReadOnly("drop database " + name);
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
-      waiting.drop(TableRegistry.in(name), () -> registry.databases().drop(name, ifExists));
+      ddl.databases()
+          .drop(
+              name,
+              () ->
+                  waiting.drop(
+                      TableRegistry.in(name), () -> registry.databases().drop(name, ifExists)));
     }
   }
 
@@ -556,7 +573,14 @@ public final class Engine implements AutoCloseable {
 
   private ManagedStorage created(CreateTable create, Map<String, Literal> allowing) {
     refuseIfReadOnly("create table " + inDefault(create.name()).text());
-    return new TableCreation(registry, waiting).create(create, allowing);
+    return logged(create, allowing)
+        ? registry.storage(create.name())
+        : new TableCreation(registry, waiting).create(create, allowing);
+  }
+
+  /** Runs a statement through the log of a Replicated database, if it belongs there. */
+  private boolean logged(Statement statement, Map<String, Literal> settings) {
+    return ddl.databases().statements().run(statement, settings);
   }
 
   /**
@@ -603,7 +627,9 @@ public final class Engine implements AutoCloseable {
   /** Brings back the last table of a name that was dropped and kept, or the one with a UUID. */
   public void undropTable(TableName name, Optional<String> uuid) {
     refuseIfReadOnly("undrop table " + inDefault(name).text());
-    registry.dropped().undrop(inDefault(name), uuid);
+    if (!logged(new UndropTable(name, uuid), Map.of())) {
+      registry.dropped().undrop(inDefault(name), uuid);
+    }
   }
 
   /**
@@ -617,6 +643,9 @@ public final class Engine implements AutoCloseable {
     String what =
         "drop table " + full.stream().map(TableName::text).collect(Collectors.joining(", "));
     refuseIfReadOnly(what);
+    if (logged(new Drop(false, full, ifExists, ifEmpty, true), Map.of())) {
+      return;
+    }
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
       if (ifEmpty || keep) {
         waiting.flush(full::contains);
@@ -652,6 +681,9 @@ public final class Engine implements AutoCloseable {
    */
   public void detachTable(TableName name, boolean ifExists, boolean permanently) {
     refuseIfReadOnly("detach table " + inDefault(name).text());
+    if (logged(new Detach(false, name, ifExists, permanently, false), Map.of())) {
+      return;
+    }
     waiting.change(
         inDefault(name)::equals, () -> registry.drops().detach(name, ifExists, permanently));
   }
@@ -659,13 +691,14 @@ public final class Engine implements AutoCloseable {
   /** Brings a detached table of any engine back. */
   public Storage attachStorage(TableName name, boolean ifNotExists) {
     refuseIfReadOnly("attach table " + inDefault(name).text());
-    return registry.drops().attach(name, ifNotExists);
+    return logged(new AttachTable(name, ifNotExists, Optional.empty()), Map.of())
+        ? registry.storage(name)
+        : registry.drops().attach(name, ifNotExists);
   }
 
   /** Brings a detached MergeTree table back. */
   public Table attachTable(TableName name, boolean ifNotExists) {
-    refuseIfReadOnly("attach table " + inDefault(name).text());
-    return table(registry.drops().attach(name, ifNotExists));
+    return table((ManagedStorage) attachStorage(name, ifNotExists));
   }
 
   /** Gives a table another name, in this database or another. */
@@ -682,7 +715,7 @@ public final class Engine implements AutoCloseable {
                 pair ->
                     new Rename.Pair(inDefault(pair.from()), inDefault(pair.to()), pair.ifExists()))
             .toList();
-    if (!full.isEmpty()) {
+    if (!full.isEmpty() && !logged(new Rename(false, full), Map.of())) {
       rename(
           name ->
               full.stream().anyMatch(pair -> pair.from().equals(name) || pair.to().equals(name)),
@@ -695,7 +728,9 @@ public final class Engine implements AutoCloseable {
     TableName a = inDefault(first);
     TableName b = inDefault(second);
     refuseIfReadOnly("rename tables");
-    rename(List.of(a, b)::contains, () -> registry.renames().exchange(a, b));
+    if (!logged(new ExchangeTables(a, b), Map.of())) {
+      rename(List.of(a, b)::contains, () -> registry.renames().exchange(a, b));
+    }
   }
 
   private void rename(Predicate<TableName> names, Runnable statement) {
@@ -716,6 +751,9 @@ public final class Engine implements AutoCloseable {
 
   /** Deletes all rows of a table; {@code alter_sync} says which replicas are waited for. */
   public void truncateTable(TableName name, boolean ifExists, Map<String, Literal> settings) {
+    if (logged(new TruncateTable(name, ifExists, false, Map.of()), settings)) {
+      return;
+    }
     if (registry.find(name).isEmpty()) {
       registry.drops().requireKnown("truncate table " + inDefault(name).text(), name, ifExists);
       return;
@@ -787,7 +825,9 @@ public final class Engine implements AutoCloseable {
    *     then. NOT_IMPLEMENTED for commands that are not supported
    */
   public void alterTable(Alter alter) {
-    write("alter table", alter.table(), table -> waiting.alter(table, alter));
+    if (!logged(alter, Map.of())) {
+      write("alter table", alter.table(), table -> waiting.alter(table, alter));
+    }
   }
 
   /** Changes a table as the text of an ALTER TABLE says. */
@@ -806,7 +846,9 @@ public final class Engine implements AutoCloseable {
    *     then
    */
   public void deleteRows(DeleteRows delete) {
-    write("delete from table", delete.table(), table -> table.deleteRows(delete));
+    if (!logged(delete, Map.of())) {
+      write("delete from table", delete.table(), table -> table.deleteRows(delete));
+    }
   }
 
   /**
@@ -817,7 +859,9 @@ public final class Engine implements AutoCloseable {
    *     then
    */
   public void updateRows(UpdateRows update) {
-    write("update table", update.table(), table -> table.updateRows(update));
+    if (!logged(update, Map.of())) {
+      write("update table", update.table(), table -> table.updateRows(update));
+    }
   }
 
   private interface Write {

@@ -108,7 +108,7 @@ final class EngineBackupHost implements BackupHost {
 
   @Override
   public BackupSource source() {
-    return new TableBackups(registry, resources, scheduler());
+    return new TableBackups(registry, engine.ddl().databases(), resources, scheduler());
   }
 
   @Override

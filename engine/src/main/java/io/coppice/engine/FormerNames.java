@@ -40,28 +40,34 @@ record FormerNames(Optional<String> label, Map<TableName, List<TableName>> table
     if (!directory.exists(FILE)) {
       return NONE;
     }
-    List<String> lines =
-        new String(directory.readAll(FILE, LIMIT_BYTES), StandardCharsets.UTF_8).lines().toList();
+    return parse(
+        new String(directory.readAll(FILE, LIMIT_BYTES), StandardCharsets.UTF_8),
+        directory.describe(FILE));
+  }
+
+  /** The names in the text of their file, which is at a place. */
+  static FormerNames parse(String text, String place) {
+    List<String> lines = text.lines().toList();
     if (lines.size() < 2 || !lines.get(0).equals(HEAD)) {
-      throw damaged(directory);
+      throw damaged(place);
     }
     Map<TableName, List<TableName>> tables = new LinkedHashMap<>();
     for (String line : lines.subList(2, lines.size())) {
       String[] names = line.split("\t", -1);
       if (names.length < 2) {
-        throw damaged(directory);
+        throw damaged(place);
       }
       tables.put(
           Parser.tableName(names[0]), Stream.of(names).skip(1).map(Parser::tableName).toList());
     }
-    return new FormerNames(Optional.of(lines.get(1)).filter(text -> !text.isEmpty()), tables);
+    return new FormerNames(Optional.of(lines.get(1)).filter(label -> !label.isEmpty()), tables);
   }
 
-  private static EngineException damaged(Disk directory) {
+  private static EngineException damaged(String place) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
         "%s is not a list of names in format version 1; if it is deleted, the view keeps the tables that it names now",
-        directory.describe(FILE));
+        place);
   }
 
   /** The file's content by its name. */
@@ -78,5 +84,10 @@ record FormerNames(Optional<String> label, Map<TableName, List<TableName>> table
 
   String labelOf(TableName view) {
     return label.orElseGet(view::text);
+  }
+
+  /** The text that a Replicated database stores; empty if there is nothing to remember. */
+  String stored() {
+    return equals(NONE) ? "" : file().get(FILE);
   }
 }

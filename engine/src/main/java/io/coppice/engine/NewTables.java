@@ -50,6 +50,7 @@ record NewTables(
    */
   Optional<List<TableEntry>> registered(CreateTable create, Map<String, Literal> allowing) {
     TableName name = TableRegistry.inDefault(create.name());
+    LoggedStatements.requireLogged(registry, name);
     Optional<TableEntry> planned =
         lock.changed(
             "create table " + name.text(),
@@ -73,6 +74,28 @@ record NewTables(
                         registry.factory(entry.create()).register(entry, context),
                         false))
             .toList());
+  }
+
+  /** Adds registered tables in one change of the catalog. Their names are free. */
+  void createAll(List<TableEntry> entries) {
+    lock.change(
+        "create " + entries.size() + " tables",
+        () -> {
+          List<ManagedStorage> made = new ArrayList<>();
+          try {
+            for (TableEntry entry : entries) {
+              catalog.requireNotUnserved(entry.name());
+              catalog.prepareTable(entry.uuid(), true); // a crash may have left it
+              made.add(open.opened(entry));
+            }
+            catalog.change(List.of(), entries);
+          } catch (Throwable e) {
+            made.forEach(table -> open.detach(table, "could not be created"));
+            throw e;
+          }
+          serveInstead(made, List.of());
+          made.forEach(ManagedStorage::start);
+        });
   }
 
   /**

@@ -126,6 +126,7 @@ final class OpenTables {
   }
 
   void openTables(DatabaseEntry database) {
+    context.resources().replication().ifPresent(shared -> shared.nameReplica(database));
     for (TableEntry entry : catalog.tables(database.name())) {
       if (!entry.detached()) {
         openTable(entry);

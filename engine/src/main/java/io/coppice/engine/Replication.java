@@ -7,6 +7,10 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.CallLog;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Ensemble;
+import io.coppice.distributed.ddl.DatabaseNodes;
+import io.coppice.distributed.ddl.DatabaseReplica;
+import io.coppice.distributed.ddl.DatabaseSettings;
+import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.runtime.ThreadScheduler;
 import io.coppice.language.expression.Expression;
@@ -31,13 +35,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** What the replicated tables of an engine share: ensembles, macros, threads. Thread-safe. */
 public final class Replication {
   static final String ENGINE_PREFIX = "Replicated";
 
-  private static final String DEFAULT_PATH = "/clickhouse/tables/{uuid}/{shard}";
+  static final String DEFAULT_PATH = "/clickhouse/tables/{uuid}/{shard}";
   private static final int COORDINATION_THREADS = 8;
   private static final int FETCH_THREADS = 8;
 
@@ -47,6 +52,10 @@ public final class Replication {
   private final ReplicationConfig config;
   private final Profile profile;
   private final Map<String, CallLog> ensembles = new TreeMap<>();
+
+  /** By database. They outlast a DROP, because its tables leave ZooKeeper afterwards. */
+  private final Map<String, Map<String, String>> databaseMacros = new ConcurrentHashMap<>();
+
   private final Optional<ThreadScheduler> threads;
   private final Replica.Services services;
 
@@ -178,8 +187,106 @@ public final class Replication {
                 table.name().database().orElseThrow(),
                 "table",
                 table.name().table()));
+    macros.putAll(databaseMacros.getOrDefault(table.name().database().orElseThrow(), Map.of()));
     macros.putAll(config.macros());
     return Macros.expand(text.value(), macros);
+  }
+
+  /**
+   * The replica that a Replicated database is.
+   *
+   * @throws EngineException BAD_ARGUMENTS, NO_ELEMENTS_IN_CONFIG, or the error of a setting
+   */
+  DatabaseReplica.Identity identity(DatabaseEntry database) {
+    Map<String, String> macros =
+        new TreeMap<>(Map.of("uuid", database.uuid().toString(), "database", database.name()));
+    macros.putAll(config.macros());
+    List<String> arguments =
+        database.engine().arguments().stream()
+            .map(
+                one ->
+                    one instanceof Literal.StringLiteral text
+                        ? Macros.expand(text.value(), macros)
+                        : "")
+            .toList();
+    if (arguments.size() != 3
+        || arguments.contains("")
+        || !arguments.subList(1, 3).stream()
+            .allMatch(name -> nodeName(name) && !name.contains("|"))) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "database %s: engine Replicated takes three strings, a path in ZooKeeper, a shard and a replica, and the last two have no / or |; found %s",
+          database.name(),
+          database.engine().text());
+    }
+    Place place = databasePlace(arguments.get(0));
+    return new DatabaseReplica.Identity(
+        database.name(),
+        database.uuid(),
+        place.ensemble(),
+        new DatabaseNodes(place.paths().root()),
+        arguments.get(1),
+        arguments.get(2),
+        DatabaseSettings.of(database.settings()));
+  }
+
+  /** As {@link #place(String)}; the path of a database need not begin with a slash. */
+  Place databasePlace(String path) {
+    return place(path.startsWith("/") || path.contains(":/") ? path : "/" + path);
+  }
+
+  /**
+   * Lets the tables of a Replicated database use its shard and replica where macros are missing.
+   */
+  void nameReplica(DatabaseEntry database) {
+    databaseMacros.remove(database.name());
+    if (database.replicated()) {
+      try {
+        DatabaseReplica.Identity identity = identity(database);
+        databaseMacros.put(
+            database.name(), Map.of("shard", identity.shard(), "replica", identity.replica()));
+      } catch (EngineException e) {
+        System.getLogger(Replication.class.getName())
+            .log(
+                System.Logger.Level.ERROR,
+                "database {0} is not replicated: {1}",
+                database.name(),
+                e.getMessage());
+      }
+    }
+  }
+
+  /**
+   * The definition of a table with the macros of its database written out, so that it can leave.
+   */
+  CreateTable withoutDatabaseMacros(TableEntry table) {
+    Map<String, String> own =
+        new TreeMap<>(databaseMacros.getOrDefault(table.name().database().orElseThrow(), Map.of()));
+    own.keySet().removeAll(config.macros().keySet());
+    return of(table.create()) ? withMacros(table.create(), own) : table.create();
+  }
+
+  /** The definition of a replicated table with some macros written out. */
+  static CreateTable withMacros(CreateTable create, Map<String, String> macros) {
+    Definition engine = create.engine().orElseThrow();
+    List<Expression> arguments = new ArrayList<>(engine.arguments());
+    for (int i = 0; i < Math.min(2, arguments.size()); i++) {
+      for (Map.Entry<String, String> macro : macros.entrySet()) {
+        if (arguments.get(i) instanceof Literal.StringLiteral text) {
+          arguments.set(
+              i,
+              new Literal.StringLiteral(
+                  text.value().replace("{" + macro.getKey() + "}", macro.getValue())));
+        }
+      }
+    }
+    return create.with(new Definition(engine.name(), arguments));
+  }
+
+  /** Deletes the znodes of a table's replica on another server, if it has any. */
+  void expel(TableEntry table) {
+    Place place = place(table);
+    Membership.expel(place.ensemble().session(), place.paths(), replicaName(table));
   }
 
   private String replicaName(TableEntry table) {
@@ -204,17 +311,9 @@ public final class Replication {
           0,
           List.of(new Literal.StringLiteral(DEFAULT_PATH), new Literal.StringLiteral("{replica}")));
     }
-    for (int i = 0; i < Math.min(2, arguments.size()); i++) {
-      if (arguments.get(i) instanceof Literal.StringLiteral text) {
-        arguments.set(
-            i,
-            new Literal.StringLiteral(
-                text.value()
-                    .replace("{database}", name.database().orElseThrow())
-                    .replace("{table}", name.table())));
-      }
-    }
-    return create.with(new Definition(engine.name(), arguments));
+    return withMacros(
+        create.with(new Definition(engine.name(), arguments)),
+        Map.of("database", name.database().orElseThrow(), "table", name.table()));
   }
 
   /**

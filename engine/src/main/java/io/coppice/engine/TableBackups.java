@@ -9,30 +9,34 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Znode;
 import io.coppice.engine.catalog.Catalog;
-import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.producer.Mark;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /** Takes the snapshots of a BACKUP. Thread-safe. */
-record TableBackups(TableRegistry registry, EngineResources resources, Scheduler scheduler)
+record TableBackups(
+    TableRegistry registry,
+    ReplicatedDatabases databases,
+    EngineResources resources,
+    Scheduler scheduler)
     implements BackupSource {
   private Selection select(List<Backup.Element> elements) {
     return Selection.of(elements, new CatalogListing(registry.lock().get(), registry));
@@ -79,6 +83,9 @@ record TableBackups(TableRegistry registry, EngineResources resources, Scheduler
   public Snapshot snapshot(
       List<Backup.Element> elements, boolean withData, Optional<Duration> replicaWait)
       throws IOException {
+    if (replicaWait.isPresent()) {
+      syncDatabases(elements, replicaWait.get());
+    }
     List<AbstractMergeTreeStorage> tables =
         selected(elements).stream()
             .flatMap(storage -> storage.table().stream())
@@ -112,6 +119,25 @@ record TableBackups(TableRegistry registry, EngineResources resources, Scheduler
       } catch (IOException | RuntimeException e) {
         taken.close();
         throw e;
+      }
+    }
+  }
+
+  /** A replica of a database that is behind would leave out tables that the others have. */
+  private void syncDatabases(List<Backup.Element> elements, Duration limit) throws IOException {
+    Selection selection = registry.lock().reading(() -> select(elements));
+    Set<String> names = new HashSet<>(selection.databases());
+    selection.tables().forEach(item -> item.name().database().ifPresent(names::add));
+    for (ReplicatedDatabases.Status database : databases.statuses()) {
+      try {
+        database
+            .replica()
+            .filter(any -> names.contains(database.name()))
+            .ifPresent(replica -> replica.sync(limit, false));
+      } catch (EngineException e) {
+        throw e.within(
+            "can't wait for the tables of database %s; coppice_wait_for_rows = 0 takes a replica as it is"
+                .formatted(database.name()));
       }
     }
   }
@@ -157,16 +183,7 @@ record TableBackups(TableRegistry registry, EngineResources resources, Scheduler
       Catalog catalog = registry.lock().get();
       selection = select(elements);
       for (String name : selection.databases()) {
-        DatabaseEntry entry = catalog.requireDatabase(name);
-        databases.put(
-            name,
-            new CreateDatabase(
-                false,
-                false,
-                name,
-                Optional.of(entry.uuid().toString()),
-                Optional.of(new Definition("Atomic", List.of())),
-                entry.comment()));
+        databases.put(name, catalog.requireDatabase(name).create());
       }
       for (Selection.Item item : selection.tables()) {
         Optional<String> text = catalog.unservedText(item.name());

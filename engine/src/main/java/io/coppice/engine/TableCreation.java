@@ -34,7 +34,11 @@ record TableCreation(TableRegistry registry, WaitingRows waiting) {
       clone(create, like.table(), allowing);
       return registry.storage(create.name());
     }
-    CreateTable complete = complete(create);
+    return createComplete(complete(create), allowing);
+  }
+
+  /** Creates a table, or a view whose query need not fit its tables as they are now. */
+  ManagedStorage createComplete(CreateTable complete, Map<String, Literal> allowing) {
     return waiting.changed(
         concerned(complete),
         () -> {

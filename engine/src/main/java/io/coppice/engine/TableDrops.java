@@ -81,6 +81,12 @@ record TableDrops(
         });
   }
 
+  /** Waits until nothing writes to a table that was detached. */
+  void awaitDetached(TableName name) {
+    detaching.await(name::equals);
+    detaching.requireNone(table -> table.name().equals(name));
+  }
+
   ManagedStorage attach(TableName name, boolean ifNotExists) {
     TableName full = TableRegistry.inDefault(name);
     detaching.await(full::equals);

@@ -397,6 +397,10 @@ final class TableRegistry {
     return new TableDrops(this, lock, catalog, open, detaching);
   }
 
+  DatabaseRecovery recovery(Engine engine, String database) {
+    return new DatabaseRecovery(engine, context, open, following, database);
+  }
+
   PartitionCommands partitions() {
     return new PartitionCommands(context);
   }

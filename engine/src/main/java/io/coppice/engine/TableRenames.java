@@ -75,6 +75,11 @@ record TableRenames(
         });
   }
 
+  /** Gives tables other names, all at once. */
+  void moveAll(List<Catalog.Move> moves) {
+    lock.change("rename tables", () -> move(moves));
+  }
+
   void exchange(TableName first, TableName second) {
     lock.change(
         "rename table " + first.text(),

@@ -43,7 +43,7 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
   private static final int CREATE_ATTEMPTS = 5;
 
   /** What is in a backup has been created once, whatever it took to allow that. */
-  private static final Map<String, Literal> ALLOWING =
+  static final Map<String, Literal> ALLOWING =
       Stream.concat(
               Stream.of(
                       "codecs",
@@ -271,12 +271,20 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
   }
 
   @Override
+  public void checkDatabase(CreateDatabase create) {
+    engine.ddl().databases().checkRestored(create);
+  }
+
+  @Override
   public void createDatabase(CreateDatabase create) {
     engine.createDatabase(create);
   }
 
   @Override
   public void createTable(CreateTable create) {
+    if (engine.ddl().databases().statements().restore(create)) {
+      return;
+    }
     for (int attempt = 1; find(create.name()).isEmpty(); attempt++) {
       try {
         registry
@@ -292,6 +300,7 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
 
   @Override
   public void keepDefinition(TableName name, String text) {
+    LoggedStatements.requireLogged(registry, name);
     registry
         .lock()
         .change(

@@ -147,14 +147,18 @@ final class BackupContents implements Selection.Listing {
   }
 
   /** The comment of a database, whose engine must be Atomic if the backup names one. */
-  Optional<String> comment(String database) throws IOException {
+  Optional<CreateDatabase> database(String database) throws IOException {
     Optional<FileInfo> file = chain.find(paths.definition(database));
     if (file.isEmpty()) {
       return Optional.empty();
     }
     if (Parser.statement(ByteText.of(bytes(file.get()))) instanceof CreateDatabase create
-        && create.engine().map(Definition::name).orElse("Atomic").matches("Atomic|Ordinary")) {
-      return create.comment();
+        && create
+            .engine()
+            .map(Definition::name)
+            .orElse("Atomic")
+            .matches("Atomic|Ordinary|Replicated")) {
+      return Optional.of(create);
     }
     throw EngineException.of(
         ErrorCode.CANNOT_RESTORE_DATABASE,

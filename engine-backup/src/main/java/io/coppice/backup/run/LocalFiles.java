@@ -48,10 +48,7 @@ final class LocalFiles {
     groups.add(new FileList.Group(paths.metadata(), "", definitions));
     for (String name : selection.databases()) {
       CreateDatabase old = snapshot.database(name);
-      String text =
-          new CreateDatabase(
-                  false, false, renaming.of(name), old.uuid(), old.engine(), old.comment())
-              .text();
+      String text = old.named(renaming.of(name), old.uuid()).text();
       definitions.add(text(paths.definition(renaming.of(name)), ByteText.bytes(text)));
     }
     for (Selection.Item item : selection.tables()) {

@@ -2,10 +2,12 @@ package io.coppice.backup.run;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.name.PartName;
@@ -20,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * What one host is to create and fill. Making the plan checks all that can be, and changes nothing.
@@ -83,14 +86,9 @@ final class RestorePlan {
     for (String source : selection.databases()) {
       String name = selection.renaming().of(source);
       if (creates("create_database", target.hasDatabase(name), "database " + name)) {
-        databases.add(
-            new CreateDatabase(
-                false,
-                true,
-                name,
-                Optional.of(newUuid("database " + name).toString()),
-                Optional.empty(),
-                backup.comment(source)));
+        CreateDatabase create = restored(backup.database(source), source, name);
+        target.checkDatabase(create);
+        databases.add(create);
       }
     }
     for (Selection.Item item : selection.tables()) {
@@ -100,6 +98,31 @@ final class RestorePlan {
         throw e.within(nothingRestored(item.name()));
       }
     }
+  }
+
+  /** A Replicated database of another name gets a path of its own, as a table does. */
+  private CreateDatabase restored(Optional<CreateDatabase> stored, String source, String name) {
+    Optional<Definition> engine =
+        stored.flatMap(CreateDatabase::engine).filter(one -> one.name().equals("Replicated"));
+    if (!name.equals(source) && !settings.keepReplicaPath()) {
+      engine =
+          engine.map(
+              one ->
+                  new Definition(
+                      one.name(),
+                      Stream.concat(
+                              Stream.of(new Literal.StringLiteral("/clickhouse/databases/{uuid}")),
+                              one.arguments().stream().skip(1))
+                          .toList()));
+    }
+    return new CreateDatabase(
+        false,
+        true,
+        name,
+        Optional.of(newUuid("database " + name).toString()),
+        engine,
+        stored.flatMap(CreateDatabase::comment),
+        engine.isPresent() ? stored.orElseThrow().settings() : Map.of());
   }
 
   static String nothingRestored(TableName table) {

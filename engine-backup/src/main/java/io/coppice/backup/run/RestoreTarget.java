@@ -85,6 +85,9 @@ public interface RestoreTarget {
   /** Throws unless commands can be applied to parts. */
   void checkMutation(List<Alter.Command> commands);
 
+  /** Throws unless a database can be created. */
+  default void checkDatabase(CreateDatabase create) {}
+
   void createDatabase(CreateDatabase create);
 
   /** Creates a table unless it exists. */

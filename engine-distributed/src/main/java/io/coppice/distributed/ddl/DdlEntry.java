@@ -51,6 +51,11 @@ public record DdlEntry(
   /** The newest version. */
   public static final int NEWEST = 8;
 
+  /** Settings about the initiator's own waiting, or that ClickHouse does not know. */
+  private static final Pattern NOT_FORWARDED =
+      Pattern.compile(
+          "distributed_ddl_.*|coppice_.*|max_execution_time|insert_deduplication_version");
+
   private static final Pattern SETTING = Pattern.compile(" ?([\\w.]+) = (.+)");
   private static final Pattern HOSTS = Pattern.compile("^hosts: \\[(.*)]$", Pattern.MULTILINE);
 
@@ -64,6 +69,13 @@ public record DdlEntry(
     }
     hosts = List.copyOf(hosts);
     settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
+  }
+
+  /** The settings of a session that go into its entries. */
+  public static Map<String, Literal> forwarded(Map<String, Literal> settings) {
+    Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
+    forwarded.keySet().removeIf(name -> NOT_FORWARDED.matcher(name).matches());
+    return forwarded;
   }
 
   byte[] bytes() {

@@ -100,6 +100,15 @@ public final class DdlNode {
     worker.stop();
   }
 
+  DdlContext context() {
+    return context;
+  }
+
+  /** Runs the work of this host's queues. */
+  public Scheduler scheduler() {
+    return context.scheduler();
+  }
+
   /** This host. */
   public HostId self() {
     return context.self();

@@ -69,6 +69,26 @@ public final class DdlStatements {
         : renamed(statement, name -> name.in(database));
   }
 
+  /** The statement of a database's log, whose subjects are in that database whatever its name. */
+  static Statement movedTo(Statement statement, String database) {
+    return statement instanceof Rename || statement instanceof ExchangeTables
+        ? renamed(statement, name -> TableName.of(database, name.table()))
+        : qualified(statement, database);
+  }
+
+  /** The statement as a database's log has it: without the database of its subject. */
+  static Statement forLog(Statement statement) {
+    if (statement instanceof CreateTable create) {
+      return create.withoutDatabase();
+    }
+    if (statement instanceof Alter alter) {
+      return new Alter(TableName.of(alter.table().table()), alter.commands(), alter.settings());
+    }
+    return statement instanceof Rename || statement instanceof ExchangeTables
+        ? statement
+        : renamed(statement, name -> TableName.of(name.table()));
+  }
+
   /**
    * The tables that a statement names, its subject first. Of queries, only those of a view count.
    */

@@ -12,7 +12,7 @@ import io.coppice.language.text.ByteText;
 public record HostStatus(int code, String message) {
   static final HostStatus OK = new HostStatus(0, "");
 
-  private static final int MOST_CHARS = 10_000;
+  static final int MOST_CHARS = 10_000;
 
   static HostStatus of(EngineException e) {
     String message = String.valueOf(e.getMessage());

@@ -2,6 +2,7 @@ package io.coppice.distributed.ddl;
 
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -19,15 +20,23 @@ public final class Receipts {
   /** The content of every receipt. */
   public static final String TEXT = "format version: 1\n";
 
-  private static final String DIRECTORY = "ddl_receipts";
   private static final ThreadLocal<String> DUE = new ThreadLocal<>();
 
   private final Disk disk;
+  private final String directory;
 
   Receipts(Disk disk) throws IOException {
+    this(disk, "ddl_receipts");
+  }
+
+  /** The receipts in another directory, which is created. */
+  Receipts(Disk disk, String directory) throws IOException {
     this.disk = disk;
-    disk.createDirectories(DIRECTORY);
-    disk.syncDirectory("");
+    this.directory = directory;
+    disk.createDirectories(directory);
+    for (String path = directory; !path.isEmpty(); path = DiskPath.parent(path)) {
+      disk.syncDirectory(DiskPath.parent(path));
+    }
   }
 
   /** The path of the receipt that this thread's next change must write; it is given out once. */
@@ -39,7 +48,7 @@ public final class Receipts {
 
   /** Runs a step whose change of the catalog writes a receipt. */
   void during(String name, Runnable step) {
-    DUE.set(DIRECTORY + "/" + name);
+    DUE.set(directory + "/" + name);
     try {
       step.run();
     } finally {
@@ -48,19 +57,23 @@ public final class Receipts {
   }
 
   boolean has(String name) throws IOException {
-    return disk.exists(DIRECTORY + "/" + name);
+    return disk.exists(directory + "/" + name);
+  }
+
+  boolean any(Predicate<String> which) throws IOException {
+    return !disk.list(directory, which).isEmpty();
   }
 
   void write(String name) throws IOException {
-    AtomicFile.write(disk, DIRECTORY + "/" + name, TEXT.getBytes(StandardCharsets.UTF_8));
+    AtomicFile.write(disk, directory + "/" + name, TEXT.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Deletes receipts by their names. One that a failure leaves is harmless. */
   void delete(Predicate<String> which) {
     try {
-      for (Disk.Entry receipt : disk.list(DIRECTORY)) {
+      for (Disk.Entry receipt : disk.list(directory)) {
         if (which.test(receipt.name())) {
-          disk.deleteRecursively(DIRECTORY + "/" + receipt.name());
+          disk.deleteRecursively(directory + "/" + receipt.name());
         }
       }
     } catch (IOException e) {

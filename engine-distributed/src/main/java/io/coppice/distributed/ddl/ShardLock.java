@@ -8,13 +8,11 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
-import io.coppice.distributed.cluster.Cluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * Elects the one replica of a shard that runs an entry. Below {@code shards/HOST:PORT,HOST:PORT}
@@ -42,14 +40,16 @@ final class ShardLock {
   private boolean counted;
 
   ShardLock(
-      DdlContext context, String entry, Cluster.Shard shard, Signal signal, Cancellation stopping) {
+      DdlContext context,
+      String entry,
+      String shard,
+      boolean limitsTries,
+      Signal signal,
+      Cancellation stopping) {
     this.context = context;
     this.shards = context.entry(entry) + "/shards";
-    this.path =
-        shard.replicas().stream()
-            .map(replica -> HostId.of(replica).toString())
-            .sorted()
-            .collect(Collectors.joining(",", shards + "/", ""));
+    this.path = shards + "/" + shard;
+    this.counted = !limitsTries;
     this.signal = signal;
     this.stopping = stopping;
   }
@@ -57,6 +57,17 @@ final class ShardLock {
   /** The prefix of the marks of a step. */
   String marks(int step) {
     return path + "/coppice_v1_" + step;
+  }
+
+  /** Whether a transaction of the statement has been committed in this shard. */
+  boolean hasMarks(Coordinator session) {
+    session.sync();
+    return marked(session.children(path));
+  }
+
+  /** Whether the children of a shard's znode include a mark. */
+  static boolean marked(List<String> nodes) {
+    return nodes.stream().anyMatch(node -> node.startsWith("coppice_"));
   }
 
   /**
@@ -148,7 +159,7 @@ final class ShardLock {
               .map(Integer::parseInt)
               .orElse(0);
       // After a mark, another try only completes what has taken effect.
-      if (tries >= MOST_TRIES && nodes.stream().noneMatch(node -> node.startsWith("coppice_"))) {
+      if (tries >= MOST_TRIES && !marked(nodes)) {
         DdlContext.refusal(
             session, List.of(Op.create(path + "/" + EXCEEDED, ""), Op.delete(path + "/lock")));
         return false;

@@ -137,6 +137,31 @@ public final class ClusterKeys {
           "distributed_ddl_entry_format_version",
           5,
           "The version of the entries that ON CLUSTER writes; 1 for ClickHouse 18.16.");
+  public static final SettingKey<Long> DATABASE_REPLICATED_INITIAL_QUERY_TIMEOUT_SEC =
+      KEYS.count(
+          "database_replicated_initial_query_timeout_sec",
+          300,
+          "Seconds that DDL in a Replicated database waits for earlier statements, and then for its own run on this replica.");
+  public static final SettingKey<Boolean> DATABASE_REPLICATED_ALWAYS_DETACH_PERMANENTLY =
+      KEYS.flag(
+          "database_replicated_always_detach_permanently",
+          false,
+          "DETACH of a table in a Replicated database means DETACH PERMANENTLY.");
+  public static final SettingKey<Boolean> DATABASE_REPLICATED_ALLOW_ONLY_REPLICATED_ENGINE =
+      KEYS.flag(
+          "database_replicated_allow_only_replicated_engine",
+          false,
+          "A Replicated database refuses new tables that store rows and are not replicated.");
+  public static final SettingKey<Long> DATABASE_REPLICATED_ALLOW_EXPLICIT_UUID =
+      KEYS.count(
+          "database_replicated_allow_explicit_uuid",
+          0,
+          "The UUID of a new table in a Replicated database is refused (0), replaced (2) or used (1, 3).");
+  public static final SettingKey<Long> DATABASE_REPLICATED_ALLOW_REPLICATED_ENGINE_ARGUMENTS =
+      KEYS.count(
+          "database_replicated_allow_replicated_engine_arguments",
+          0,
+          "The path and replica name of a new table in a Replicated database are refused (0), replaced by the defaults (2) or used (1, 3).");
   public static final SettingKey<Boolean> COPPICE_DDL_FIRST_SHARD_FIRST =
       KEYS.flag(
               "coppice_ddl_first_shard_first",

@@ -213,6 +213,35 @@ public record CreateTable(
     return with(Optional.of(newDatabase), columns, engine, settings, source);
   }
 
+  /** The same without the name of a database. */
+  public CreateTable withoutDatabase() {
+    return with(Optional.empty(), columns, engine, settings, source);
+  }
+
+  /** The same with or without OR REPLACE and IF NOT EXISTS. */
+  public CreateTable replacing(boolean replaces, boolean unlessExists) {
+    return new CreateTable(
+        attach,
+        replaces,
+        unlessExists,
+        database,
+        table,
+        uuid,
+        columns,
+        indexes,
+        projections,
+        constraints,
+        engine,
+        partitionBy,
+        primaryKey,
+        orderBy,
+        sampleBy,
+        ttl,
+        settings,
+        comment,
+        source);
+  }
+
   /** The same with another engine. */
   public CreateTable with(Definition newEngine) {
     return with(database, columns, Optional.of(newEngine), settings, source);

@@ -4,12 +4,14 @@ import io.coppice.backup.BackupState;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.send.QueueStatus;
 import io.coppice.engine.DiskUsage;
+import io.coppice.engine.ReplicatedDatabases;
 import io.coppice.engine.Table;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.storage.DiskInfo;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -31,6 +33,7 @@ final class Findings {
   private static final long DELAY_ERROR_SECONDS = 300;
 
   private static final long SPOOL_WARNING_SECONDS = 60;
+  private static final long STUCK_SECONDS = 10;
   private static final int FAILED_TRIES = 3;
 
   private final Map<String, List<Fact>> byKind = new LinkedHashMap<>();
@@ -85,6 +88,21 @@ final class Findings {
     } else if (!disk.remote()) {
       ofDisk(new DiskUsage(disk.path(), disk.freeBytes(), disk.totalBytes()));
     }
+  }
+
+  void ofDatabase(ReplicatedDatabases.Status database) {
+    database
+        .problem()
+        .filter(problem -> !problem.passing() || problem.age().toSeconds() >= STUCK_SECONDS)
+        .ifPresent(
+            problem ->
+                add(
+                    "stuck database replicas",
+                    Fact.error(
+                        "The replica of database %s is stuck: %s."
+                            .formatted(database.name(), problem.message()),
+                        "It misses the DDL of the other replicas. Remove the cause, then run SYSTEM SYNC DATABASE REPLICA %s."
+                            .formatted(Identifiers.backQuoteIfNeeded(database.name())))));
   }
 
   void ofUnserved(Unserved table) {

@@ -36,6 +36,7 @@ public final class ServerStatus {
   public static List<Fact> of(Engine engine) {
     Findings findings = new Findings(engine.config().profile());
     findings.ofDisk(engine.diskUsage());
+    engine.ddl().databases().statuses().forEach(findings::ofDatabase);
     List<DiskInfo> disks = engine.disks();
     disks.stream().skip(1).forEach(findings::ofOtherDisk);
     engine.unservedTables().values().forEach(findings::ofUnserved);

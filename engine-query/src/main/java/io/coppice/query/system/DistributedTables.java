@@ -7,6 +7,7 @@ import io.coppice.engine.Engine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 
 /** The tables clusters and distribution_queue, and the metrics of spools. Stateless. */
@@ -15,12 +16,15 @@ final class DistributedTables {
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("clusters", DistributedTables::clusters);
+    sources.put("database_replicas", DatabaseReplicaTables::rows);
     sources.put("distribution_queue", asked -> queues(asked.engine()));
   }
 
   private static List<SystemRow> clusters(SystemTables.Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
     for (Cluster cluster : asked.engine().distribution().clusters().all()) {
+      BiConsumer<Cluster.Replica, SystemRow> ofDatabase =
+          DatabaseReplicaTables.columns(asked.engine(), cluster);
       for (int s = 0; s < cluster.shards().size(); s++) {
         Cluster.Shard shard = cluster.shards().get(s);
         for (int r = 0; r < shard.replicas().size(); r++) {
@@ -37,6 +41,7 @@ final class DistributedTables {
                   .set("is_local", replica.local())
                   .set("user", replica.user())
                   .set("default_database", replica.defaultDatabase()));
+          ofDatabase.accept(replica, rows.get(rows.size() - 1));
         }
       }
     }

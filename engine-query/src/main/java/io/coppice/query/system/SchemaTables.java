@@ -50,8 +50,8 @@ final class SchemaTables {
     for (DatabaseEntry database : engine.databaseEntries()) {
       SystemRow row = new SystemRow();
       row.set("name", database.name());
-      row.set("engine", "Atomic");
-      row.set("engine_full", "Atomic");
+      row.set("engine", database.engine().name());
+      row.set("engine_full", database.engineText(" "));
       row.set("uuid", database.uuid());
       row.set("data_path", engine.config().disk().describe("") + "/store/");
       row.set("metadata_path", engine.metadataPath(database) + "/");

@@ -104,6 +104,15 @@ public final class Alters {
         });
   }
 
+  /** Makes the local definition what the table's znodes say now. */
+  public void follow() {
+    tenures.during(
+        tenure -> {
+          tenure.session().sync();
+          return followers.apply(tenure).follow();
+        });
+  }
+
   /** Whether some replica knows ALTER only as 18.16 does. */
   public boolean classic() {
     return tenures.during(this::classic);

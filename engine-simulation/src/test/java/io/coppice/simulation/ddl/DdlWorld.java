@@ -2,6 +2,7 @@ package io.coppice.simulation.ddl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
@@ -17,6 +18,8 @@ import io.coppice.simulation.SimWorld;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -32,7 +35,13 @@ final class DdlWorld implements AutoCloseable {
     /** A machine forgets its receipts when it starts. */
     NO_RECEIPTS,
     /** Replicated transactions are sent without their marks. */
-    NO_MARKS
+    NO_MARKS,
+    /** A machine forgets the receipts of its Replicated databases when it starts. */
+    NO_DATABASE_RECEIPTS,
+    /** No other replica decides an entry whose initiator is gone. */
+    NO_TAKEOVER,
+    /** An entry does not record the definitions that it replaces. */
+    NO_HISTORY
   }
 
   final SimWorld world;
@@ -72,17 +81,48 @@ final class DdlWorld implements AutoCloseable {
                     .withClusters(
                         Cluster.of("grid", shard("a", "b"), shard("c")),
                         Cluster.of("retired", shard("a"), shard("gone.invalid"))),
-            session -> variant == Variant.NO_MARKS ? new Unmarked(session) : session);
+            session ->
+                switch (variant) {
+                  case NO_MARKS ->
+                      new Altered(
+                          session,
+                          op ->
+                              Optional.of(op)
+                                  .filter(any -> !op.path().matches(".*/shards/.*/coppice_v1_.*")));
+                  case NO_TAKEOVER ->
+                      new Altered(
+                          session,
+                          op ->
+                              Optional.of(
+                                  op.path().endsWith("_open") ? Op.check("/db", Op.ANY) : op));
+                  case NO_HISTORY ->
+                      new Altered(
+                          session,
+                          op ->
+                              Optional.of(
+                                  op.path().endsWith("_before")
+                                      ? new Op(op.kind(), op.path(), new byte[0], op.version())
+                                      : op));
+                  default -> session;
+                });
     startWorker(machine, host);
     return machine;
   }
 
-  private void startWorker(SimReplica machine, String host) {
+  void startWorker(SimReplica machine, String host) {
     machine.call(
         Duration.ofMinutes(5),
         engine -> {
           if (variant == Variant.NO_RECEIPTS) {
             machine.disk().deleteRecursively("ddl_receipts");
+          }
+          if (variant == Variant.NO_DATABASE_RECEIPTS
+              && machine.disk().exists("replicated_databases")) {
+            for (Disk.Entry database : machine.disk().list("replicated_databases")) {
+              machine
+                  .disk()
+                  .deleteRecursively("replicated_databases/" + database.name() + "/receipts");
+            }
           }
           ClusterDdl.start(
               engine,
@@ -189,16 +229,20 @@ final class DdlWorld implements AutoCloseable {
     world.close();
   }
 
-  private static final class Unmarked extends ForwardingCoordinator {
-    Unmarked(Coordinator session) {
+  /** Changes or leaves out operations on their way. */
+  private static final class Altered extends ForwardingCoordinator {
+    private final Function<Op, Optional<Op>> change;
+
+    Altered(Coordinator session, Function<Op, Optional<Op>> change) {
       super(session);
+      this.change = change;
     }
 
     @Override
     public List<MultiResult> pipeline(List<List<Op>> transactions) {
       return session.pipeline(
           transactions.stream()
-              .map(ops -> ops.stream().filter(op -> !op.path().contains("/coppice_v1_")).toList())
+              .map(ops -> ops.stream().flatMap(op -> change.apply(op).stream()).toList())
               .toList());
     }
   }

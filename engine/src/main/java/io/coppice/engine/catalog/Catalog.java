@@ -164,11 +164,11 @@ public final class Catalog {
         throw notA("database", path);
       }
       String engine = create.engine().map(Definition::name).orElse("Atomic");
-      if (!engine.equals("Atomic") || create.uuid().isEmpty()) {
+      if (!engine.matches("Atomic|Replicated") || create.uuid().isEmpty()) {
         unservedDatabases.put(name, new Unserved(name, "a database of engine " + engine));
         continue;
       }
-      add(new DatabaseEntry(name, uuid(create.uuid().get(), path), create.comment()));
+      add(DatabaseEntry.of(name, uuid(create.uuid().get(), path), create));
     }
     if (!databases.containsKey(DEFAULT_DATABASE)) {
       Optional<String> target = links.target(Layout.databaseLink(DEFAULT_DATABASE));
@@ -524,23 +524,28 @@ public final class Catalog {
     loadTables(database);
   }
 
+  /** Throws if something else has the name or the UUID of a new database. */
+  public void requireFree(String name, UUID uuid) {
+    requireNotUnserved(name);
+    detached.refuseName(name);
+    if (detached.holds(uuid) || databases.values().stream().anyMatch(d -> d.uuid().equals(uuid))) {
+      throw EngineException.of(
+          ErrorCode.DATABASE_ALREADY_EXISTS,
+          "create database %s: another database has UUID %s",
+          name,
+          uuid);
+    }
+  }
+
   /** Makes a database. The caller has checked that there is none of the name. */
   public DatabaseEntry createDatabase(CreateDatabase create) throws IOException {
-    requireNotUnserved(create.database());
-    detached.refuseName(create.database());
     UUID uuid =
         create
             .uuid()
             .map(text -> uuid(text, Layout.databaseFile(create.database())))
             .orElseGet(uuids);
-    if (detached.holds(uuid) || databases.values().stream().anyMatch(d -> d.uuid().equals(uuid))) {
-      throw EngineException.of(
-          ErrorCode.DATABASE_ALREADY_EXISTS,
-          "create database %s: another database has UUID %s",
-          create.database(),
-          uuid);
-    }
-    DatabaseEntry database = new DatabaseEntry(create.database(), uuid, create.comment());
+    requireFree(create.database(), uuid);
+    DatabaseEntry database = DatabaseEntry.of(create.database(), uuid, create);
     makeStore(uuid);
     apply(List.of(Journal.Change.write(Layout.databaseFile(database.name()), text(database))));
     tidy(() -> links.make(Layout.databaseLink(database.name()), Layout.store(uuid)));
@@ -554,8 +559,9 @@ public final class Catalog {
                 false,
                 PLACEHOLDER,
                 Optional.of(database.uuid().toString()),
-                Optional.of(new Definition("Atomic", List.of())),
-                database.comment())
+                Optional.of(database.engine()),
+                database.comment(),
+                database.settings())
             .text()
         + "\n";
   }
@@ -612,7 +618,7 @@ public final class Catalog {
     requireNotUnserved(to);
     detached.refuseName(to);
     DatabaseEntry database = requireDatabase(from);
-    DatabaseEntry renamed = new DatabaseEntry(to, database.uuid(), database.comment());
+    DatabaseEntry renamed = DatabaseEntry.of(to, database.uuid(), database.create());
     apply(
         List.of(
             Journal.Change.write(Layout.databaseFile(to), text(renamed)),
@@ -990,6 +996,29 @@ public final class Catalog {
         databases.get(table.name().database().orElseThrow()).uuid(), table.name().table());
   }
 
+  /**
+   * Gives a table another UUID, and moves its directories on all disks. Nothing may write to them.
+   */
+  public TableEntry reidentify(TableEntry table) throws IOException {
+    // With the same first digits, the new directory has the same parent.
+    UUID uuid =
+        UUID.fromString(
+            table.uuid().toString().substring(0, 8) + newUuid().toString().substring(8));
+    requireUsable(uuid, false);
+    TableEntry other =
+        under(new TableEntry(table.name(), uuid, table.create(), table.detached()), table.name());
+    List<Journal.Change> changes = others.renames(Layout.store(table.uuid()), Layout.store(uuid));
+    if (disk.exists(Layout.store(table.uuid()))) {
+      changes.add(Journal.Change.rename(Layout.store(table.uuid()), Layout.store(uuid)));
+    }
+    changes.add(Journal.Change.write(file(table.name()), text(other)));
+    apply(changes);
+    forget(table);
+    put(other);
+    finishChange();
+    return other;
+  }
+
   /** One table's move to another name. */
   public record Move(TableName from, TableName to) {}
 
@@ -1051,7 +1080,8 @@ public final class Catalog {
     return Layout.tableFile(requireDatabase(name.database().orElseThrow()).uuid(), name.table());
   }
 
-  private static String text(TableEntry table) {
+  /** The content of a table's metadata file. */
+  public static String text(TableEntry table) {
     return table
             .create()
             .named(true, TableName.of(PLACEHOLDER), Optional.of(table.uuid().toString()))

@@ -109,7 +109,10 @@ final class Journal {
     finish();
     List<Change> changes = new ArrayList<>();
     for (Change change : given) {
-      changes.add(change.to().isPresent() ? change.on(holder(change.path())) : change);
+      changes.add(
+          change.to().isPresent() && change.disk().isEmpty()
+              ? change.on(holder(change.path()))
+              : change);
     }
     boolean oneFile = changes.size() == 1 && changes.get(0).content().isPresent();
     String committing = oneFile ? changes.get(0).path() : FILE;

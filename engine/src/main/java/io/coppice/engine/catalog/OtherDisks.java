@@ -6,8 +6,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -113,5 +115,16 @@ final class OtherDisks {
             disk.describe(store));
       }
     }
+  }
+
+  /** The changes that rename a directory on each disk that has it. */
+  List<Journal.Change> renames(String from, String to) throws IOException {
+    List<Journal.Change> changes = new ArrayList<>();
+    for (Map.Entry<String, Disk> other : disks.entrySet()) {
+      if (other.getValue().exists(from)) {
+        changes.add(Journal.Change.rename(from, to).on(Optional.of(other.getKey())));
+      }
+    }
+    return changes;
   }
 }

@@ -1,0 +1,48 @@
+package io.coppice.distributed.ddl;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** What the replica of a database needs of its engine. Tables are named without their database. */
+public interface DatabaseHost {
+  /** Where the statement of an entry comes from, which decides how it is run. */
+  enum Source {
+    /** From a client: it is checked and completed. */
+    CLIENT,
+    /** A CREATE from a backup, which is complete. */
+    BACKUP,
+    /** A CREATE that another replica has completed. Later entries may have altered its table. */
+    REPLICA
+  }
+
+  DdlHost runner(Source source);
+
+  /** The place of a replicated table in ZooKeeper; empty for any other name. */
+  Optional<String> place(String table);
+
+  /** Lets a replicated table take the definition that its znodes have now. */
+  void follow(String table);
+
+  /** The names of the tables that are not detached. */
+  Set<String> names();
+
+  /** The names of the materialized views, which change when their tables are renamed. */
+  Set<String> views();
+
+  /** The inner table of a materialized view, if it has one. */
+  Optional<String> innerTable(String view);
+
+  Optional<StoredDefinition> definition(String table);
+
+  /**
+   * Makes the local tables equal to some definitions, and sets those with rows aside that do not
+   * fit. It can be repeated after a crash.
+   *
+   * @param outdated tells the definitions that later entries drop or change
+   * @param entry the number of the last entry that the definitions include
+   */
+  void recover(
+      Map<String, StoredDefinition> wanted, Predicate<StoredDefinition> outdated, long entry);
+}

@@ -1,0 +1,369 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.Znode;
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.language.statement.Statement;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * This host's replica of a Replicated database: it submits statements to the log, waits for them,
+ * and runs the log. Internal. Thread-safe.
+ */
+public final class DatabaseReplica {
+  private final DatabaseWorker.Parts parts;
+  private final DdlContext context;
+  private final DatabaseWorker worker;
+
+  /**
+   * Which replica of which database it is.
+   *
+   * @param name of the database on this host
+   * @param uuid of the database on this host
+   */
+  public record Identity(
+      String name,
+      UUID uuid,
+      Ensemble ensemble,
+      DatabaseNodes nodes,
+      String shard,
+      String replica,
+      DatabaseSettings settings) {
+    /** The name of the replica's znode. */
+    public String fullName() {
+      return shard + "|" + replica;
+    }
+
+    /** The directory of its position and receipts, in the data directory. */
+    public String directory() {
+      return "replicated_databases/" + uuid;
+    }
+  }
+
+  /**
+   * Why a replica makes no progress.
+   *
+   * @param passing whether it is likely to end without an operator
+   */
+  public record Problem(String message, Duration age, boolean passing) {}
+
+  /**
+   * A committed statement.
+   *
+   * @param replicas those that are to run it
+   */
+  public record Submitted(String entry, List<HostId> replicas) {}
+
+  /** Opens the replica's files. It asks nobody until it is started. */
+  public DatabaseReplica(DdlNode node, Identity identity, Disk disk, DatabaseHost host)
+      throws IOException {
+    DatabaseNodes nodes = identity.nodes();
+    this.context = context(node, identity.ensemble(), nodes, identity.fullName());
+    this.parts =
+        new DatabaseWorker.Parts(
+            context,
+            nodes,
+            new DatabaseLog(context, nodes),
+            new DatabaseMembers(nodes, identity.fullName()),
+            identity.settings(),
+            host,
+            identity.name(),
+            identity.uuid(),
+            identity.shard(),
+            node.self(),
+            disk.within(identity.directory()),
+            new Receipts(disk, identity.directory() + "/receipts"));
+    this.worker = new DatabaseWorker(parts);
+  }
+
+  private static DdlContext context(
+      DdlNode node, Ensemble ensemble, DatabaseNodes nodes, String replica) {
+    DdlContext server = node.context();
+    return new DdlContext(
+        DdlConfig.of(replica, 0).withPaths(nodes.of("log"), nodes.replicas()),
+        ensemble,
+        server.scheduler(),
+        server.time(),
+        server.serverId());
+  }
+
+  /** Deletes a replica that is marked as dropped, and tells the others. */
+  public static void remove(DdlNode node, Ensemble ensemble, DatabaseNodes nodes, String replica) {
+    nodes.remove(ensemble.session(), replica);
+    if (!nodes.members(ensemble.session()).isEmpty()) {
+      try {
+        new DatabaseLog(context(node, ensemble, nodes, replica), nodes).announce();
+      } catch (EngineException e) {
+        if (!nodes.members(ensemble.session()).isEmpty()) {
+          throw e; // unless the last replica has gone meanwhile
+        }
+      }
+    }
+  }
+
+  /** Makes the next start take its tables from ZooKeeper, wherever the log stands. */
+  public static void forgetPosition(Identity identity, Disk disk) throws IOException {
+    if (disk.exists(identity.directory())) {
+      disk.deleteRecursively(identity.directory());
+      disk.syncDirectory(DiskPath.parent(identity.directory()));
+    }
+  }
+
+  public void start() {
+    worker.wake();
+  }
+
+  /** Cancels the running entry, which the next start resumes. */
+  public void stop() {
+    worker.stop();
+  }
+
+  /** The replicas as they were read last; none before the first read. */
+  public List<DatabaseNodes.Member> members() {
+    return parts.members().known();
+  }
+
+  /** The replicas of now. */
+  public List<DatabaseNodes.Member> currentMembers() {
+    return asking(
+        session -> {
+          session.sync();
+          return parts.members().refresh(session);
+        });
+  }
+
+  /** The last entry that its tables include; 0 while it starts or recovers. */
+  public long pointer() {
+    return worker.reached();
+  }
+
+  /** Whether it is active in a session that has not ended. */
+  public boolean connected() {
+    return worker.connected();
+  }
+
+  /** Why the last attempt to run the log has failed, if it has. */
+  public Optional<Problem> problem() {
+    return worker
+        .failure()
+        .map(
+            failure ->
+                new Problem(
+                    failure.error().getMessage(),
+                    Duration.ofMillis(context.time().wallMillis() - failure.sinceMillis()),
+                    failure.passing()));
+  }
+
+  /**
+   * Waits until it has run the statements that are committed now, and reads the replicas again.
+   *
+   * @param strict whether it also waits for those that are committed meanwhile
+   * @throws EngineException TIMEOUT_EXCEEDED; DATABASE_REPLICATION_FAILED if it is stuck
+   */
+  public void sync(Duration limit, boolean strict) {
+    long endNanos = context.time().monotonicNanos() + limit.toNanos();
+    do {
+      reach(newest(), Duration.ofNanos(Math.max(0, endNanos - context.time().monotonicNanos())));
+    } while (strict && newest() > worker.reached());
+    asking(parts.members()::refresh);
+  }
+
+  /**
+   * As {@link #sync}, before a statement is submitted.
+   *
+   * @throws EngineException NOT_A_LEADER if it is too far behind
+   */
+  public void prepare(Duration limit) {
+    long newest = newest();
+    long reached = worker.reached();
+    if (reached > 0 && newest - reached > parts.settings().maxLag() && worker.failure().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NOT_A_LEADER,
+          "this replica of database %s is %d statements behind, more than max_replication_lag_to_enqueue; use another replica, or wait with SYSTEM SYNC DATABASE REPLICA",
+          parts.database(),
+          newest - reached);
+    }
+    reach(newest, limit);
+    asking(parts.members()::refresh);
+  }
+
+  private long newest() {
+    return asking(
+        session -> {
+          session.sync();
+          return parts.nodes().maxPointer(session);
+        });
+  }
+
+  /** Reads, also across the end of a session. */
+  private <T> T asking(Function<Coordinator, T> question) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return question.apply(context.ensemble().session());
+      } catch (SessionLostException e) {
+        if (attempt == 3) {
+          throw e.within("database " + parts.database());
+        }
+      }
+    }
+  }
+
+  /** Without znodes the entry is 0, and the worker's error is waited for. */
+  private void reach(long entry, Duration limit) {
+    Optional<DatabaseWorker.Failure> before = worker.failure();
+    BooleanSupplier done = () -> entry > 0 && worker.reached() >= entry;
+    if (done.getAsBoolean()) {
+      return;
+    }
+    worker.wake();
+    boolean reached =
+        Cancellation.current()
+            .await(
+                worker.progress(),
+                limit,
+                () -> {
+                  if (done.getAsBoolean()) {
+                    return true;
+                  }
+                  requireRunning();
+                  Optional<DatabaseWorker.Failure> now =
+                      worker.failure().filter(one -> !one.passing());
+                  if (now.isPresent() && !now.equals(before)) {
+                    throw new EngineException(
+                        ErrorCode.DATABASE_REPLICATION_FAILED,
+                        "this replica of database "
+                            + parts.database()
+                            + " is stuck: "
+                            + now.get().error().getMessage(),
+                        now.get().error());
+                  }
+                  return false;
+                });
+    if (!reached) {
+      throw EngineException.of(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "this replica of database %s has run entry %d of %d after %d s%s",
+          parts.database(),
+          worker.reached(),
+          entry,
+          limit.toSeconds(),
+          problem().map(one -> ": " + one.message()).orElse(""));
+    }
+  }
+
+  private void requireRunning() {
+    if (worker.stopped()) {
+      throw EngineException.of(
+          ErrorCode.DATABASE_REPLICATION_FAILED,
+          "this replica of database %s was stopped; a statement that it has queued may still take effect",
+          parts.database());
+    }
+  }
+
+  /**
+   * Adds a statement to the log, and waits until it is committed and has run here.
+   *
+   * @param entry its query is replaced by the statement
+   * @param fromBackup whether it is a CREATE that needs no checks
+   * @throws EngineException the statement's own error, if no replica is to run it; UNFINISHED if it
+   *     is still undecided after the limit
+   */
+  public Submitted submit(Statement statement, DdlEntry entry, boolean fromBackup, Duration limit) {
+    List<DatabaseNodes.Member> members = members();
+    List<String> children = new ArrayList<>(List.of(DatabaseLog.TRY));
+    // ClickHouse skips an entry whose initiator is gone, so nobody may commit it after that.
+    if (members.stream().allMatch(DatabaseNodes.Member::coppice)) {
+      children.addAll(List.of(DatabaseNodes.OWN, DatabaseLog.OPEN));
+    }
+    if (fromBackup) {
+      children.add(DatabaseLog.BACKUP);
+    }
+    String name =
+        parts
+            .log()
+            .append(
+                new DdlEntry(
+                    entry.version(),
+                    DdlStatements.forLog(statement).text(),
+                    List.of(),
+                    parts.server(),
+                    entry.settings(),
+                    entry.queryId(),
+                    entry.user()),
+                children);
+    worker.wake();
+    awaitDecision(name, limit);
+    return new Submitted(
+        name, members.stream().map(member -> HostId.parse(member.name())).toList());
+  }
+
+  private void awaitDecision(String name, Duration limit) {
+    Signal changed = worker.progress();
+    Runnable watch = changed::raise;
+    String path = context.entry(name);
+    BooleanSupplier committed =
+        () -> {
+          requireRunning();
+          try {
+            List<Optional<Znode>> read =
+                context
+                    .ensemble()
+                    .session()
+                    .read(
+                        List.of(
+                            Read.children(path).watched(watch),
+                            Read.data(path + "/" + DatabaseLog.FAILED)));
+            List<String> children = DdlContext.children(read.get(0));
+            if (read.get(1).isPresent()) {
+              HostStatus status = HostStatus.parse(read.get(1).get().data());
+              throw new EngineException(ErrorCode.ofNumber(status.code()), status.message());
+            }
+            if (Stream.of(DatabaseLog.TRY, DatabaseLog.OPEN, DatabaseLog.COMMITTED)
+                .noneMatch(children::contains)) {
+              throw EngineException.of(
+                  ErrorCode.UNFINISHED,
+                  read.get(0).isEmpty()
+                      ? "%s was deleted before its outcome was read"
+                      : "%s was given up, because this replica could not run it; try again",
+                  path);
+            }
+            return children.contains(DatabaseLog.COMMITTED)
+                && worker.reached() >= DatabaseLog.number(name);
+          } catch (SessionLostException e) {
+            return false; // the worker raises the signal with each of its attempts
+          }
+        };
+    if (!Cancellation.current().await(changed, limit, committed)) {
+      throw EngineException.of(
+          ErrorCode.UNFINISHED,
+          "%s of database %s has not finished on this replica after database_replicated_initial_query_timeout_sec = %d s, and stays in the log%s",
+          name,
+          parts.database(),
+          limit.toSeconds(),
+          problem().map(one -> ": " + one.message()).orElse(""));
+    }
+  }
+
+  /** Waits for the replicas of a statement, as {@link DdlNode#await} does for hosts. */
+  public List<HostResult> await(Submitted statement, Duration limit, boolean onlyActive) {
+    return new EntryWait(context, statement.entry(), statement.replicas(), onlyActive)
+        .await(limit, note -> {});
+  }
+}

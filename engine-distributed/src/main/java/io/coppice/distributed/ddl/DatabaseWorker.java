@@ -1,0 +1,618 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
+import io.coppice.base.hash.SipHash;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.language.text.ByteText;
+import io.coppice.language.text.Identifiers;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/**
+ * Runs the log of a database on one replica, one entry after the other, and recovers the replica
+ * from the stored definitions where the log cannot bring it up to date. Thread-safe.
+ */
+final class DatabaseWorker {
+  private static final Duration STOP_LIMIT = Duration.ofMinutes(10);
+
+  private final Parts parts;
+  private final DdlContext context;
+  private final DatabaseNodes nodes;
+  private final String own;
+  private final Duty working;
+  private final Runnable watch;
+  private final Signal progress;
+  private final Cancellation stopping = new Cancellation();
+  private final AtomicInteger busy = new AtomicInteger();
+
+  // Used by one pass at a time.
+  private long pointer;
+  private int pointerVersion;
+  private long seen;
+  private int failures;
+  private long refusedEntry;
+  private long refusals;
+  private String awaitedTry = "";
+  private long awaitedSinceNanos;
+
+  /** Also after a start, because a crash may have come before the last announcement. */
+  private boolean mustAnnounce = true;
+
+  private volatile Optional<Coordinator> active = Optional.empty();
+  private volatile Optional<Coordinator> begun = Optional.empty();
+  private volatile Optional<DatabaseTask> running = Optional.empty();
+  private volatile long reached;
+  private volatile Optional<Failure> failure = Optional.empty();
+
+  /**
+   * What the classes of one replica share.
+   *
+   * @param context names the replica as its host, and the log as its queue
+   * @param server this host's id
+   * @param directory holds the position and the receipts
+   */
+  record Parts(
+      DdlContext context,
+      DatabaseNodes nodes,
+      DatabaseLog log,
+      DatabaseMembers members,
+      DatabaseSettings settings,
+      DatabaseHost host,
+      String database,
+      UUID uuid,
+      String shard,
+      HostId server,
+      Disk directory,
+      Receipts receipts) {}
+
+  /**
+   * Why the last pass has failed.
+   *
+   * @param sinceMillis when the first of the failed passes did
+   * @param passing whether it is likely to end without an operator
+   */
+  record Failure(EngineException error, long sinceMillis, boolean passing) {}
+
+  /** A committed entry that this replica refuses, and skips after some more attempts. */
+  private static final class Refusal extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Refusal(EngineException cause) {
+      super(cause);
+    }
+  }
+
+  DatabaseWorker(Parts parts) {
+    this.parts = parts;
+    this.context = parts.context();
+    this.nodes = parts.nodes();
+    this.own = nodes.replica(context.self().id());
+    this.working = new Duty(context.scheduler(), context.time(), Scheduler.Lane.FETCH, this::pass);
+    this.watch = working::wake;
+    this.progress = context.scheduler().signal();
+  }
+
+  void wake() {
+    working.wake();
+  }
+
+  /** Raised when {@link #reached} or {@link #failure} changes, and at the stop. */
+  Signal progress() {
+    return progress;
+  }
+
+  /** The last entry that the tables include; 0 while they fit none. */
+  long reached() {
+    return reached;
+  }
+
+  Optional<Failure> failure() {
+    return failure;
+  }
+
+  boolean stopped() {
+    return stopping.cancelled();
+  }
+
+  /** Whether the replica is active in a session that has not ended. */
+  boolean connected() {
+    return begun.filter(session -> !session.ended()).isPresent();
+  }
+
+  @SuppressWarnings("try") // the binding only has to be there
+  private void pass() {
+    busy.incrementAndGet();
+    Optional<Coordinator> session = Optional.empty();
+    try (Cancellation.Binding bound = stopping.bind()) {
+      if (!stopped()) {
+        session = Optional.of(context.ensemble().session());
+        work(session.get());
+        failures = 0;
+        failure = Optional.empty();
+      }
+    } catch (Refusal e) {
+      failed(session, (EngineException) e.getCause(), parts.settings().retries() > 0);
+    } catch (EngineException e) {
+      failed(
+          session,
+          e,
+          e.code().kind() == ErrorCode.Kind.COORDINATION
+              && e.code() != ErrorCode.DATABASE_REPLICATION_FAILED);
+    } catch (IOException e) {
+      failed(session, IoFailures.ofWrite("run the log of database " + parts.database(), e), false);
+    } catch (RuntimeException e) {
+      failed(session, new EngineException(ErrorCode.UNKNOWN_EXCEPTION, e.toString(), e), false);
+    } finally {
+      busy.decrementAndGet();
+      progress.raise();
+    }
+  }
+
+  private void failed(Optional<Coordinator> session, EngineException error, boolean passing) {
+    if (stopped()) {
+      return;
+    }
+    boolean known = failure.filter(last -> last.error().code() == error.code()).isPresent();
+    DdlContext.LOG.log(
+        known ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
+        "the log of database {0} is retried: {1}",
+        parts.database(),
+        error.getMessage());
+    failure =
+        Optional.of(
+            new Failure(
+                error,
+                failure.map(Failure::sinceMillis).orElseGet(context.time()::wallMillis),
+                passing));
+    working.wakeIn(DdlContext.backOff(++failures));
+    session.ifPresent(this::releaseTries);
+  }
+
+  /** Lets other replicas run the entries that wait for this one. */
+  private void releaseTries(Coordinator session) {
+    try {
+      for (String name : parts.log().after(session, seen)) {
+        String path = context.entry(name) + "/" + DatabaseLog.TRY;
+        if (session.get(path).filter(node -> node.text().equals(context.self().id())).isPresent()) {
+          DdlContext.refusal(session, List.of(Op.delete(path)));
+        }
+      }
+    } catch (EngineException e) {
+      DdlContext.LOG.log(System.Logger.Level.DEBUG, "its tries end with the session", e);
+    }
+  }
+
+  private void work(Coordinator session) throws IOException {
+    if (failure.isPresent()
+        || begun.filter(known -> known.sessionId() == session.sessionId()).isEmpty()) {
+      begin(session);
+    }
+    Optional<Znode> log =
+        session.read(List.of(Read.children(context.config().path()).watched(watch))).get(0);
+    if (log.isEmpty()) {
+      throw gone();
+    }
+    for (String name : DdlContext.entries(log.get().children())) {
+      if (DatabaseLog.number(name) > seen) {
+        stopping.check();
+        if (!process(session, name)) {
+          return;
+        }
+        seen = Math.max(seen, DatabaseLog.number(name));
+        failures = 0;
+        failure = Optional.empty();
+        reached = pointer;
+        progress.raise();
+      }
+    }
+  }
+
+  private EngineException gone() {
+    reached = 0;
+    begun = Optional.empty();
+    return EngineException.of(
+        ErrorCode.DATABASE_REPLICATION_FAILED,
+        "ZooKeeper has no replica %s, so it was dropped or lost; SYSTEM RESTORE DATABASE REPLICA %s adds it again, and DROP DATABASE deletes its tables",
+        own,
+        Identifiers.backQuoteIfNeeded(parts.database()));
+  }
+
+  /** Becomes active in a session, and finds out where the replica stands. */
+  private void begin(Coordinator session) throws IOException {
+    session.sync();
+    List<Optional<Znode>> read =
+        session.read(
+            List.of(
+                Read.data(own),
+                Read.data(own + "/active"),
+                Read.data(own + "/digest"),
+                Read.data(own + "/" + DatabaseNodes.OWN)));
+    Znode replica =
+        read.get(0)
+            .filter(node -> !node.text().equals(DatabaseNodes.DROPPED))
+            .orElseThrow(this::gone);
+    activate(session, replica, read.get(1));
+    if (read.get(3).isEmpty()) {
+      takeOver(session);
+    }
+    readPointer(session);
+    Optional<DatabasePosition> position = DatabasePosition.read(parts.directory());
+    if (position.filter(last -> pointer < last.from()).isPresent()) {
+      reached = 0;
+      throw EngineException.of(
+          ErrorCode.DATABASE_REPLICATION_FAILED,
+          "ZooKeeper is older than this replica, which had run entry %d and finds %d there; SYSTEM RESTORE DATABASE REPLICA %s takes the older definitions and sets newer tables aside",
+          position.get().from(),
+          pointer,
+          Identifiers.backQuoteIfNeeded(parts.database()));
+    }
+    seen = pointer;
+    parts.receipts().delete(receipt -> entryOf(receipt) <= pointer);
+    List<DatabaseNodes.Member> members = parts.members().refresh(session);
+    boolean differs =
+        position.isEmpty()
+            || pointer > position.get().to()
+            || (parts.settings().checkConsistency()
+                && pointer == position.get().to()
+                && !read.get(2).map(Znode::text).equals(Optional.of(digest())));
+    if (pointer == 0 || pointer < parts.log().trimmed(session, members)) {
+      // No further than its shard: the replicas that are behind still run its ALTERs.
+      mustAnnounce |= pointer == 0;
+      recover(
+          session, Math.max(1, DatabaseNodes.shardPointer(members, parts.shard())), HostStatus.OK);
+    } else if (position.filter(DatabasePosition::recovering).isPresent()) {
+      recover(session, Math.max(pointer, position.get().to()), HostStatus.OK);
+    } else if (differs) {
+      recover(session, pointer, HostStatus.OK);
+    }
+    if (mustAnnounce) {
+      parts.log().announce();
+      parts.members().refresh(session);
+      mustAnnounce = false;
+    }
+    begun = Optional.of(session);
+    reached = pointer;
+    progress.raise();
+  }
+
+  private static long entryOf(String receipt) {
+    String entry = receipt.split("\\.", 2)[0];
+    return DdlContext.entries(List.of(entry)).isEmpty() ? 0 : DatabaseLog.number(entry);
+  }
+
+  private void readPointer(Coordinator session) {
+    Optional<Znode> node = session.get(own + "/" + DatabaseNodes.POINTER);
+    pointerVersion = node.orElseThrow(this::gone).version();
+    pointer = DatabaseNodes.number(node);
+  }
+
+  private void activate(Coordinator session, Znode replica, Optional<Znode> active) {
+    String id = parts.server().id() + ":" + parts.uuid();
+    String server = context.serverId().toString();
+    if (!replica.text().endsWith(":" + parts.uuid())
+        || active.filter(node -> !node.text().equals(server)).isPresent()) {
+      reached = 0;
+      throw EngineException.of(
+          ErrorCode.REPLICA_ALREADY_EXISTS,
+          "the replica %s belongs to another server, %s; give each server its own replica name",
+          own,
+          replica.text());
+    }
+    List<Op> ops = new ArrayList<>();
+    if (!replica.text().equals(id)) {
+      ops.add(Op.set(own, id, replica.version())); // the host has another name or port now
+      mustAnnounce = true;
+    }
+    if (active.filter(node -> node.ephemeralOwner() == session.sessionId()).isEmpty()) {
+      ops.add(0, Op.check(own, replica.version()));
+      active.ifPresent(stale -> ops.add(Op.delete(own + "/active")));
+      ops.add(Op.create(Op.Kind.CREATE_EPHEMERAL, own + "/active", server));
+      // A request of an earlier session that arrives late must not move the pointer.
+      Znode last = session.get(own + "/" + DatabaseNodes.POINTER).orElseThrow(this::gone);
+      ops.add(Op.set(own + "/" + DatabaseNodes.POINTER, last.text(), last.version()));
+    }
+    commit(session, "activate " + own, ops);
+    this.active = Optional.of(session);
+  }
+
+  /** Adds Coppice's znodes to a replica or a database that ClickHouse has created. */
+  private void takeOver(Coordinator session) {
+    long trimmed = Math.max(0, parts.log().trimmed(session, nodes.members(session)));
+    Op record = Op.set(nodes.of(DatabaseNodes.TRIMMED), Long.toString(trimmed));
+    DdlContext.createEach(
+        session, List.of(nodes.of(DatabaseNodes.VIEWS), nodes.of(DatabaseNodes.TRIMMED)));
+    commit(session, "mark " + own, List.of(record, Op.create(own + "/" + DatabaseNodes.OWN, "")));
+  }
+
+  private static void commit(Coordinator session, String what, List<Op> ops) {
+    Optional<MultiResult.Refused> refused =
+        ops.isEmpty() ? Optional.empty() : DdlContext.refusal(session, ops);
+    if (refused.isPresent()) {
+      throw DdlContext.unexpected(what, refused.get());
+    }
+  }
+
+  /** Only this replica reads it, to notice tables that came or went behind the log's back. */
+  private String digest() {
+    long sum = 0;
+    for (String name : parts.host().names()) {
+      sum += new SipHash().update(ByteText.bytes(name)).hash64();
+    }
+    return Long.toUnsignedString(sum);
+  }
+
+  private List<Op> advance(long entry) {
+    return List.of(
+        Op.set(own + "/" + DatabaseNodes.POINTER, Long.toString(entry), pointerVersion),
+        Op.set(own + "/digest", digest()));
+  }
+
+  private void advanced(long entry) {
+    pointer = entry;
+    pointerVersion++;
+    seen = Math.max(seen, entry);
+    parts.receipts().delete(receipt -> entryOf(receipt) <= seen);
+  }
+
+  private List<Op> status(String name, HostStatus status) {
+    String self = context.self().id();
+    return List.of(
+        Op.create(context.entry(name) + "/finished/" + self, status.bytes()),
+        Op.create(context.entry(name) + "/synced/" + self, ""));
+  }
+
+  private List<Op> report(String name, HostStatus status) {
+    return Stream.concat(advance(DatabaseLog.number(name)).stream(), status(name, status).stream())
+        .toList();
+  }
+
+  /**
+   * Makes the tables what they were after an entry, or a later one if the log is too short.
+   *
+   * @param status of that entry on this replica
+   */
+  private void recover(Coordinator session, long entry, HostStatus status) throws IOException {
+    reached = 0;
+    DatabaseLog.Snapshot snapshot = parts.log().snapshot(session, entry);
+    DdlContext.LOG.log(
+        pointer == 0 ? System.Logger.Level.INFO : System.Logger.Level.WARNING,
+        "database {0} takes the definitions of entry {1} from ZooKeeper; it had run entry {2}",
+        parts.database(),
+        Long.toString(snapshot.entry()),
+        Long.toString(pointer));
+    new DatabasePosition(pointer, snapshot.entry(), true).write(parts.directory());
+    parts.receipts().delete(receipt -> true); // the recovery takes their effects back
+    Set<StoredDefinition> newest = new HashSet<>(snapshot.newest());
+    parts.host().recover(snapshot.tables(), table -> !newest.contains(table), snapshot.entry());
+    long from =
+        pointer > 0
+            ? pointer
+            : parts.members().self().map(DatabaseNodes.Member::createdAt).orElse(0L);
+    List<List<Op>> statuses =
+        parts.log().after(session, from).stream()
+            .filter(name -> DatabaseLog.number(name) <= snapshot.entry())
+            .map(name -> status(name, DatabaseLog.number(name) == entry ? status : HostStatus.OK))
+            .toList();
+    if (!statuses.isEmpty()) {
+      session.pipeline(statuses).forEach(DdlContext::answered);
+    }
+    commit(session, "advance " + own, advance(snapshot.entry()));
+    advanced(snapshot.entry());
+    new DatabasePosition(pointer, pointer, false).write(parts.directory());
+  }
+
+  /** Returns false if the entry waits for another replica; a watch then wakes the worker. */
+  private boolean process(Coordinator session, String name) throws IOException {
+    long number = DatabaseLog.number(name);
+    String path = context.entry(name);
+    for (boolean watching = false; ; ) {
+      stopping.check();
+      Read list = Read.children(path);
+      List<Read> reads =
+          new ArrayList<>(
+              List.of(
+                  watching ? list.watched(watch) : list,
+                  Read.data(path),
+                  Read.data(path + "/" + DatabaseLog.TRY),
+                  Read.data(path + "/" + DatabaseLog.BEFORE)));
+      reads.addAll(parts.log().limits()); // last, so that a half deleted entry is not believed
+      List<Optional<Znode>> read = session.read(reads);
+      List<String> children = DdlContext.children(read.get(0));
+      if (DatabaseLog.trimmed(read.subList(4, 7), parts.members().known()) > seen
+          || read.get(1).isEmpty()) {
+        recover(
+            session,
+            Math.max(
+                pointer,
+                DatabaseNodes.shardPointer(parts.members().refresh(session), parts.shard())),
+            HostStatus.OK);
+        if (number <= seen || read.get(1).isEmpty()) {
+          return true;
+        }
+        continue;
+      }
+      Znode node = read.get(1).get();
+      Optional<Znode> holder = read.get(2);
+      if (children.contains(DatabaseLog.COMMITTED)) {
+        follow(
+            session,
+            name,
+            node,
+            children,
+            read.get(3).map(before -> before.data().length > 0).orElse(true));
+        return true;
+      }
+      if (!children.contains(DatabaseLog.TRY) && !children.contains(DatabaseLog.OPEN)) {
+        if (parts.receipts().any(receipt -> entryOf(receipt) == number)) {
+          recover(session, pointer, HostStatus.OK); // it ran here, and was given up elsewhere
+        }
+        return true;
+      }
+      if (holder.isPresent() != children.contains(DatabaseLog.TRY)) {
+        continue;
+      }
+      boolean mine = holder.filter(one -> one.text().equals(context.self().id())).isPresent();
+      if (mine && holder.get().ephemeralOwner() == session.sessionId()) {
+        if (decide(session, name, node, children)) {
+          return true;
+        }
+      } else if (holder.isEmpty()) {
+        DdlContext.refusal(
+            session,
+            List.of(
+                Op.check(path + "/" + DatabaseLog.OPEN, Op.ANY),
+                Op.create(
+                    Op.Kind.CREATE_EPHEMERAL, path + "/" + DatabaseLog.TRY, context.self().id())));
+      } else if (mine || overdue(name, holder.get())) {
+        DdlContext.refusal(session, List.of(Op.delete(path + "/" + DatabaseLog.TRY)));
+      } else if (watching) {
+        return false;
+      } else {
+        watching = true;
+      }
+    }
+  }
+
+  private boolean overdue(String name, Znode holder) {
+    String id = name + " " + holder.createdZxid();
+    if (!id.equals(awaitedTry)) {
+      awaitedTry = id;
+      awaitedSinceNanos = context.time().monotonicNanos();
+    }
+    Duration left =
+        parts
+            .settings()
+            .commitTimeout()
+            .minusNanos(context.time().monotonicNanos() - awaitedSinceNanos);
+    if (left.isNegative() || left.isZero()) {
+      return true;
+    }
+    working.wakeIn(left);
+    return false;
+  }
+
+  /** Notes that an entry is about to change tables. */
+  private DatabaseTask begin(String name, DatabaseTask task) throws IOException {
+    running = Optional.of(task);
+    stopping.check();
+    new DatabasePosition(pointer, DatabaseLog.number(name), false).write(parts.directory());
+    return task;
+  }
+
+  private boolean decide(Coordinator session, String name, Znode node, List<String> children)
+      throws IOException {
+    DatabaseTask task;
+    try {
+      task = new DatabaseTask(parts, name, node, children);
+    } catch (EngineException e) {
+      DatabaseTask.giveUp(session, context.entry(name), children, e);
+      return false;
+    }
+    if (!begin(name, task).decide(session, status -> report(name, status))) {
+      return false;
+    }
+    advanced(DatabaseLog.number(name));
+    parts.log().trim(session);
+    return true;
+  }
+
+  /**
+   * Runs a committed entry.
+   *
+   * @param defines whether it has changed definitions
+   */
+  private void follow(
+      Coordinator session, String name, Znode node, List<String> children, boolean defines)
+      throws IOException {
+    long number = DatabaseLog.number(name);
+    DatabaseTask.Outcome outcome;
+    Optional<DatabaseTask> task = Optional.empty();
+    try {
+      if (DdlEntry.parse(node.data()).query().isEmpty()) {
+        parts.members().refresh(session);
+        return;
+      }
+      task = Optional.of(new DatabaseTask(parts, name, node, children));
+      String active = context.entry(name) + "/active/" + context.self().id();
+      DdlContext.refusal(session, List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, active, "")));
+      try {
+        outcome = begin(name, task.get()).run(session);
+      } finally {
+        session.multi(List.of(Op.delete(active)));
+      }
+    } catch (EngineException e) {
+      if (task.isPresent() || e.code().kind() == ErrorCode.Kind.COORDINATION) {
+        throw e;
+      }
+      new DatabasePosition(pointer, number, false).write(parts.directory());
+      outcome = new DatabaseTask.Outcome(HostStatus.of(e), Optional.of(e), false);
+    }
+    if (outcome.failedWithoutEffect()) {
+      EngineException error = outcome.error().orElseThrow().within("entry " + name);
+      if (task.isPresent() && error.code().kind() != ErrorCode.Kind.USAGE) {
+        throw error;
+      }
+      if (defines) {
+        refusals = refusedEntry == number ? refusals + 1 : 1;
+        refusedEntry = number;
+        // A replica that came after a table was detached does not have it.
+        boolean missing = error.code() == ErrorCode.UNKNOWN_TABLE;
+        if (!missing
+            && (parts.settings().retries() == 0 || refusals < parts.settings().retries())) {
+          throw new Refusal(error);
+        }
+        recover(session, number, missing ? HostStatus.OK : outcome.status());
+        return;
+      }
+    }
+    outcome
+        .error()
+        .ifPresent(
+            e ->
+                DdlContext.LOG.log(
+                    System.Logger.Level.WARNING,
+                    "{0} of database {1} failed: {2}",
+                    name,
+                    parts.database(),
+                    e.getMessage()));
+    // After a restored pointer or an interrupted recovery, the status may be there already.
+    if (DdlContext.refusal(session, report(name, outcome.status())).isPresent()) {
+      commit(session, "advance " + own, advance(number));
+    }
+    advanced(number);
+  }
+
+  /** Cancels the running entry, waits for it, and marks the replica as offline. */
+  void stop() {
+    stopping.cancel("the replica of the database is stopping");
+    running.ifPresent(DatabaseTask::cancel);
+    progress.raise();
+    progress.await(STOP_LIMIT, () -> busy.get() == 0);
+    active
+        .filter(session -> !session.ended())
+        .ifPresent(
+            session -> {
+              releaseTries(session);
+              session.multi(List.of(Op.delete(own + "/active")));
+            });
+  }
+}

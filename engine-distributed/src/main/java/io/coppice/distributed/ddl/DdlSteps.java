@@ -1,0 +1,282 @@
+package io.coppice.distributed.ddl;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.CommitMarks;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Znode;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Runs the statement of one entry, once on this host or once in its shard. It resumes after a lost
+ * session, and after a crash the receipts and marks skip what has taken effect.
+ *
+ * <p>Confined to one thread, except for {@link #cancel}.
+ */
+final class DdlSteps {
+  private final DdlContext context;
+  private final DdlHost host;
+  private final Receipts receipts;
+  private final String name;
+  private final String receiptPrefix;
+  private final boolean ofDatabase;
+  private final Signal signal;
+  private final Cancellation stopping = new Cancellation();
+
+  /** The status of the steps that run once per shard, if they have ended. */
+  private Optional<HostStatus> shardStatus = Optional.empty();
+
+  private Optional<ShardLock> shardLock = Optional.empty();
+  private Optional<EngineException> error = Optional.empty();
+  private boolean interrupted;
+  private volatile Cancellation running = new Cancellation();
+
+  /**
+   * What an entry asks of this host.
+   *
+   * @param shard the same name on all hosts that have replicas of one table
+   */
+  record Work(DdlEntry entry, String shard, String database, Statement statement) {}
+
+  /**
+   * @param ofDatabase whether the entry is in the log of a Replicated database, where a step that
+   *     has failed without effect may be run again
+   */
+  DdlSteps(
+      DdlContext context,
+      DdlHost host,
+      Receipts receipts,
+      String name,
+      Znode node,
+      boolean ofDatabase) {
+    this.context = context;
+    this.host = host;
+    this.receipts = receipts;
+    this.name = name;
+    this.receiptPrefix = name + "." + node.createdMillis() + "." + node.createdZxid() + ".";
+    this.ofDatabase = ofDatabase;
+    this.signal = context.scheduler().signal();
+  }
+
+  boolean owns(String receipt) {
+    return receipt.startsWith(receiptPrefix);
+  }
+
+  /** Ends the running step; {@link #execute} then throws. */
+  void cancel() {
+    stopping.cancel("the host is stopping");
+    running.cancel("the host is stopping");
+    signal.raise();
+  }
+
+  /** The error behind the last status, if this host has met it. */
+  Optional<EngineException> error() {
+    return error;
+  }
+
+  /** Whether the first step has changed something on this host or in its shard, or may have. */
+  boolean tookEffect(Coordinator session) throws IOException {
+    return interrupted
+        || receipts.has(receiptPrefix + 0)
+        || shardLock.filter(lock -> lock.hasMarks(session)).isPresent();
+  }
+
+  private HostStatus failed(EngineException e) {
+    error = Optional.of(e);
+    return HostStatus.of(e);
+  }
+
+  /** Runs the steps. Throws only what calls for another attempt. */
+  HostStatus execute(Coordinator session, Work task) {
+    Optional<TableName> table = DdlStatements.tables(task.statement()).stream().findFirst();
+    boolean replicated = table.filter(t -> host.replica(t) != DdlHost.Replica.NONE).isPresent();
+    List<Statement> steps;
+    try {
+      steps = DdlStatements.steps(task.statement(), replicated, host::changesRows);
+      if (ofDatabase && steps.size() > 1 && task.statement() instanceof Alter) {
+        throw new EngineException(
+            ErrorCode.QUERY_IS_PROHIBITED,
+            "in a Replicated database, one ALTER cannot mix changes of the definition, of rows, of partitions, and of a replicated table's settings or comment; send them as separate statements");
+      }
+    } catch (EngineException e) {
+      return failed(e);
+    }
+    List<Statement> shared =
+        steps.stream().filter(step -> replicated && DdlStatements.isReplicated(step)).toList();
+    HostStatus result =
+        shared.isEmpty() ? HostStatus.OK : oncePerShard(session, task, table.get(), shared);
+    for (int i = 0; i < steps.size() && result.code() == 0; i++) {
+      if (!shared.contains(steps.get(i))) {
+        result = oncePerHost(task, steps.get(i), receiptPrefix + i);
+      }
+    }
+    return result;
+  }
+
+  private HostStatus oncePerHost(Work task, Statement step, String receipt) {
+    try {
+      if (receipts.has(receipt)) {
+        return HostStatus.OK;
+      }
+      if (receipts.has(receipt + ".begun")
+          || (DdlStatements.writesRows(step, task.entry().settings())
+              && !DdlStatements.keepsRowsStaged(step))) {
+        return atMostOnce(task, step, receipt);
+      }
+      Optional<EngineException> failure =
+          failure(
+              () ->
+                  receipts.during(
+                      receipt, () -> host.execute(step, task.database(), task.entry().settings())));
+      if (failure.filter(DdlContext::isConnectionError).isPresent() && !receipts.has(receipt)) {
+        throw failure.get();
+      }
+      return failure.map(this::failed).orElse(HostStatus.OK);
+    } catch (IOException e) {
+      stopping.check();
+      return failed(
+          new EngineException(
+              ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, "can't access a receipt: " + e, e));
+    }
+  }
+
+  /** For steps whose effect and receipt are not atomic: a second run could apply them twice. */
+  private HostStatus atMostOnce(Work task, Statement step, String receipt) throws IOException {
+    if (receipts.has(receipt + ".begun")) {
+      interrupted = true;
+      return failed(
+          new EngineException(
+              ErrorCode.UNFINISHED,
+              "the host stopped while it ran the statement, which may or may not have taken effect; it is not run again"));
+    }
+    receipts.write(receipt + ".begun");
+    Optional<EngineException> failure =
+        failure(() -> host.execute(step, task.database(), task.entry().settings()));
+    if (failure.isEmpty()) {
+      receipts.write(receipt);
+    }
+    return failure.map(this::failed).orElse(HostStatus.OK);
+  }
+
+  private HostStatus oncePerShard(
+      Coordinator session, Work task, TableName table, List<Statement> steps) {
+    boolean needsLeader = steps.stream().anyMatch(DdlStatements::needsLeader);
+    if (needsLeader
+        && !(task.statement() instanceof Alter)
+        && host.replica(table) == DdlHost.Replica.LED_BY_OLD_SERVER) {
+      return HostStatus.OK; // 18.16 runs TRUNCATE and OPTIMIZE on its leader without the lock
+    }
+    if (shardLock.isEmpty()) {
+      shardLock =
+          Optional.of(new ShardLock(context, name, task.shard(), !ofDatabase, signal, stopping));
+    }
+    ShardLock lock = shardLock.get();
+    if (shardStatus.isEmpty()) {
+      Optional<HostStatus> decided = lock.acquire(session, () -> obstacle(table, needsLeader));
+      if (decided.isPresent()) {
+        return decided.get();
+      }
+      try {
+        shardStatus = Optional.of(runMarked(session, task, table, steps, lock));
+      } finally {
+        if (shardStatus.isEmpty()) {
+          lock.release(session);
+        }
+      }
+    }
+    if (ofDatabase && shardStatus.get().code() != 0 && !lock.hasMarks(session)) {
+      lock.release(session); // another attempt, or another replica, runs it again
+    } else {
+      lock.markExecuted(session);
+    }
+    return shardStatus.get();
+  }
+
+  private Optional<EngineException> obstacle(TableName table, boolean needsLeader) {
+    DdlHost.Replica replica = host.replica(table);
+    if (replica == DdlHost.Replica.READ_ONLY) {
+      return Optional.of(
+          EngineException.of(
+              ErrorCode.TABLE_IS_READ_ONLY,
+              "table %s is read-only here; see system.replicas",
+              table.text()));
+    }
+    return replica == DdlHost.Replica.LED_BY_OLD_SERVER && needsLeader
+        ? Optional.of(
+            EngineException.of(
+                ErrorCode.UNFINISHED,
+                "only the ClickHouse 18.16 that leads table %s can run it",
+                table.text()))
+        : Optional.empty();
+  }
+
+  private HostStatus runMarked(
+      Coordinator session, Work task, TableName table, List<Statement> steps, ShardLock lock) {
+    // The other hosts report success when this one is done, so it waits for the active replicas.
+    Map<String, Literal> settings = new LinkedHashMap<>(task.entry().settings());
+    for (SettingKey<Long> sync :
+        List.of(
+            ChangeKeys.ALTER_SYNC,
+            ChangeKeys.MUTATIONS_SYNC,
+            ChangeKeys.LIGHTWEIGHT_DELETES_SYNC)) {
+      // A mutation can take hours, and the whole log of a database would wait for it.
+      boolean waits = !ofDatabase || !sync.equals(ChangeKeys.MUTATIONS_SYNC);
+      if (waits && sync.names().stream().noneMatch(settings::containsKey)) {
+        settings.put(sync.name(), Literal.IntegerLiteral.of(3));
+      }
+    }
+    for (int i = 0; i < steps.size(); i++) {
+      Statement step = steps.get(i);
+      String marks = lock.marks(i);
+      if (session.get(marks + CommitMarks.LAST).isEmpty()) {
+        Optional<EngineException> failure =
+            failure(
+                () ->
+                    CommitMarks.during(
+                        context.ensemble(),
+                        marks,
+                        () -> host.execute(step, task.database(), settings)));
+        if (failure.isPresent()) {
+          EngineException e = failure.get();
+          boolean lostSession =
+              e.code() == ErrorCode.TABLE_IS_READ_ONLY
+                  && (session.ended() || host.replica(table) == DdlHost.Replica.READ_ONLY);
+          if (lostSession || DdlContext.isConnectionError(e)) {
+            throw e;
+          }
+          return failed(e);
+        }
+      }
+    }
+    return HostStatus.OK;
+  }
+
+  /** Runs a statement and returns its error. Throws instead if the host is stopping. */
+  private Optional<EngineException> failure(Runnable statement) {
+    running = new Cancellation();
+    stopping.check();
+    EngineException failure;
+    try (Cancellation.Binding bound = running.bind()) {
+      statement.run();
+      return Optional.empty();
+    } catch (EngineException e) {
+      failure = e;
+    } catch (RuntimeException | StackOverflowError e) {
+      failure = new EngineException(ErrorCode.UNKNOWN_EXCEPTION, e.toString(), e);
+    }
+    stopping.check();
+    return Optional.of(failure);
+  }
+}

@@ -1,0 +1,146 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.DdlStatements;
+import io.coppice.distributed.ddl.HostResult;
+import io.coppice.engine.LoggedStatements;
+import io.coppice.engine.ReplicatedDatabases;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.DropDatabaseReplica;
+import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.RestoreDatabaseReplica;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.SyncDatabaseReplica;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.ReplicationSettings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The initiator's side of DDL in a Replicated database, and the SYSTEM statements about one. */
+final class DatabaseStatements {
+  private final Context context;
+  private final ReplicatedDatabases databases;
+
+  DatabaseStatements(Context context) {
+    this.context = context;
+    this.databases = context.engine().ddl().databases();
+  }
+
+  /**
+   * The statement without ON CLUSTER, if that names the Replicated database of its table.
+   *
+   * @throws EngineException INCORRECT_QUERY if it names another cluster
+   */
+  Statement withoutOwnCluster(Statement statement) {
+    if (!(statement instanceof OnCluster on)) {
+      return statement;
+    }
+    Optional<String> database =
+        databases.statements().databaseOf(on.statement(), context.database());
+    if (database.isPresent() && !database.get().equals(on.cluster())) {
+      throw onCluster(database.get());
+    }
+    return database.isPresent() ? on.statement() : statement;
+  }
+
+  static EngineException onCluster(String database) {
+    return EngineException.of(
+        ErrorCode.INCORRECT_QUERY,
+        "the Replicated database %s takes this statement to all its replicas; leave ON CLUSTER out",
+        database);
+  }
+
+  /** Whether a statement goes through the log of a database. */
+  boolean logs(Statement statement) {
+    LoggedStatements logged = databases.statements();
+    return logged
+        .databaseOf(statement, context.database())
+        .filter(database -> !isOfTemporary(statement) && !logged.reachesAll(statement, database))
+        .isPresent();
+  }
+
+  private boolean isOfTemporary(Statement statement) {
+    return !(statement instanceof CreateTable)
+        && DdlStatements.tables(statement).stream()
+            .limit(1)
+            .anyMatch(name -> context.scope().temporary().find(name).isPresent());
+  }
+
+  /** Submits a statement that {@link #logs}, and returns a row for each replica. */
+  Optional<Rows> run(Statement statement) throws IOException {
+    new Safeguards(context).checkText(statement);
+    LoggedStatements.Sender sender =
+        new LoggedStatements.Sender(
+            context.settings(),
+            context
+                .client()
+                .map(Caller::queryId)
+                .orElseGet(() -> context.engine().config().uuids().get().toString()),
+            context.client().map(Caller::user).orElse("default"));
+    Statement complete = statement instanceof CreateTable create ? here(create) : statement;
+    DdlOutput output = DdlOutput.of(context.settings());
+    Duration timeout = DdlOutput.timeout(context.settings());
+    List<HostResult> results = new ArrayList<>();
+    databases
+        .statements()
+        .submit(
+            complete,
+            context.database(),
+            sender,
+            one -> {
+              if (!timeout.isZero()) {
+                results.clear();
+                results.addAll(one.replica().await(one.statement(), timeout, output.onlyActive()));
+                output.check(
+                    one.statement().entry(),
+                    results,
+                    timeout,
+                    "SYSTEM SYNC DATABASE REPLICA on them waits again");
+              }
+            });
+    return timeout.isZero()
+        ? Optional.empty()
+        : output.rowsOfReplicas(results, context.allocator());
+  }
+
+  /** The replicas have another current database, so the definition gets this one. */
+  private CreateTable here(CreateTable given) throws IOException {
+    Definitions definitions = new Definitions(context);
+    ViewStatements views = new ViewStatements(context);
+    CreateTable create = definitions.here(given);
+    if (create.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
+      return rows.empty()
+          ? create
+              .with(
+                  create.columns().isEmpty() ? definitions.columns(rows.body()) : create.columns())
+              .from(Optional.empty())
+          : create.from(Optional.of(new CreateTable.Source.Rows(views.stored(rows.body()), false)));
+    }
+    return create
+        .view()
+        .map(view -> create.from(Optional.of(view.with(views.stored(view.body()), view.to()))))
+        .orElse(create);
+  }
+
+  /**
+   * Carries out a SYSTEM statement if it is about a database's replica, and says whether it was.
+   */
+  boolean command(Statement statement) {
+    if (statement instanceof SyncDatabaseReplica sync) {
+      databases
+          .replica(sync.database())
+          .sync(ReplicationSettings.syncLimit(context.settings()), sync.strict());
+    } else if (statement instanceof RestoreDatabaseReplica restore) {
+      databases.restore(restore.database());
+    } else if (statement instanceof DropDatabaseReplica drop) {
+      databases.dropReplica(drop);
+    } else {
+      return false;
+    }
+    return true;
+  }
+}

@@ -1,0 +1,229 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.ddl.DatabaseHost;
+import io.coppice.distributed.ddl.DatabaseSettings;
+import io.coppice.distributed.ddl.DdlHost;
+import io.coppice.distributed.ddl.StoredDefinition;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.DatabaseEntry;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.stream.Source;
+import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.znode.TableSchema;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Gives the replica of a Replicated database the tables of this engine. Thread-safe. */
+record LocalDatabase(
+    Engine engine,
+    EngineResources resources,
+    TableRegistry registry,
+    DdlHost host,
+    DatabaseEntry database)
+    implements DatabaseHost {
+
+  /** The table that a stored definition describes. */
+  static TableEntry entry(TableName name, StoredDefinition definition) {
+    try {
+      CreateTable create = Parser.createTable(definition.create());
+      UUID uuid = LoggedStatements.uuid(create.uuid().orElse(""));
+      return new TableEntry(name, uuid, create.named(false, name, create.uuid()), false);
+    } catch (EngineException e) {
+      throw e.within("the definition of " + name.text() + " in ZooKeeper");
+    }
+  }
+
+  private TableName name(String table) {
+    return TableName.of(database.name(), table);
+  }
+
+  private <T> T reading(Function<Catalog, T> question) {
+    try {
+      return registry.lock().reading(() -> question.apply(registry.lock().get()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Stream<TableEntry> tables() {
+    return reading(catalog -> catalog.tables(database.name())).stream()
+        .filter(table -> !table.detached());
+  }
+
+  private Optional<ReplicatedStorage> replicated(String table) {
+    return registry
+        .findAnywhere(name(table))
+        .map(TableRegistry::holder)
+        .filter(ReplicatedStorage.class::isInstance)
+        .map(ReplicatedStorage.class::cast);
+  }
+
+  @Override
+  public Optional<String> place(String table) {
+    return replicated(table)
+        .map(one -> resources.requireReplication("run DDL").place(one.entry()).id());
+  }
+
+  @Override
+  public void follow(String table) {
+    replicated(table).ifPresent(one -> one.protocol().alters().follow());
+  }
+
+  @Override
+  public Set<String> names() {
+    return tables().map(table -> table.name().table()).collect(Collectors.toSet());
+  }
+
+  @Override
+  public Set<String> views() {
+    return tables()
+        .filter(
+            table ->
+                table.create().view().filter(CreateTable.Source.View::materialized).isPresent())
+        .map(table -> table.name().table())
+        .collect(Collectors.toSet());
+  }
+
+  @Override
+  public Optional<String> innerTable(String view) {
+    return reading(catalog -> catalog.table(name(view)))
+        .flatMap(ViewStorage::innerName)
+        .map(TableName::table);
+  }
+
+  @Override
+  public Optional<StoredDefinition> definition(String table) {
+    return reading(
+        catalog ->
+            catalog
+                .table(name(table))
+                .filter(entry -> !entry.detached())
+                .map(
+                    entry ->
+                        new StoredDefinition(
+                            Catalog.text(entry),
+                            entry.create().view().isPresent()
+                                ? registry.formerNames(entry).stored()
+                                : "")));
+  }
+
+  Map<String, StoredDefinition> definitions() {
+    Map<String, StoredDefinition> all = new TreeMap<>();
+    names().forEach(table -> definition(table).ifPresent(one -> all.put(table, one)));
+    return all;
+  }
+
+  @Override
+  public void recover(
+      Map<String, StoredDefinition> wanted, Predicate<StoredDefinition> outdated, long entry) {
+    LoggedStatements.applying(
+        () ->
+            registry
+                .recovery(engine, database.name())
+                .run(
+                    wanted,
+                    outdated,
+                    entry,
+                    DatabaseSettings.of(database.settings()).brokenRatio()));
+  }
+
+  @Override
+  public DdlHost runner(Source source) {
+    return new DdlHost() {
+      @Override
+      public Cluster cluster(String name) {
+        return host.cluster(name);
+      }
+
+      @Override
+      public Replica replica(TableName table) {
+        return host.replica(table);
+      }
+
+      @Override
+      public boolean changesRows(Alter.Command command) {
+        return host.changesRows(command);
+      }
+
+      @Override
+      public void execute(Statement statement, String current, Map<String, Literal> settings) {
+        LoggedStatements.applying(
+            () -> {
+              if (source == Source.CLIENT) {
+                Map<String, Literal> all = new LinkedHashMap<>(settings);
+                // No UNDROP follows, and a recovery may need the UUID.
+                all.put(
+                    ChangeKeys.DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY.name(),
+                    Literal.IntegerLiteral.of(1));
+                host.execute(statement, current, all);
+              } else {
+                create((CreateTable) statement, source == Source.REPLICA);
+              }
+            });
+      }
+    };
+  }
+
+  private void create(CreateTable create, boolean mayBeAltered) {
+    TableCreation creation = new TableCreation(registry, new WaitingRows(resources, registry));
+    Consumer<CreateTable> attempt = one -> creation.createComplete(one, TableRestores.ALLOWING);
+    if (!mayBeAltered) {
+      attempt.accept(create);
+      return;
+    }
+    TableEntry entry =
+        new TableEntry(
+            create.name(), LoggedStatements.uuid(create.uuid().orElse("")), create, false);
+    asItIsNow(
+        resources,
+        entry,
+        one -> {
+          attempt.accept(one);
+          return one;
+        });
+  }
+
+  /**
+   * Registers or creates a table. If its other replicas have altered it since, it takes their
+   * columns and keys, and will find those ALTERs done.
+   */
+  static <T> T asItIsNow(
+      EngineResources resources, TableEntry table, Function<CreateTable, T> attempt) {
+    try {
+      return attempt.apply(table.create());
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.METADATA_MISMATCH && e.code() != ErrorCode.INCOMPATIBLE_COLUMNS) {
+        throw e;
+      }
+      Replication.Place place =
+          resources
+              .requireReplication("create table " + table.name().text())
+              .place(ViewStorage.innerTable(table).orElse(table));
+      TableSchema now =
+          Membership.find(place.ensemble().session(), place.paths()).orElseThrow(() -> e).schema();
+      return attempt.apply(now.appliedTo(table.create()).from(table.create().source()));
+    }
+  }
+}

@@ -1,0 +1,456 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.DatabaseNodes;
+import io.coppice.distributed.ddl.DatabaseReplica;
+import io.coppice.distributed.ddl.DdlEntry;
+import io.coppice.distributed.ddl.DdlStatements;
+import io.coppice.distributed.ddl.HostId;
+import io.coppice.distributed.ddl.HostResult;
+import io.coppice.distributed.ddl.HostStatus;
+import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.AttachTable;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.Detach;
+import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.ExchangeTables;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.Rename;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableKind;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.UndropTable;
+import io.coppice.language.statement.UpdateRows;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * Decides whether a statement about a Replicated database goes through its log, stays on this
+ * replica, or is refused; and submits those of the first kind. Internal. Thread-safe.
+ */
+public final class LoggedStatements {
+  /** Set while a thread runs an entry or recovers a replica, so that its changes are local. */
+  private static final ThreadLocal<Boolean> APPLYING = ThreadLocal.withInitial(() -> false);
+
+  private static final Set<Class<? extends Statement>> KINDS =
+      Set.of(
+          CreateTable.class,
+          Alter.class,
+          Drop.class,
+          Detach.class,
+          AttachTable.class,
+          UndropTable.class,
+          Rename.class,
+          ExchangeTables.class,
+          TruncateTable.class,
+          DeleteRows.class,
+          UpdateRows.class);
+  private static final Set<Class<? extends Alter.Command>> LOCAL =
+      Set.of(
+          Alter.DropPartition.class,
+          Alter.DetachPartition.class,
+          Alter.AttachPartition.class,
+          Alter.ReplacePartition.class,
+          Alter.FetchPartition.class,
+          Alter.ForgetPartition.class,
+          Alter.FreezePartition.class,
+          Alter.UnfreezePartition.class);
+
+  /** The first whose entries carry settings and a query id. */
+  private static final int ENTRY_VERSION = 5;
+
+  private final ReplicatedDatabases databases;
+  private final Engine engine;
+  private final TableRegistry registry;
+
+  /**
+   * Who submits a statement.
+   *
+   * @param settings that the replicas run it with
+   */
+  public record Sender(Map<String, Literal> settings, String queryId, String user) {}
+
+  /** A statement that is committed, and the replica to wait at. */
+  public record Committed(DatabaseReplica replica, DatabaseReplica.Submitted statement) {}
+
+  LoggedStatements(ReplicatedDatabases databases, Engine engine, TableRegistry registry) {
+    this.databases = databases;
+    this.engine = engine;
+    this.registry = registry;
+  }
+
+  /** Runs the changes of an entry or a recovery. */
+  static void applying(Runnable changes) {
+    APPLYING.set(true);
+    try {
+      changes.run();
+    } finally {
+      APPLYING.remove();
+    }
+  }
+
+  /** Refuses a new table that would reach only this replica of its database. */
+  static void requireLogged(TableRegistry registry, TableName table) {
+    if (!APPLYING.get()
+        && registry.databaseEntries().stream()
+            .anyMatch(
+                one -> one.replicated() && table.database().equals(Optional.of(one.name())))) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "table %s would be created or replaced on only this replica of its Replicated database",
+          table.text());
+    }
+  }
+
+  static UUID uuid(String text) {
+    try {
+      return UUID.fromString(text);
+    } catch (IllegalArgumentException e) {
+      throw new EngineException(ErrorCode.CANNOT_PARSE_UUID, "'" + text + "' is no UUID", e);
+    }
+  }
+
+  /** The tables that a statement changes. */
+  private static List<TableName> subjects(Statement statement) {
+    if (statement instanceof CreateTable create) {
+      return List.of(create.name());
+    }
+    return statement instanceof Alter alter
+        ? List.of(alter.table())
+        : DdlStatements.tables(statement);
+  }
+
+  /**
+   * The Replicated database whose tables a statement defines or changes on all replicas; empty if
+   * the statement is for this server alone.
+   *
+   * @param current the database of names without one
+   */
+  public Optional<String> databaseOf(Statement statement, String current) {
+    if (APPLYING.get()
+        || !KINDS.contains(statement.getClass())
+        || (statement instanceof Alter alter
+            && alter.commands().stream().allMatch(LoggedStatements::isLocal))) {
+      return Optional.empty();
+    }
+    return subjects(statement).stream()
+        .map(name -> name.database().orElse(current))
+        .filter(name -> databases.find(name).isPresent())
+        .findFirst();
+  }
+
+  private static boolean isLocal(Alter.Command command) {
+    return LOCAL.contains(command.getClass())
+        || (command instanceof Alter.MovePartitionToDisk move
+            && move.partition() instanceof PartitionId.Part);
+  }
+
+  /**
+   * Whether the replication of a table takes a change of its rows to all replicas of the database.
+   */
+  public boolean reachesAll(Statement statement, String database) {
+    boolean ofRows =
+        statement instanceof DeleteRows
+            || (statement instanceof Alter alter
+                && alter.commands().stream().allMatch(command -> RowRules.serves(command)));
+    if (!ofRows
+        || engine
+            .findTable(subjects(statement).get(0).in(database))
+            .flatMap(Table::replica)
+            .isEmpty()) {
+      return false;
+    }
+    return databases.replica(database).currentMembers().stream()
+            .map(DatabaseNodes.Member::shard)
+            .distinct()
+            .count()
+        == 1;
+  }
+
+  /**
+   * The way of the Java API: submits a statement that belongs into a log, and waits for the active
+   * replicas. Returns false for any other statement.
+   */
+  boolean run(Statement statement, Map<String, Literal> settings) {
+    Optional<String> database =
+        databaseOf(statement, Catalog.DEFAULT_DATABASE)
+            .filter(name -> !reachesAll(statement, name));
+    if (database.isEmpty()) {
+      return false;
+    }
+    Sender sender = new Sender(settings, engine.config().uuids().get().toString(), "default");
+    submit(
+        withKind(statement),
+        Catalog.DEFAULT_DATABASE,
+        sender,
+        one -> awaitActive(one, database.get()));
+    return true;
+  }
+
+  private static void awaitActive(Committed one, String database) {
+    Duration limit = Duration.ofSeconds(ClusterKeys.DISTRIBUTED_DDL_TASK_TIMEOUT.defaultValue());
+    for (HostResult result : one.replica().await(one.statement(), limit, true)) {
+      Optional<HostStatus> status = result.status();
+      if (status.filter(known -> known.code() != 0).isPresent()
+          || (status.isEmpty() && !result.inactive())) {
+        throw EngineException.of(
+            status
+                .map(known -> ErrorCode.ofNumber(known.code()))
+                .orElse(ErrorCode.TIMEOUT_EXCEEDED),
+            "%s of database %s is committed, but on replica %s: %s",
+            one.statement().entry(),
+            database,
+            result.host(),
+            status.map(HostStatus::message).orElse(result.state()));
+      }
+    }
+  }
+
+  /** SQL drops and detaches a dictionary only as one. */
+  private Statement withKind(Statement statement) {
+    if (subjects(statement).stream()
+        .anyMatch(
+            name ->
+                registry
+                    .findAnywhere(name)
+                    .flatMap(table -> table.create().dictionary())
+                    .isEmpty())) {
+      return statement;
+    }
+    if (statement instanceof Drop s) {
+      return new Drop(
+          false,
+          s.names(),
+          s.ifExists(),
+          s.ifEmpty(),
+          s.sync(),
+          s.settings(),
+          TableKind.DICTIONARY);
+    }
+    return statement instanceof Detach s
+        ? new Detach(false, s.name(), s.ifExists(), s.permanently(), s.sync(), TableKind.DICTIONARY)
+        : statement;
+  }
+
+  /**
+   * Submits a statement that has a {@linkplain #databaseOf database}, and waits until it has run
+   * here. A DROP of several tables becomes an entry for each.
+   *
+   * @param current the database of names without one
+   * @param await is given each entry before the next is submitted
+   */
+  public void submit(Statement given, String current, Sender sender, Consumer<Committed> await) {
+    String database = databaseOf(given, current).orElseThrow();
+    if (given instanceof CreateTable create
+        && create.source().orElse(null) instanceof CreateTable.Source.Like like
+        && like.withRows()) {
+      throw refused(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "CLONE AS is not supported; use AS, then ATTACH PARTITION ALL FROM once a shard");
+    }
+    Statement statement = DdlStatements.qualified(given, current);
+    if (!subjects(statement).stream().allMatch(TableRegistry.in(database))) {
+      throw refused(
+          ErrorCode.NOT_IMPLEMENTED,
+          "a statement cannot also rename or drop tables of another database; copy the rows with INSERT SELECT");
+    }
+    DatabaseReplica replica = databases.replica(database);
+    replica.prepare(limit(sender));
+    for (Statement one : entries(statement, sender.settings())) {
+      await.accept(
+          new Committed(replica, replica.submit(one, entry(sender), false, limit(sender))));
+    }
+  }
+
+  /** Creates a table of a backup on all replicas; false if its database is not a Replicated one. */
+  boolean restore(CreateTable create) {
+    String database = create.database().orElseThrow();
+    if (databases.find(database).isEmpty()) {
+      return false;
+    }
+    Sender sender = new Sender(Map.of(), engine.config().uuids().get().toString(), "default");
+    DatabaseReplica replica = databases.replica(database);
+    replica.sync(limit(sender), false);
+    if (registry.find(create.name()).isEmpty()) {
+      replica.submit(create.replacing(false, true), entry(sender), true, limit(sender));
+    }
+    return true;
+  }
+
+  private static Duration limit(Sender sender) {
+    return Duration.ofSeconds(
+        Math.min(
+            Integer.MAX_VALUE,
+            ClusterKeys.DATABASE_REPLICATED_INITIAL_QUERY_TIMEOUT_SEC.in(sender.settings())));
+  }
+
+  private static DdlEntry entry(Sender sender) {
+    long version =
+        Math.max(
+            ENTRY_VERSION,
+            Math.min(
+                Integer.MAX_VALUE,
+                ClusterKeys.DISTRIBUTED_DDL_ENTRY_FORMAT_VERSION.in(sender.settings())));
+    return new DdlEntry(
+        (int) version,
+        "",
+        List.of(),
+        new HostId("", 0),
+        DdlEntry.forwarded(sender.settings()),
+        sender.queryId(),
+        sender.user());
+  }
+
+  private static EngineException refused(ErrorCode code, String why) {
+    return new EngineException(code, "in a Replicated database, " + why);
+  }
+
+  /** The statements that the replicas run. Throws for one that they cannot. */
+  private List<Statement> entries(Statement statement, Map<String, Literal> settings) {
+    if (statement instanceof Drop drop) {
+      return drop.names().stream()
+          .distinct()
+          .<Statement>map(name -> drop.of(List.of(name)))
+          .toList();
+    }
+    if (statement instanceof UndropTable) {
+      throw refused(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "UNDROP is not supported, and a dropped table is deleted at once");
+    }
+    if (statement instanceof Rename rename && rename.pairs().size() > 1) {
+      throw refused(
+          ErrorCode.NOT_IMPLEMENTED, "RENAME takes one table; to swap two, use EXCHANGE TABLES");
+    }
+    if (statement instanceof AttachTable attach && attach.from().isPresent()) {
+      throw refused(ErrorCode.NOT_IMPLEMENTED, "ATTACH TABLE FROM is not supported");
+    }
+    if (statement instanceof Detach detach && !detach.permanently()) {
+      if (!ClusterKeys.DATABASE_REPLICATED_ALWAYS_DETACH_PERMANENTLY.in(settings)) {
+        throw refused(
+            ErrorCode.INCORRECT_QUERY,
+            "DETACH needs PERMANENTLY, or database_replicated_always_detach_permanently = 1; SYSTEM RESTART REPLICA restarts a table");
+      }
+      return List.of(
+          new Detach(false, detach.name(), detach.ifExists(), true, detach.sync(), detach.kind()));
+    }
+    return List.of(
+        statement instanceof CreateTable create ? completed(create, settings) : statement);
+  }
+
+  /** The CREATE with the UUIDs that all replicas give the table. */
+  private CreateTable completed(CreateTable given, Map<String, Literal> settings) {
+    if (given.attach()) {
+      throw refused(
+          ErrorCode.NOT_IMPLEMENTED,
+          "ATTACH with a definition is not supported, because only this replica has the files");
+    }
+    if (given.view().flatMap(CreateTable.Source.View::refresh).isPresent()) {
+      throw refused(
+          ErrorCode.NOT_IMPLEMENTED,
+          "REFRESH is not supported, because each replica would run it; create the view in another database of one server");
+    }
+    CreateTable create = withAllowedArguments(given, settings);
+    String engineName =
+        create
+            .engine()
+            .or(
+                () ->
+                    create.source().orElse(null) instanceof CreateTable.Source.Like like
+                        ? registry
+                            .findAnywhere(like.table())
+                            .flatMap(table -> table.create().engine())
+                        : Optional.empty())
+            .map(Definition::name)
+            .orElse(
+                create.orderBy().isPresent()
+                        || create.primaryKey().isPresent() && create.dictionary().isEmpty()
+                    ? "MergeTree"
+                    : "");
+    if (engineName.startsWith(Replication.ENGINE_PREFIX) && writesRows(create)) {
+      throw refused(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "AS SELECT and POPULATE are not supported for a replicated table, because each replica would add the rows; create it empty, then INSERT SELECT");
+    }
+    if (ClusterKeys.DATABASE_REPLICATED_ALLOW_ONLY_REPLICATED_ENGINE.in(settings)
+        && engineName.matches("(?!Replicated).*MergeTree|\\w*Log|Set|Join")) {
+      throw refused(
+          ErrorCode.UNKNOWN_STORAGE,
+          "database_replicated_allow_only_replicated_engine = 1 forbids the engine " + engineName);
+    }
+    long explicit = ClusterKeys.DATABASE_REPLICATED_ALLOW_EXPLICIT_UUID.in(settings);
+    if (explicit == 0
+        && (create.uuid().isPresent()
+            || create.view().flatMap(CreateTable.Source.View::innerUuid).isPresent())) {
+      throw refused(
+          ErrorCode.BAD_ARGUMENTS,
+          "a table takes no UUID; leave it out, or set database_replicated_allow_explicit_uuid = 1");
+    }
+    UUID uuid =
+        create
+            .uuid()
+            .filter(any -> explicit != 2)
+            .map(LoggedStatements::uuid)
+            .orElseGet(engine.config().uuids());
+    CreateTable named = create.withUuid(uuid);
+    return create
+        .view()
+        .filter(view -> view.innerUuid().isEmpty() || explicit == 2)
+        .map(view -> named.from(Optional.of(view.withInnerUuidOf(uuid))))
+        .orElse(named);
+  }
+
+  private static boolean writesRows(CreateTable create) {
+    return DdlStatements.writesRows(create, Map.of());
+  }
+
+  /** A path of its own could be that of another table, or the same in all shards. */
+  private static CreateTable withAllowedArguments(
+      CreateTable create, Map<String, Literal> settings) {
+    List<Expression> arguments =
+        create
+            .engine()
+            .filter(any -> Replication.of(create))
+            .map(Definition::arguments)
+            .orElse(List.of());
+    if (arguments.size() < 2
+        || !(arguments.get(0) instanceof Literal.StringLiteral path)
+        || !(arguments.get(1) instanceof Literal.StringLiteral replica)
+        || (path.value().equals(Replication.DEFAULT_PATH) && replica.value().equals("{replica}"))) {
+      return create;
+    }
+    long allowed = ClusterKeys.DATABASE_REPLICATED_ALLOW_REPLICATED_ENGINE_ARGUMENTS.in(settings);
+    if (allowed == 2) {
+      return create.with(
+          new Definition(
+              create.engine().orElseThrow().name(), arguments.subList(2, arguments.size())));
+    }
+    if (allowed == 0) {
+      throw refused(
+          ErrorCode.BAD_ARGUMENTS,
+          "a replicated table takes no path and replica name; leave them out, or set database_replicated_allow_replicated_engine_arguments = 1");
+    }
+    Pattern ofServer = Pattern.compile("\\{(?!(?:uuid|database|table)})");
+    if (!ofServer.matcher(path.value()).find() || !ofServer.matcher(replica.value()).find()) {
+      throw refused(
+          ErrorCode.INCORRECT_QUERY,
+          "the path and the replica name of a table need macros, such as {shard} and {replica}, that tell the servers apart");
+    }
+    return create;
+  }
+}

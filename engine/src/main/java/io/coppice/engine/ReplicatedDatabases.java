@@ -1,0 +1,565 @@
+package io.coppice.engine;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Turn;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Ensemble;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.ddl.DatabaseNodes;
+import io.coppice.distributed.ddl.DatabaseReplica;
+import io.coppice.distributed.ddl.DdlHost;
+import io.coppice.distributed.ddl.DdlNode;
+import io.coppice.distributed.ddl.HostId;
+import io.coppice.distributed.ddl.StoredDefinition;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.DatabaseEntry;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.DropDatabaseReplica;
+import io.coppice.language.statement.TableName;
+import io.coppice.replicated.replica.TablePaths;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The Replicated databases of an engine: creates, starts, stops and drops their replicas. They run
+ * while the {@link DdlQueue} does. Internal. Thread-safe.
+ */
+public final class ReplicatedDatabases {
+  private static final List<String> DEFAULT_ARGUMENTS =
+      List.of("/clickhouse/databases/{uuid}", "{shard}", "{replica}");
+  private static final Duration FIRST_SYNC_LIMIT = Duration.ofMinutes(5);
+  private static final System.Logger LOG = System.getLogger(ReplicatedDatabases.class.getName());
+
+  private final Engine engine;
+  private final EngineResources resources;
+  private final Supplier<TableRegistry> registry;
+  private final Map<String, Running> running = new ConcurrentHashMap<>();
+  private volatile Optional<Queue> queue = Optional.empty();
+
+  /**
+   * @param changing lets one statement at a time start or stop a replica
+   */
+  private record Queue(DdlNode node, DdlHost host, Turn changing) {}
+
+  private record Running(
+      DatabaseReplica.Identity identity, DatabaseReplica replica, Runnable removeCluster) {}
+
+  /**
+   * A Replicated database on this server.
+   *
+   * @param identity empty if the engine has no ZooKeeper, or lacks a macro
+   * @param replica empty unless it runs
+   * @param problem why it makes no progress, or does not run
+   */
+  public record Status(
+      String name,
+      Optional<DatabaseReplica.Identity> identity,
+      Optional<DatabaseReplica> replica,
+      Optional<DatabaseReplica.Problem> problem) {}
+
+  ReplicatedDatabases(Engine engine, EngineResources resources, Supplier<TableRegistry> registry) {
+    this.engine = engine;
+    this.resources = resources;
+    this.registry = registry;
+  }
+
+  /** Which statements go through a log, and the way there. */
+  public LoggedStatements statements() {
+    return new LoggedStatements(this, engine, registry.get());
+  }
+
+  /** The database of a name, if it is a Replicated one. */
+  public Optional<DatabaseEntry> find(String name) {
+    return entries().filter(database -> database.name().equals(name)).findFirst();
+  }
+
+  private Stream<DatabaseEntry> entries() {
+    return registry.get().databaseEntries().stream().filter(DatabaseEntry::replicated);
+  }
+
+  private DatabaseEntry require(String name) {
+    return find(name)
+        .orElseThrow(
+            () ->
+                engine.databases().contains(name)
+                    ? EngineException.of(
+                        ErrorCode.BAD_ARGUMENTS, "database %s is not of engine Replicated", name)
+                    : Catalog.unknownDatabase(name, engine.databases()));
+  }
+
+  private DatabaseReplica.Identity identity(DatabaseEntry database) {
+    return resources
+        .requireReplication("use the Replicated database " + database.name())
+        .identity(database);
+  }
+
+  private Queue requireQueue(String database) {
+    resources.requireReplication("use the Replicated database " + database);
+    return queue.orElseThrow(
+        () ->
+            EngineException.of(
+                ErrorCode.NO_ELEMENTS_IN_CONFIG,
+                "the Replicated database %s needs distributed_ddl in the server's configuration, or ClusterDdl.start in Java",
+                database));
+  }
+
+  /** The running replica of a database. Throws why there is none. */
+  public DatabaseReplica replica(String name) {
+    Running one = running.get(name);
+    if (one == null) {
+      identity(require(name));
+      requireQueue(name);
+      throw EngineException.of(
+          ErrorCode.DATABASE_REPLICATION_FAILED,
+          "the replica of database %s is not running; unless it is being dropped, DETACH and ATTACH the database",
+          name);
+    }
+    return one.replica();
+  }
+
+  /** All of them, in the order of their names. It asks nobody. */
+  public List<Status> statuses() {
+    return entries().map(this::status).toList();
+  }
+
+  private Status status(DatabaseEntry database) {
+    Optional<DatabaseReplica.Identity> identity = Optional.empty();
+    try {
+      identity = Optional.of(identity(database));
+      DatabaseReplica replica = replica(database.name());
+      return new Status(database.name(), identity, Optional.of(replica), replica.problem());
+    } catch (EngineException e) {
+      return new Status(
+          database.name(),
+          identity,
+          Optional.empty(),
+          Optional.of(new DatabaseReplica.Problem(e.getMessage(), Duration.ZERO, false)));
+    }
+  }
+
+  void start(DdlNode node, DdlHost host) {
+    queue =
+        Optional.of(
+            new Queue(
+                node, host, new Turn(node.scheduler(), "start or stop the replica of a database")));
+    changing(() -> entries().forEach(this::startOrLog));
+  }
+
+  void stop() {
+    changing(
+        () -> {
+          queue = Optional.empty();
+          new TreeSet<>(running.keySet()).forEach(this::stop);
+        });
+  }
+
+  private void changing(Runnable change) {
+    Supplier<Boolean> step =
+        () -> {
+          change.run();
+          return true;
+        };
+    Optional<Queue> now = queue;
+    var unused = now.isPresent() ? now.get().changing().take(step) : step.get();
+  }
+
+  private void startOrLog(DatabaseEntry database) {
+    try {
+      start(database);
+    } catch (EngineException e) {
+      LOG.log(
+          System.Logger.Level.ERROR,
+          "database {0} is not replicated: {1}",
+          database.name(),
+          e.getMessage());
+    }
+  }
+
+  private void start(DatabaseEntry database) {
+    Optional<Queue> now = queue;
+    if (now.isEmpty() || running.containsKey(database.name())) {
+      return;
+    }
+    DatabaseReplica.Identity identity = identity(database);
+    try {
+      DatabaseReplica replica =
+          new DatabaseReplica(
+              now.get().node(), identity, resources.disk(), local(database, now.get()));
+      Runnable remove =
+          resources
+              .distribution()
+              .provideCluster(
+                  database.name(), () -> cluster(identity, replica, now.get().node().self()));
+      running.put(database.name(), new Running(identity, replica, remove));
+      replica.start();
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("start the replica of database " + database.name(), e);
+    }
+  }
+
+  private LocalDatabase local(DatabaseEntry database, Queue now) {
+    return new LocalDatabase(engine, resources, registry.get(), now.host(), database);
+  }
+
+  @SuppressWarnings("try") // the binding only has to be there
+  private void stop(String name) {
+    Running was = running.remove(name);
+    if (was != null) {
+      try (Cancellation.Binding shielded = Cancellation.shield()) {
+        was.replica().stop();
+      } finally {
+        was.removeCluster().run();
+      }
+    }
+  }
+
+  /** The replicas that make up a database's cluster, by shard: those that have their tables. */
+  public static List<List<DatabaseNodes.Member>> shards(List<DatabaseNodes.Member> members) {
+    boolean anyReady = members.stream().anyMatch(member -> member.pointer() > 0);
+    return List.copyOf(
+        members.stream()
+            .filter(
+                member -> !member.host().name().isEmpty() && (member.pointer() > 0 || !anyReady))
+            .collect(
+                Collectors.groupingBy(
+                    DatabaseNodes.Member::shard, LinkedHashMap::new, Collectors.toList()))
+            .values());
+  }
+
+  private Optional<Cluster> cluster(
+      DatabaseReplica.Identity identity, DatabaseReplica replica, HostId self) {
+    List<Cluster.Shard> shards = new ArrayList<>();
+    for (List<DatabaseNodes.Member> shard : shards(replica.members())) {
+      shards.add(
+          new Cluster.Shard(
+              1,
+              identity.settings().internalReplication(),
+              shard.stream()
+                  .map(
+                      member ->
+                          address(member.host(), self)
+                              .withLocal(member.name().equals(identity.fullName())))
+                  .toList()));
+    }
+    return shards.isEmpty() ? Optional.empty() : Optional.of(new Cluster(identity.name(), shards));
+  }
+
+  /** A host logs in as the configured clusters say for it, or else as they say for this host. */
+  private Cluster.Replica address(HostId host, HostId self) {
+    Cluster.Replica plain = Cluster.Replica.at(host.name(), Math.min(host.port(), 65_535));
+    return Stream.of(host, self)
+        .flatMap(
+            wanted ->
+                resources.distribution().configured().all().stream()
+                    .flatMap(cluster -> cluster.shards().stream())
+                    .flatMap(shard -> shard.replicas().stream())
+                    .filter(one -> one.host().equals(wanted.name()) && one.port() == wanted.port()))
+        .findFirst()
+        .map(
+            known ->
+                plain.withCredentials(known.user(), known.password()).withSecure(known.secure()))
+        .orElse(plain);
+  }
+
+  /** CREATE or ATTACH of a database of any engine. */
+  void create(CreateDatabase create) {
+    if (create.attach()) {
+      changing(
+          () -> {
+            registry.get().databases().create(create);
+            find(create.database()).ifPresent(this::start);
+          });
+    } else if (!isReplicated(create) || engine.databases().contains(create.database())) {
+      registry.get().databases().create(create);
+    } else {
+      requireQueue(create.database());
+      changing(() -> createReplica(planned(create), create.ifNotExists()));
+      awaitTables(create.database());
+    }
+  }
+
+  private static boolean isReplicated(CreateDatabase create) {
+    return create.engine().filter(one -> one.name().equals(DatabaseEntry.REPLICATED)).isPresent();
+  }
+
+  /** The database with all its arguments and a UUID. */
+  private DatabaseEntry planned(CreateDatabase create) {
+    List<Expression> arguments = new ArrayList<>(create.engine().orElseThrow().arguments());
+    DEFAULT_ARGUMENTS.stream()
+        .skip(arguments.size())
+        .map(Literal.StringLiteral::new)
+        .forEach(arguments::add);
+    if (create.uuid().isEmpty() && arguments.get(0).text().contains("{uuid}")) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "the ZooKeeper path of database %s has the macro {uuid}, so with a new UUID it would be no replica of any other; add ON CLUSTER, give the UUID of its replicas, or give a path without {uuid}",
+          create.database());
+    }
+    return new DatabaseEntry(
+        create.database(),
+        create.uuid().map(LoggedStatements::uuid).orElseGet(resources.config().uuids()),
+        create.comment(),
+        new Definition(DatabaseEntry.REPLICATED, arguments),
+        create.settings());
+  }
+
+  /** The znodes come first: the next attempt takes over those of a replica that never started. */
+  private void createReplica(DatabaseEntry database, boolean ifNotExists) {
+    if (engine.databases().contains(database.name())) {
+      if (!ifNotExists) {
+        registry.get().databases().create(database.create()); // refuses
+      }
+      return;
+    }
+    DatabaseReplica.Identity identity = identity(database);
+    requireOnlyReplica(identity);
+    CatalogLock lock = registry.get().lock();
+    lock.change(
+        "create database " + database.name(),
+        () -> lock.get().requireFree(database.name(), database.uuid()));
+    forgetPosition(identity);
+    join(identity, Map.of());
+    registry.get().databases().create(database.create());
+    start(database);
+  }
+
+  private void requireOnlyReplica(DatabaseReplica.Identity identity) {
+    for (Running other : running.values()) {
+      if (other.identity().nodes().equals(identity.nodes())
+          && other.identity().ensemble().equals(identity.ensemble())) {
+        throw EngineException.of(
+            ErrorCode.REPLICA_ALREADY_EXISTS,
+            "database %s is this server's replica of %s; a second one would have tables with the same UUIDs",
+            other.identity().name(),
+            identity.nodes().root());
+      }
+    }
+  }
+
+  private void join(DatabaseReplica.Identity identity, Map<String, StoredDefinition> tables) {
+    identity
+        .nodes()
+        .join(
+            identity.ensemble().session(),
+            identity.name(),
+            identity.fullName(),
+            requireQueue(identity.name()).node().self(),
+            identity.uuid(),
+            identity.settings().logsToKeep(),
+            tables);
+  }
+
+  private void forgetPosition(DatabaseReplica.Identity identity) {
+    try {
+      DatabaseReplica.forgetPosition(identity, resources.disk());
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("delete " + identity.directory(), e);
+    }
+  }
+
+  private void awaitTables(String name) {
+    try {
+      replica(name).sync(FIRST_SYNC_LIMIT, false);
+    } catch (EngineException e) {
+      throw e.within("database " + name + " exists, and keeps trying to create its tables");
+    }
+  }
+
+  /**
+   * Throws unless RESTORE can create a database. One that joins replicas with tables would get
+   * their rows beside those of the backup.
+   */
+  void checkRestored(CreateDatabase create) {
+    if (isReplicated(create)) {
+      requireQueue(create.database());
+      DatabaseEntry database = planned(create);
+      DatabaseReplica.Identity identity = identity(database);
+      requireOnlyReplica(identity);
+      if (identity.nodes().hasTables(identity.ensemble().session())) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_RESTORE_DATABASE,
+            "database %s would join the replicas at %s, which have tables. Join them with CREATE DATABASE; or restore AS another name; or, if they are gone, use SYSTEM DROP DATABASE REPLICA",
+            database.name(),
+            identity.nodes().root());
+      }
+      resources.requireReplication("restore").nameReplica(database);
+    }
+  }
+
+  /** Stops a database's replica, if it has one, while the database is detached. */
+  void detach(String name, Runnable detach) {
+    if (find(name).isEmpty()) {
+      detach.run();
+      return;
+    }
+    changing(() -> stopped(name, detach));
+  }
+
+  /** Runs a change without the replica, which starts again if the database is still there. */
+  private void stopped(String name, Runnable change) {
+    stop(name);
+    try {
+      change.run();
+    } finally {
+      find(name).ifPresent(this::startOrLog);
+    }
+  }
+
+  /** Drops a database of any engine. A Replicated one leaves its other replicas as they are. */
+  void drop(String name, Runnable drop) {
+    if (find(name).isEmpty()) {
+      drop.run();
+      return;
+    }
+    DdlNode node = requireQueue(name).node();
+    changing(
+        () ->
+            stopped(
+                name,
+                () ->
+                    find(name)
+                        .map(this::identity)
+                        .ifPresentOrElse(identity -> drop(node, identity, drop), drop)));
+  }
+
+  /** After the mark, a replica that a crash has left does not start, and can be dropped again. */
+  private void drop(DdlNode node, DatabaseReplica.Identity identity, Runnable drop) {
+    Coordinator session = identity.ensemble().session();
+    session.sync();
+    boolean own =
+        isOwn(session, identity)
+            && identity.nodes().markDropped(session, identity.fullName(), false);
+    drop.run();
+    Cleanup.run(
+        "delete the position of a dropped database",
+        () -> DatabaseReplica.forgetPosition(identity, resources.disk()));
+    if (own) {
+      DatabaseReplica.remove(node, identity.ensemble(), identity.nodes(), identity.fullName());
+    }
+  }
+
+  /** False if another server has taken the replica's name. */
+  private static boolean isOwn(Coordinator session, DatabaseReplica.Identity identity) {
+    return session
+        .get(identity.nodes().replica(identity.fullName()))
+        .filter(node -> !node.text().contains(":") || node.text().endsWith(":" + identity.uuid()))
+        .isPresent();
+  }
+
+  /** SYSTEM RESTORE DATABASE REPLICA: adds the replica again, and the database if it is lost. */
+  public void restore(String name) {
+    DatabaseEntry database = require(name);
+    Queue now = requireQueue(name);
+    DatabaseReplica.Identity identity = identity(database);
+    changing(
+        () ->
+            stopped(
+                name,
+                () -> {
+                  Coordinator session = identity.ensemble().session();
+                  session.sync();
+                  forgetPosition(identity);
+                  boolean listed =
+                      identity.nodes().members(session).stream()
+                          .anyMatch(member -> member.name().equals(identity.fullName()));
+                  if (!listed || !isOwn(session, identity)) {
+                    join(identity, local(database, now).definitions());
+                  }
+                }));
+    awaitTables(name);
+  }
+
+  /** SYSTEM DROP DATABASE REPLICA. */
+  public void dropReplica(DropDatabaseReplica drop) {
+    String name = drop.shard().map(shard -> shard + "|").orElse("") + drop.replica();
+    if (!name.matches("[^/|\\p{Cc}]+\\|[^/|\\p{Cc}]+")) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s: expected 'shard|replica', or 'replica' FROM SHARD 'shard'",
+          drop.text());
+    }
+    Replication replication = resources.requireReplication(drop.text());
+    List<Replication.Place> places =
+        drop.path().isPresent()
+            ? List.of(replication.databasePlace(drop.path().get()))
+            : drop.database()
+                .map(this::require)
+                .map(Stream::of)
+                .orElseGet(this::entries)
+                .map(this::identity)
+                .map(
+                    one ->
+                        new Replication.Place(
+                            "", one.ensemble(), new TablePaths(one.nodes().root())))
+                .toList();
+    boolean found = false;
+    for (Replication.Place place : places) {
+      found |= dropReplica(drop, place.ensemble(), new DatabaseNodes(place.paths().root()), name);
+    }
+    if (!found) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s: there is no such replica; system.clusters names them",
+          drop.text());
+    }
+  }
+
+  private boolean dropReplica(
+      DropDatabaseReplica drop, Ensemble ensemble, DatabaseNodes nodes, String name) {
+    DdlNode node = requireQueue("at " + nodes.root()).node();
+    Coordinator session = ensemble.session();
+    for (Running own : running.values()) {
+      if (own.identity().nodes().equals(nodes)
+          && own.identity().fullName().equals(name)
+          && isOwn(session, own.identity())) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s: that is the database %s here; use DROP DATABASE",
+            drop.text(),
+            own.identity().name());
+      }
+    }
+    if (!nodes.markDropped(session, name, true)) {
+      return false;
+    }
+    if (drop.withTables()) {
+      Map<String, String> macros =
+          Map.of("shard", name.split("\\|", 2)[0], "replica", name.split("\\|", 2)[1]);
+      nodes
+          .definitions(session)
+          .forEach(
+              (table, definition) -> {
+                TableEntry entry = LocalDatabase.entry(TableName.of("_", table), definition);
+                if (Replication.of(entry.create()) && entry.create().view().isEmpty()) {
+                  resources
+                      .requireReplication(drop.text())
+                      .expel(
+                          new TableEntry(
+                              entry.name(),
+                              entry.uuid(),
+                              Replication.withMacros(entry.create(), macros),
+                              false));
+                }
+              });
+    }
+    DatabaseReplica.remove(node, ensemble, nodes, name);
+    return true;
+  }
+}
