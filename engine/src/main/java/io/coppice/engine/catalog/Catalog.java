@@ -14,6 +14,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.format.FormatVersionFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.table.MergingKind;
 import java.io.IOException;
@@ -688,6 +689,23 @@ public final class Catalog {
     staged.remove(table.uuid());
   }
 
+  /**
+   * Whether a directory is all that a crash has left of a CREATE. A statement of a DDL queue is
+   * then run again with the same UUID.
+   */
+  private boolean isLeftOver(UUID uuid) throws IOException {
+    Disk directory = disk.within(Layout.store(uuid));
+    for (Disk.Entry entry : directory.list("")) {
+      if (entry.directory()
+          ? !directory.list(entry.name()).isEmpty()
+          : !entry.name().startsWith(FormatVersionFile.NAME)
+              && !entry.name().startsWith(DiskList.FILE)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Returns whether the directory of a UUID is there. */
   private boolean requireUsable(UUID uuid, boolean attached) throws IOException {
     boolean there = disk.exists(Layout.store(uuid));
@@ -700,7 +718,7 @@ public final class Catalog {
             || tables.values().stream()
                 .flatMap(of -> of.values().stream())
                 .anyMatch(table -> table.uuid().equals(uuid));
-    if (there && (used || !attached)) {
+    if (there && (used || !(attached || isLeftOver(uuid)))) {
       throw EngineException.of(
           ErrorCode.TABLE_ALREADY_EXISTS,
           "the directory %s for the table's data already exists%s; name another UUID, or none",
