@@ -73,5 +73,14 @@
       <artifactId>data-fixtures</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
+      <artifactId>engine-cli</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

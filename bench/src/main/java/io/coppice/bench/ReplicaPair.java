@@ -2,10 +2,7 @@ package io.coppice.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.coppice.engine.Engine;
 import io.coppice.fixtures.peer.ClickHousePeer;
-import io.coppice.query.QueryResult;
-import io.coppice.query.Session;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,24 +42,21 @@ interface ReplicaPair {
     }
   }
 
-  /** Two engines in this process, each with its own session; parts go between them over HTTP. */
-  record Engines(List<Engine> engines) implements ReplicaPair {
+  /** Two Coppice servers, asked in the same way. */
+  record Coppice(List<ServerProcess> servers) implements ReplicaPair {
     @Override
     public void run(int replica, String sql) throws IOException {
-      new Session(engines.get(replica - 1)).execute(sql).close();
+      servers.get(replica - 1).text(sql);
     }
 
     @Override
     public long number(int replica, String sql) throws IOException {
-      try (QueryResult result = new Session(engines.get(replica - 1)).execute(sql)) {
-        result.next();
-        return ((Number) result.batch().getVector(0).getObject(0)).longValue();
-      }
+      return Long.parseLong(servers.get(replica - 1).text(sql).strip());
     }
 
     @Override
     public Duration cpu() {
-      return ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
+      return servers.get(0).cpu().plus(servers.get(1).cpu());
     }
   }
 

@@ -3,19 +3,15 @@ package io.coppice.bench;
 import io.coppice.base.check.Check;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.Op;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
-import io.coppice.engine.Durability;
-import io.coppice.engine.Engine;
-import io.coppice.engine.EngineConfig;
-import io.coppice.engine.ReplicationConfig;
 import io.coppice.fixtures.peer.ClickHousePeer;
-import io.coppice.parts.table.TableSettings.Profile;
-import io.coppice.server.exchange.ExchangeSettings;
-import io.coppice.server.exchange.HttpTransport;
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +19,7 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -30,11 +27,11 @@ import java.util.concurrent.Future;
 
 /**
  * Replicated tables beside two servers 18.16.1, in turns on one ZooKeeper: small inserts while the
- * second replica follows, and a replica that catches up. That server never waits for the disk, so
- * the engines do not either.
+ * second replica follows, and a replica that catches up. All four are processes, asked over HTTP.
+ * That server never waits for the disk, so Coppice does only with {@code --durable}.
  *
  * <pre>
- * bench/run Replicas [--inserts N] [--parts N] [--warmup N] [--rounds N] [--modern] [--no-server]
+ * bench/run Replicas [--inserts N] [--parts N] [--warmup N] [--rounds N] [--durable] [--no-server]
  * </pre>
  */
 public final class Replicas {
@@ -45,15 +42,14 @@ public final class Replicas {
    * What is run.
    *
    * @param warmup rounds of the engines before anything counts, for the JIT
-   * @param profile classic for the same files and znodes as the server's
    */
-  record Options(int inserts, int parts, int warmup, int rounds, Profile profile, boolean server) {
+  record Options(int inserts, int parts, int warmup, int rounds, boolean durable, boolean server) {
     static Options of(String... arguments) {
       int inserts = 1500;
       int parts = 2000;
       int warmup = 4;
       int rounds = 3;
-      Profile profile = Profile.CLASSIC;
+      boolean durable = false;
       boolean server = true;
       for (Iterator<String> words = List.of(arguments).iterator(); words.hasNext(); ) {
         String word = words.next();
@@ -62,12 +58,12 @@ public final class Replicas {
           case "--parts" -> parts = Integer.parseInt(words.next());
           case "--warmup" -> warmup = Integer.parseInt(words.next());
           case "--rounds" -> rounds = Integer.parseInt(words.next());
-          case "--modern" -> profile = Profile.MODERN;
+          case "--durable" -> durable = true;
           case "--no-server" -> server = false;
           default -> throw new IllegalArgumentException("unknown option " + word);
         }
       }
-      return new Options(inserts, parts, warmup, rounds, profile, server);
+      return new Options(inserts, parts, warmup, rounds, durable, server);
     }
   }
 
@@ -76,6 +72,7 @@ public final class Replicas {
   private final Path directory = BenchData.directory().resolve("replicas");
   private final Figures figures = new Figures();
   private int tables;
+  private Ensemble keeper;
 
   Replicas(Options options, PrintStream out) {
     this.options = options;
@@ -105,14 +102,12 @@ public final class Replicas {
   }
 
   private void run(ZooKeeperSettings zookeeper, List<ReplicaPair> others) throws Exception {
-    try (Ensemble first = ZooKeeperEnsemble.of(zookeeper);
-        Ensemble second = ZooKeeperEnsemble.of(zookeeper);
-        HttpTransport firstPort = listen();
-        HttpTransport secondPort = listen();
-        Engine r1 = open("r1", first, firstPort);
-        Engine r2 = open("r2", second, secondPort)) {
+    try (Ensemble ensemble = ZooKeeperEnsemble.of(zookeeper);
+        ServerProcess r1 = start("r1", zookeeper);
+        ServerProcess r2 = start("r2", zookeeper)) {
+      keeper = ensemble;
       List<ReplicaPair> pairs = new ArrayList<>(others);
-      pairs.add(0, new ReplicaPair.Engines(List.of(r1, r2)));
+      pairs.add(0, new ReplicaPair.Coppice(List.of(r1, r2)));
       for (int round = 1; round <= options.warmup(); round++) {
         round("warm-up " + round, pairs.get(0));
       }
@@ -139,21 +134,25 @@ public final class Replicas {
         pair.cpu().minus(before).toSeconds());
   }
 
-  private static HttpTransport listen() {
-    return HttpTransport.listen(ExchangeSettings.at("127.0.0.1", 0), TimeSource.system());
+  private ServerProcess start(String name, ZooKeeperSettings zookeeper) throws Exception {
+    String yaml =
+        """
+        zookeeper: {hosts: '%s'}
+        macros: {replica: %s}
+        interserver_http_host: 127.0.0.1
+        interserver_http_port: %d
+        durability: %s
+        """
+            .formatted(
+                zookeeper.hosts(), name, FreePorts.next(), options.durable() ? "durable" : "fast");
+    Path config = Files.writeString(directory.resolve(name + ".yaml"), yaml);
+    return new ServerProcess(directory.resolve(name), Optional.of(config));
   }
 
-  private Engine open(String name, Ensemble ensemble, HttpTransport transport) {
-    return Engine.open(
-        EngineConfig.at(directory.resolve(name))
-            .withDurability(Durability.FAST)
-            .withProfile(options.profile())
-            .withReplication(
-                ReplicationConfig.of(ensemble)
-                    .withMacro("replica", name)
-                    .withNetwork(
-                        new ReplicationConfig.Network(
-                            transport, "127.0.0.1", transport.port(), Duration.ofSeconds(30)))));
+  /** The number of ZooKeeper's last transaction. Refused ones count too. */
+  private long transactionCount() {
+    keeper.session().multi(List.of(Op.set("/bench", "")));
+    return keeper.session().get("/bench").orElseThrow().modifiedZxid();
   }
 
   /** A new table on both replicas, in which no insert is delayed and no replica is given up. */
@@ -264,6 +263,7 @@ public final class Replicas {
     private final int count;
     private final Duration replicasCpu;
     private final Duration keeperCpu = keeperCpu();
+    private final long transactions = transactionCount();
     private final long startNanos = System.nanoTime();
 
     Span(ReplicaPair pair, String name, int count) {
@@ -278,6 +278,10 @@ public final class Replicas {
     }
 
     void cpu() {
+      figures.note(
+          pair,
+          name + "write transactions each",
+          (transactionCount() - transactions - 1.0) / count);
       figures.note(
           pair,
           name + "CPU of the replicas, ms each",

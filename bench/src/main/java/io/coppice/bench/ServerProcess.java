@@ -3,14 +3,19 @@ package io.coppice.bench;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A server on loopback in a new JVM, which has compiled nothing yet.
@@ -39,8 +44,13 @@ final class ServerProcess implements AutoCloseable {
   private final URI address;
 
   ServerProcess(Path directory) throws IOException, InterruptedException {
+    this(directory, Optional.empty());
+  }
+
+  /** A server with a configuration file. */
+  ServerProcess(Path directory, Optional<Path> config) throws IOException, InterruptedException {
     process =
-        new ProcessBuilder(command(directory))
+        new ProcessBuilder(command(directory, config))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     String line =
@@ -57,12 +67,14 @@ final class ServerProcess implements AutoCloseable {
         HttpResponse.BodyHandlers.discarding());
   }
 
-  private static List<String> command(Path directory) {
+  private static List<String> command(Path directory, Optional<Path> config) {
     String script = System.getProperty("coppice.bench.command");
-    if (script != null) {
-      return List.of(script, "server", "--path", directory.toString(), "--http-port", "0");
-    }
     List<String> command = new ArrayList<>();
+    if (script != null) {
+      command.addAll(List.of(script, "server", "--path", directory.toString(), "--http-port", "0"));
+      config.ifPresent(file -> command.addAll(List.of("--config", file.toString())));
+      return command;
+    }
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     String flags = FLAGS + " " + System.getenv().getOrDefault("COPPICE_OPTS", "");
     command.addAll(List.of(flags.strip().split(" +", -1)));
@@ -72,6 +84,7 @@ final class ServerProcess implements AutoCloseable {
             System.getProperty("java.class.path"),
             ServerProcess.class.getName(),
             directory.toString()));
+    config.ifPresent(file -> command.add(file.toString()));
     return command;
   }
 
@@ -79,7 +92,7 @@ final class ServerProcess implements AutoCloseable {
   public static void main(String[] arguments) throws IOException {
     try (CoppiceServer server =
         new CoppiceServer(
-            ServerConfig.NONE
+            (arguments.length > 1 ? ServerConfig.read(Path.of(arguments[1])) : ServerConfig.NONE)
                 .with("path", arguments[0])
                 .with("http_port", 0)
                 .with("warm_up", true))) {
@@ -99,6 +112,30 @@ final class ServerProcess implements AutoCloseable {
       throw new IllegalStateException(response.body());
     }
     return (System.nanoTime() - start) / 1e6;
+  }
+
+  /** The answer to a statement, by the light client that also asks the ClickHouse servers. */
+  String text(String sql) throws IOException {
+    byte[] body = sql.getBytes(StandardCharsets.UTF_8);
+    HttpURLConnection http = (HttpURLConnection) address.toURL().openConnection();
+    http.setDoOutput(true);
+    http.setFixedLengthStreamingMode(body.length);
+    try (OutputStream out = http.getOutputStream()) {
+      out.write(body);
+    }
+    boolean good = http.getResponseCode() == 200;
+    try (InputStream in = good ? http.getInputStream() : http.getErrorStream()) {
+      String answer = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      if (!good) {
+        throw new IllegalStateException(answer);
+      }
+      return answer;
+    }
+  }
+
+  /** Processor time that the server has taken so far. */
+  Duration cpu() {
+    return process.info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
   @Override

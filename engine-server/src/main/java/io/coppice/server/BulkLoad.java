@@ -10,6 +10,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.PartImport;
+import io.coppice.engine.ProducerSequence;
 import io.coppice.engine.Replication;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.language.expression.Expression;
@@ -34,6 +35,7 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.ReplicaAddress;
 import io.coppice.replicated.znode.TableSchema;
@@ -361,6 +363,29 @@ public final class BulkLoad implements AutoCloseable {
     }
     settle(token, false);
     return parts.commit(token);
+  }
+
+  /**
+   * Loads the parts of {@link #importParts} as the item with a producer's sequence number, unless
+   * the table has that. A loader keeps nothing, so the mark moves only when the replicas have the
+   * parts. Until then they are known as those of a load with an id.
+   */
+  public void commit(PartImport parts, ProducerSequence sequence) throws IOException {
+    String id = sequence.producer() + " " + sequence.first();
+    if (!parts.has(sequence)) {
+      commit(parts, Optional.of(id));
+      try (PartImport none = engine.table(TABLE).importParts(InsertSettings.DEFAULT)) {
+        none.commit(sequence);
+      }
+    }
+    Coordinator zookeeper = place.ensemble().session();
+    String loads = place.paths().of(TablePaths.LOADS);
+    List<String> own =
+        zookeeper.children(loads).stream()
+            .filter(token -> token.startsWith(digest(id) + "-"))
+            .map(token -> loads + "/" + token)
+            .toList();
+    Znodes.each(zookeeper, Znodes.deletion(zookeeper, own));
   }
 
   private void settle(String token, boolean reload) {

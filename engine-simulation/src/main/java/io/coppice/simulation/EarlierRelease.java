@@ -24,6 +24,8 @@ public final class EarlierRelease extends ForwardingCoordinator {
   }
 
   private static Op written(Op op) {
-    return op.path().endsWith("/coppice") ? Op.check("/", Op.ANY) : op;
+    return op.path().endsWith("/coppice") && op.kind() != Op.Kind.DELETE
+        ? Op.check("/", Op.ANY)
+        : op;
   }
 }

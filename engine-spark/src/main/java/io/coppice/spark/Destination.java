@@ -1,6 +1,7 @@
 package io.coppice.spark;
 
 import io.coppice.engine.PartImport;
+import io.coppice.engine.ProducerSequence;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,6 +20,11 @@ sealed interface Destination permits DirectoryDestination, ReplicatedDestination
     void run() throws IOException;
   }
 
+  /** Puts the parts into the table as a micro-batch, unless the table has that. */
+  interface BatchCommit {
+    void run(ProducerSequence sequence) throws IOException;
+  }
+
   /** The tasks build parts below {@code staging}; the driver adds them and commits. */
-  record Opened(Path staging, PartImport parts, Commit commit) {}
+  record Opened(Path staging, PartImport parts, Commit commit, BatchCommit batchCommit) {}
 }

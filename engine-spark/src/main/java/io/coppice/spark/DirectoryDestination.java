@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.InsertSettings;
+import io.coppice.engine.OptimizeOptions;
 import io.coppice.engine.PartImport;
 import io.coppice.engine.Table;
 import io.coppice.language.parse.Parser;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * A table of a data directory. The driver has the directory open for the time of the write, and
@@ -24,6 +26,8 @@ import java.util.Optional;
  */
 record DirectoryDestination(Options options, Overwrite overwrite) implements Destination {
   private static final String STAGING = "coppice_staging";
+
+  private static final int PARTS_TO_MERGE = 20;
 
   /** By real path; guards itself and its values. */
   private static final Map<Path, Shared> ENGINES = new HashMap<>();
@@ -79,7 +83,24 @@ record DirectoryDestination(Options options, Overwrite overwrite) implements Des
           case NOTHING -> parts::commit;
           case PARTITIONS -> parts::replacePartitions;
           case ALL -> parts::replaceAll;
+        },
+        sequence -> {
+          parts.commit(sequence);
+          merge(table);
         });
+  }
+
+  /** A stream keeps the directory from other engines, so it has to merge its own parts. */
+  private static void merge(Table table) throws IOException {
+    boolean crowded =
+        table.parts().stream()
+            .collect(Collectors.groupingBy(part -> part.name().partition(), Collectors.counting()))
+            .values()
+            .stream()
+            .anyMatch(count -> count >= PARTS_TO_MERGE);
+    if (crowded) {
+      table.optimize(OptimizeOptions.ONE);
+    }
   }
 
   private static Engine engine(Path root, List<AutoCloseable> owned) throws IOException {

@@ -54,10 +54,11 @@ record Options(Map<String, String> values) {
   private static final List<String> ALL =
       Stream.of(READING, WRITING, LOADING).flatMap(List::stream).toList();
 
-  /** What Spark's own catalog notes about a table of {@code CREATE TABLE … USING coppice}. */
+  /** What Spark notes about a table of {@code CREATE TABLE … USING coppice}, or about a stream. */
   private static final Pattern OF_SPARK =
       Pattern.compile(
-          "owner|provider|comment|collation|external|(is_managed_)?location|table_type|option\\..+");
+          "owner|provider|comment|collation|external|(is_managed_)?location|table_type|option\\..+"
+              + "|(?i:checkpointLocation|queryName)");
 
   private static final Pattern S3_CALL = Pattern.compile("(?is)\\s*S3\\s*\\(.*");
 

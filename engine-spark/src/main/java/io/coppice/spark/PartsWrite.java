@@ -4,6 +4,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.PartRecipe;
+import io.coppice.engine.ProducerSequence;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 
 /**
@@ -32,22 +34,31 @@ final class PartsWrite implements BatchWrite {
   private Destination.Opened destination;
 
   /** What is to be written. Nothing is opened before the job starts. */
-  record Builder(Options options, StructType schema, boolean partitioningKnown, Overwrite overwrite)
+  record Builder(
+      Options options,
+      StructType schema,
+      String queryId,
+      boolean partitioningKnown,
+      Overwrite overwrite)
       implements SupportsTruncate, SupportsDynamicOverwrite {
     /** An append. */
-    Builder(Options options, StructType schema, boolean partitioningKnown) {
-      this(options, schema, partitioningKnown, Overwrite.NOTHING);
+    Builder(Options options, StructType schema, String queryId, boolean partitioningKnown) {
+      this(options, schema, queryId, partitioningKnown, Overwrite.NOTHING);
     }
 
     @Override
     public WriteBuilder truncate() {
       return new Builder(
-          options, schema, partitioningKnown, Overwrite.ofTruncate(options, partitioningKnown));
+          options,
+          schema,
+          queryId,
+          partitioningKnown,
+          Overwrite.ofTruncate(options, partitioningKnown));
     }
 
     @Override
     public WriteBuilder overwriteDynamicPartitions() {
-      return new Builder(options, schema, partitioningKnown, Overwrite.ofDynamic(options));
+      return new Builder(options, schema, queryId, partitioningKnown, Overwrite.ofDynamic(options));
     }
 
     @Override
@@ -56,6 +67,16 @@ final class PartsWrite implements BatchWrite {
         @Override
         public BatchWrite toBatch() {
           return new PartsWrite(Builder.this);
+        }
+
+        @Override
+        public StreamingWrite toStreaming() {
+          options.refuse(List.of("loadId"), "a stream, whose batches have numbers");
+          if (overwrite != Overwrite.NOTHING) {
+            throw new EngineException(
+                ErrorCode.NOT_IMPLEMENTED, "a stream can only append; use the output mode append");
+          }
+          return new StreamWrite(new PartsWrite(Builder.this), queryId);
         }
       };
     }
@@ -104,11 +125,20 @@ final class PartsWrite implements BatchWrite {
 
   @Override
   public void commit(WriterCommitMessage[] messages) {
+    commit(messages, destination.commit());
+  }
+
+  /** Commits the parts as a micro-batch of a stream. */
+  void commit(WriterCommitMessage[] messages, ProducerSequence sequence) {
+    commit(messages, () -> destination.batchCommit().run(sequence));
+  }
+
+  private void commit(WriterCommitMessage[] messages, Destination.Commit commit) {
     try {
       for (WriterCommitMessage message : messages) {
         add((TaskWriter.Built) message);
       }
-      destination.commit().run();
+      commit.run();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {

@@ -50,7 +50,11 @@ record ReplicatedDestination(Options options, Overwrite overwrite) implements De
     owned.add(load);
     PartImport parts = load.importParts(timeout);
     owned.add(parts);
-    return new Opened(staging.directory(), parts, () -> load.commit(parts, options.text("loadId")));
+    return new Opened(
+        staging.directory(),
+        parts,
+        () -> load.commit(parts, options.text("loadId")),
+        sequence -> load.commit(parts, sequence));
   }
 
   private ServerConfig config() throws IOException {

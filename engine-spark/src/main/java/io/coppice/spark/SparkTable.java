@@ -99,6 +99,7 @@ final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataC
     return Set.of(
         TableCapability.BATCH_READ,
         TableCapability.BATCH_WRITE,
+        TableCapability.STREAMING_WRITE,
         TableCapability.TRUNCATE,
         TableCapability.OVERWRITE_DYNAMIC);
   }
@@ -137,6 +138,6 @@ final class SparkTable implements SupportsRead, SupportsWrite, SupportsMetadataC
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
     return new PartsWrite.Builder(
-        options.with(info.options()), info.schema(), !partitioning.isEmpty());
+        options.with(info.options()), info.schema(), info.queryId(), !partitioning.isEmpty());
   }
 }

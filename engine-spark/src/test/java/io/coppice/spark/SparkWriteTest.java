@@ -97,7 +97,8 @@ class SparkWriteTest {
   void ofTwoSuccessfulAttemptsOnlyTheReportedOneCounts() throws IOException {
     Options options =
         Options.NONE.with(Map.of("path", directory.toString(), "table", "t", "create", CREATE));
-    BatchWrite write = new PartsWrite.Builder(options, ids(0, 1).schema(), false).build().toBatch();
+    BatchWrite write =
+        new PartsWrite.Builder(options, ids(0, 1).schema(), "", false).build().toBatch();
     DataWriterFactory tasks = write.createBatchWriterFactory(() -> 1);
     List<WriterCommitMessage> built = new ArrayList<>();
     for (int attempt = 0; attempt < 2; attempt++) {

@@ -137,17 +137,33 @@ final class LocalMarks implements MarkStore {
     table.begin();
     try {
       jointCommits.requireNoneAbandoned();
+      SortedMap<String, Mark> before = all();
       if (!unsaved.isEmpty()) {
-        save(all());
+        save(before);
       }
       jointCommits.syncDeletions();
-      synchronized (visible) {
-        marks = Optional.empty(); // after an error the file says which it is
+      try {
         MarkFile.write(table.disks().home(), now);
-        publish(now);
+      } catch (IOException e) {
+        takeBack(before, e);
+        throw e;
       }
+      publish(now);
     } finally {
       table.end();
+    }
+  }
+
+  @GuardedBy("this")
+  private void takeBack(SortedMap<String, Mark> before, IOException failure) {
+    try {
+      save(before);
+    } catch (IOException again) {
+      throw new EngineException(
+          ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+          "table %s: the disk failed a change of its producers and its undoing; a restart can find the change: %s"
+              .formatted(table.name().text(), IoFailures.describe(failure)),
+          failure);
     }
   }
 }
