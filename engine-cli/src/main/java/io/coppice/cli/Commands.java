@@ -57,6 +57,7 @@ final class Commands {
             new Named("server", () -> new CommandLine(new ServerCommand(shell))),
             new Named("cluster", () -> new CommandLine(new ClusterCommand(shell))),
             new Named("status", () -> new CommandLine(new StatusCommand(shell))),
+            new Named("rebalance", () -> new CommandLine(new RebalanceCommand(shell))),
             new Named("keeper", () -> KeeperCommand.line(shell)),
             new Named("load", () -> new CommandLine(new LoadCommand(shell))),
             new Named(

@@ -48,6 +48,6 @@ final class RootCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "missing command: local, server, cluster, status, keeper, load, table, part, backup, spool, demo or completion");
+        "missing command: local, server, cluster, status, rebalance, keeper, load, table, part, backup, spool, demo or completion");
   }
 }

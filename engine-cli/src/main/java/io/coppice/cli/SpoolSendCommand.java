@@ -150,14 +150,18 @@ final class SpoolSendCommand implements Callable<Integer> {
     return complete ? 0 : Main.WRONG;
   }
 
-  private Cluster.Replica replica(String address) {
+  /** The server at {@code HOST:PORT}. */
+  static Cluster.Replica replica(CommandSpec spec, String option, String address) {
     Matcher parts = ADDRESS.matcher(address);
     if (!parts.matches() || Integer.parseInt(parts.group(2)) > 65_535) {
-      throw new ParameterException(spec.commandLine(), "--to " + address + ", expected HOST:PORT");
+      throw new ParameterException(
+          spec.commandLine(), option + " " + address + ", expected HOST:PORT");
     }
-    return Cluster.Replica.at(parts.group(1), Integer.parseInt(parts.group(2)))
-        .withCredentials(user, password)
-        .withSecure(secure);
+    return Cluster.Replica.at(parts.group(1), Integer.parseInt(parts.group(2)));
+  }
+
+  private Cluster.Replica replica(String address) {
+    return replica(spec, "--to", address).withCredentials(user, password).withSecure(secure);
   }
 
   private Cluster cluster(

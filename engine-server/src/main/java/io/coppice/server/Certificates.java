@@ -31,7 +31,7 @@ final class Certificates extends SSLContextSpi {
    * @throws EngineException INVALID_CONFIG_PARAMETER
    */
   Runnable prepare(ServerConfig config) {
-    Optional<SSLContext> next = config.text("tls/key_store").map(file -> config.tls());
+    Optional<SSLContext> next = RemoteServers.trusted(config);
     return () -> configured = next;
   }
 

@@ -8,6 +8,8 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
 
 /** Reads the clusters of {@code remote_servers}. */
 public final class RemoteServers {
@@ -40,6 +42,11 @@ public final class RemoteServers {
     return mayNeedTls && config.text("tls/key_store").isPresent()
         ? distribution.withTls(config.tls())
         : distribution;
+  }
+
+  /** The key and the trusted certificates of {@code tls}; empty without that section. */
+  public static Optional<SSLContext> trusted(ServerConfig config) {
+    return config.text("tls/key_store").map(file -> config.tls());
   }
 
   private Cluster cluster(String name) {

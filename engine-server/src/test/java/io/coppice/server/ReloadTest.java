@@ -239,6 +239,10 @@ class ReloadTest {
     a.sql(insert);
     a.sql("INSERT INTO u SELECT number FROM numbers(4)");
     a.sql("ALTER TABLE u MOVE PARTITION 1 TO VOLUME 'old'");
+    a.sql("ALTER TABLE u FREEZE WITH NAME 'f'");
+    assertThat(directory.resolve("cold/shadow/f")).exists();
+    a.sql("ALTER TABLE u UNFREEZE WITH NAME 'f'");
+    assertThat(directory.resolve("cold/shadow/f")).doesNotExist();
     a.sql("ALTER TABLE u DETACH PARTITION 1");
     a.sql("ALTER TABLE u ATTACH PARTITION 1");
     a.sql(

@@ -354,6 +354,12 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
       table.using(() -> moves.move(move));
       return;
     }
+    if (command instanceof Alter.MovePartitionToShard move) {
+      ShardMoveRules.check(this, move, settings);
+      table.using(() -> replicated().orElseThrow().moveToShard(move, settings));
+      deleteDropped();
+      return;
+    }
     AbstractMergeTreeStorage source =
         command instanceof Alter.ReplacePartition other
             ? context.tables().mergeTree(other.from())

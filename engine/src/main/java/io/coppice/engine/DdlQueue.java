@@ -124,6 +124,11 @@ public final class DdlQueue {
                     "ON CLUSTER needs distributed_ddl in the server's configuration, or ClusterDdl.start in Java"));
   }
 
+  /** As {@link DdlNode#lastFinishedChange}; an empty text without a worker. */
+  Optional<String> lastFinishedChange(TableName table) {
+    return node().map(node -> node.lastFinishedChange(table)).orElse(Optional.of(""));
+  }
+
   /** Stops the worker. The next start resumes its entries. */
   public void stop() {
     Running was = running.getAndSet(null);

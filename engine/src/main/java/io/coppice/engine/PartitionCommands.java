@@ -67,6 +67,7 @@ final class PartitionCommands {
         || command instanceof Alter.ReplacePartition
         || command instanceof Alter.MovePartitionToTable
         || command instanceof Alter.MovePartitionToDisk
+        || command instanceof Alter.MovePartitionToShard
         || command instanceof Alter.FetchPartition
         || command instanceof Alter.ForgetPartition
         || command instanceof Alter.FreezePartition

@@ -15,6 +15,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.merge.run.MergeOptions;
@@ -451,6 +452,16 @@ final class ReplicaStore implements LocalTable {
   /** Merges and mutations that are going on. */
   List<MergeInfo> running() {
     return running.values().stream().map(Supplier::get).toList();
+  }
+
+  @Override
+  public void requireWritable() {
+    TableProtection.requireWritable(table, "move a partition to");
+  }
+
+  @Override
+  public Optional<String> lastClusterStatement(TableName name) {
+    return storage.context.tables().ddl().lastFinishedChange(name);
   }
 
   @Override

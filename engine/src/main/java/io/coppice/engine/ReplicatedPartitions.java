@@ -21,6 +21,7 @@ import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Partitions;
+import io.coppice.replicated.plan.ShardMove;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.PartForms;
 import io.coppice.replicated.replica.Replica;
@@ -342,6 +343,25 @@ final class ReplicatedPartitions {
     requireMutated(partition, awaited);
     try (Copies copies = to.new Copies(table)) {
       protocol.partitions().move(id, to.protocol.partitions(), copies, awaited);
+    }
+  }
+
+  /** MOVE PARTITION TO SHARD. */
+  void moveToShard(Alter.MovePartitionToShard command, boolean dryRun, Awaited awaited)
+      throws IOException {
+    String id = id(command.partition());
+    Replication.Place to = replication.place(command.path());
+    if (!to.ensemble().equals(replica.ensemble())) {
+      throw replica.error(
+          ErrorCode.NOT_IMPLEMENTED, "can't move a partition to a shard in another ZooKeeper");
+    }
+    ShardMove move = protocol.shardMove(id, to.paths(), awaited);
+    if (dryRun) {
+      move.check();
+    } else {
+      try (Copies copies = new Copies(table)) {
+        move.run(copies);
+      }
     }
   }
 

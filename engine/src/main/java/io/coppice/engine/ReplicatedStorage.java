@@ -634,6 +634,14 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
     }
   }
 
+  void moveToShard(Alter.MovePartitionToShard move, Map<String, Literal> settings)
+      throws IOException {
+    partitions.moveToShard(
+        move,
+        ChangeKeys.COPPICE_SHARD_MOVE_DRY_RUN.in(settings),
+        awaited(settings, ChangeKeys.ALTER_SYNC));
+  }
+
   @Override
   void dropAllParts(Map<String, Literal> settings) throws IOException {
     changeParts(List.of(new Alter.DropPartition(new PartitionId.All(), false)), settings);

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  * view and take no lock. Thread-safe.
  */
 final class TableRegistry {
+  private final DdlQueue ddl;
   private final CatalogLock lock;
   private final StorageContext context;
   private final ViewDefinitions views;
@@ -82,6 +83,7 @@ final class TableRegistry {
 
   /** Reads the catalog and opens the tables. Their background work begins with {@link #start}. */
   TableRegistry(Engine engine, EngineResources resources) throws IOException {
+    ddl = engine.ddl();
     EngineConfig config = resources.config();
     Disk disk = resources.disk();
     factories =
@@ -521,5 +523,9 @@ final class TableRegistry {
               objects.lookups().releaseUnused();
             });
     return wasOpen ? Optional.of(retired) : Optional.empty();
+  }
+
+  DdlQueue ddl() {
+    return ddl;
   }
 }

@@ -17,6 +17,7 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -231,6 +232,30 @@ public final class DdlNode {
     session.sync();
     return EntryState.read(context, session, DdlContext.entries(List.of(name))).stream()
         .findFirst();
+  }
+
+  /**
+   * The name of the last entry that changes a table, or "none". Empty while this host has yet to
+   * finish such an entry.
+   */
+  public Optional<String> lastFinishedChange(TableName table) {
+    boolean plain = table.table().matches("\\w+"); // spares parsing most entries
+    List<EntryState> changes =
+        entries().stream()
+            .filter(
+                one ->
+                    one.entry()
+                        .filter(e -> !plain || e.query().contains(table.table()))
+                        .isPresent())
+            .filter(
+                one ->
+                    one.statement()
+                        .filter(on -> DdlStatements.changes(on.statement(), table))
+                        .isPresent())
+            .toList();
+    return changes.stream().anyMatch(one -> one.awaits(self()) && !one.removing())
+        ? Optional.empty()
+        : Optional.of(changes.isEmpty() ? "none" : changes.get(changes.size() - 1).name());
   }
 
   /** All entries, oldest first. */

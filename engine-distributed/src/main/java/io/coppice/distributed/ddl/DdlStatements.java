@@ -103,6 +103,15 @@ public final class DdlStatements {
     return names;
   }
 
+  /** Whether a statement can change or remove rows of a table, or change its columns. */
+  static boolean changes(Statement statement, TableName table) {
+    return (statement instanceof Alter
+            || statement instanceof DeleteRows
+            || statement instanceof TruncateTable)
+        && tables(statement).stream()
+            .anyMatch(name -> name.in(table.database().orElseThrow()).equals(table));
+  }
+
   private static Statement renamed(Statement statement, UnaryOperator<TableName> to) {
     if (statement instanceof CreateTable s) {
       if (s.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()) {
@@ -226,6 +235,11 @@ public final class DdlStatements {
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
+      if (command instanceof Alter.MovePartitionToShard) {
+        throw new EngineException(
+            ErrorCode.BAD_ARGUMENTS,
+            "MOVE PARTITION TO SHARD takes no ON CLUSTER; send it to one replica of the shard that has the rows");
+      }
       if (ON_PARTS.contains(command.getClass())) {
         groups.add(List.of(command));
       } else if (onRows.test(command)) {

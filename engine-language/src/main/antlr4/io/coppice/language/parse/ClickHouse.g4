@@ -386,7 +386,7 @@ alterCommand
     (FROM tableName)?                                                          # partitionCommand
   | REPLACE PARTITION partition FROM tableName                                 # replacePartition
   | MOVE (PARTITION partition | PART STRING) TO
-    (TABLE tableName | kind=(DISK | VOLUME) STRING)                            # movePartition
+    (TABLE tableName | kind=(DISK | VOLUME | ID) STRING)                          # movePartition
   | FREEZE (PARTITION partition)? (WITH NAME STRING)?                          # freezePartition
   | UNFREEZE (PARTITION partition)? WITH NAME STRING                           # unfreezePartition
   | FETCH (PARTITION partition | PART STRING) FROM STRING                      # fetchPartition

@@ -588,6 +588,11 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.MovePartitionContext move) {
       boolean part = move.PART() != null;
       PartitionId partition = partition(move.partition(), part ? move.STRING(0) : null);
+      if (move.ID() != null) {
+        word(move.ID(), "TABLE", "DISK", "VOLUME", "SHARD");
+        return new Alter.MovePartitionToShard(
+            partition, TreeBuilder.string(move.STRING(part ? 1 : 0).getSymbol()));
+      }
       return move.tableName() != null
           ? new Alter.MovePartitionToTable(partition, QueryBuilder.tableName(move.tableName()))
           : new Alter.MovePartitionToDisk(

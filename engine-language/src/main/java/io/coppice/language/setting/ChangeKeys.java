@@ -93,5 +93,18 @@ public final class ChangeKeys {
           false,
           "system.remote_data_paths lists frozen parts too.");
 
+  public static final SettingKey<Boolean> COPPICE_SHARD_MOVE_DRY_RUN =
+      KEYS.flag(
+              "coppice_shard_move_dry_run",
+              false,
+              "MOVE PARTITION TO SHARD only checks that the move is allowed.")
+          .with(SettingKey.Trait.OWN);
+  public static final SettingKey<Boolean> COPPICE_SHARD_MOVE_IGNORES_SHARDING_KEY =
+      KEYS.flag(
+              "coppice_shard_move_ignores_sharding_key",
+              false,
+              "MOVE PARTITION TO SHARD also moves rows that a Distributed table has placed by their columns.")
+          .with(SettingKey.Trait.OWN);
+
   private ChangeKeys() {}
 }

@@ -213,6 +213,9 @@ public record Alter(TableName table, List<Command> commands, Map<String, Literal
   /** {@code MOVE PARTITION … TO TABLE}. */
   public record MovePartitionToTable(PartitionId partition, TableName to) implements Command {}
 
+  /** {@code MOVE PARTITION … TO SHARD}, which names a replicated table by its path. */
+  public record MovePartitionToShard(PartitionId partition, String path) implements Command {}
+
   /** {@code MOVE PARTITION … TO DISK} or {@code VOLUME}. */
   public record MovePartitionToDisk(PartitionId partition, boolean volume, String target)
       implements Command {}

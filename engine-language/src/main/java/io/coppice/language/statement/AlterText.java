@@ -180,6 +180,9 @@ final class AlterText {
     if (command instanceof Alter.MovePartitionToTable c) {
       return "MOVE " + c.partition().text() + " TO TABLE " + c.to().text();
     }
+    if (command instanceof Alter.MovePartitionToShard c) {
+      return "MOVE " + c.partition().text() + " TO SHARD " + StatementText.quoted(c.path());
+    }
     if (command instanceof Alter.MovePartitionToDisk c) {
       return "MOVE "
           + c.partition().text()

@@ -130,7 +130,7 @@ public final class Partitions {
   }
 
   /** Takes a number, and names all that is below it. */
-  private PartName below(Tenure tenure, BlockLocks locks, String partition) {
+  PartName below(Tenure tenure, BlockLocks locks, String partition) {
     BlockLocks.Lock lock = locks.take(partition);
     locks.overtake(lock);
     long mutation = ANY_MUTATION;
@@ -303,7 +303,7 @@ public final class Partitions {
     }
   }
 
-  private void awaitWhole(Tenure tenure, PartName range, Duration limit) {
+  void awaitWhole(Tenure tenure, PartName range, Duration limit) {
     boolean whole =
         Cancellation.current()
             .await(
@@ -348,45 +348,59 @@ public final class Partitions {
       if (taken.isEmpty()) {
         return Optional.empty();
       }
-      BlockLocks.Lock first = taken.get(0);
-      long number = first.number();
-      Optional<PartName> dropped = Optional.empty();
-      if (replace && number > 0) {
-        ops.addAll(Leader.requireNoServer(tenure, "replace a partition"));
-        locks.overtake(first);
-        dropped =
-            Optional.of(
-                new PartName(
-                    partition,
-                    0,
-                    number,
-                    PartName.MAX_LEVEL,
-                    replica.settings().classic() ? 0 : ANY_MUTATION));
-        ops.addAll(forgetting(tenure, dropped.get()));
-      }
-      List<PartName> names = new ArrayList<>();
-      for (BlockLocks.Lock lock : taken.subList(1, taken.size())) {
-        NewPart part = parts.get(names.size());
-        PartName name = new PartName(partition, lock.number(), lock.number(), part.like().level());
-        names.add(name);
-        ops.addAll(part.creation(replica, name));
-      }
-      ops.addAll(locks.release());
-      ops.add(
-          replica.append(
-              replica.entry(
-                  new Action.ReplaceRange(
-                      dropped.orElse(new PartName(partition, number, number, PartName.MAX_LEVEL)),
-                      from.database().orElse(""),
-                      from.table(),
-                      parts.stream().map(NewPart::like).toList(),
-                      names,
-                      parts.stream().map(part -> part.header().totalChecksumHex()).toList(),
-                      tenure.require(Read.data(paths.columns())).version()))));
-      Optional<Committed> result = swap(tenure, parts, names, dropped, ops);
-      result.ifPresent(committed -> locks.usedAll());
-      return result;
+      return receive(tenure, locks, taken, from, parts, replace, ops);
     }
+  }
+
+  /** The same with the numbers taken: one that no part gets, and then one for each part. */
+  Optional<Committed> receive(
+      Tenure tenure,
+      BlockLocks locks,
+      List<BlockLocks.Lock> taken,
+      TableName from,
+      List<NewPart> parts,
+      boolean replace,
+      List<Op> ops)
+      throws IOException {
+    BlockLocks.Lock first = taken.get(0);
+    String partition = first.partition();
+    long number = first.number();
+    Optional<PartName> dropped = Optional.empty();
+    if (replace && number > 0) {
+      ops.addAll(Leader.requireNoServer(tenure, "replace a partition"));
+      locks.overtake(first);
+      dropped =
+          Optional.of(
+              new PartName(
+                  partition,
+                  0,
+                  number,
+                  PartName.MAX_LEVEL,
+                  replica.settings().classic() ? 0 : ANY_MUTATION));
+      ops.addAll(forgetting(tenure, dropped.get()));
+    }
+    List<PartName> names = new ArrayList<>();
+    for (BlockLocks.Lock lock : taken.subList(1, taken.size())) {
+      NewPart part = parts.get(names.size());
+      PartName name = new PartName(partition, lock.number(), lock.number(), part.like().level());
+      names.add(name);
+      ops.addAll(part.creation(replica, name));
+    }
+    ops.addAll(locks.release());
+    ops.add(
+        replica.append(
+            replica.entry(
+                new Action.ReplaceRange(
+                    dropped.orElse(new PartName(partition, number, number, PartName.MAX_LEVEL)),
+                    from.database().orElse(""),
+                    from.table(),
+                    parts.stream().map(NewPart::like).toList(),
+                    names,
+                    parts.stream().map(part -> part.header().totalChecksumHex()).toList(),
+                    tenure.require(Read.data(paths.columns())).version()))));
+    Optional<Committed> result = swap(tenure, parts, names, dropped, ops);
+    result.ifPresent(committed -> locks.usedAll());
+    return result;
   }
 
   /** Commits, and has readers here see the new parts instead of the old ones at once. */

@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
 import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.merge.select.MergePredicate;
@@ -120,6 +121,18 @@ public interface LocalTable {
   String mutate(
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException;
+
+  /** Throws if the table's settings forbid new parts. */
+  default void requireWritable() {}
+
+  /**
+   * Names the last statement for all shards that changes a table; an empty text if this machine
+   * takes part in none. Empty while this machine has yet to finish one. This does ask the
+   * coordinator.
+   */
+  default Optional<String> lastClusterStatement(TableName table) {
+    return Optional.of("");
+  }
 
   /** Whether a part has columns that the table has not, or has with other types. */
   boolean outOfShape(Part part);

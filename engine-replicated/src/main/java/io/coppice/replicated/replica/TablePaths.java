@@ -100,6 +100,11 @@ public record TablePaths(String root) {
     return of("quorum/failed_parts");
   }
 
+  /** Where other shards offer partitions; it is created with the first offer. */
+  public String moves() {
+    return of("coppice_moves");
+  }
+
   /** A child for each active replica that keeps to 18.16's way: only the first plans merges. */
   public String leaderElection() {
     return of("leader_election");

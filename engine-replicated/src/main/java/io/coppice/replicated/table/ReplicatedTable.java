@@ -13,9 +13,11 @@ import io.coppice.replicated.health.Activation;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.plan.Alters;
+import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.plan.MergePlanner;
 import io.coppice.replicated.plan.Partitions;
+import io.coppice.replicated.plan.ShardMove;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.QueueInfo;
@@ -423,6 +425,17 @@ public final class ReplicatedTable {
   /** ALTERs and mutations. */
   public Alters alters() {
     return new Alters(succession, tenure -> succession.latest().orElseThrow().schema());
+  }
+
+  /** MOVE PARTITION TO SHARD. */
+  public ShardMove shardMove(String partition, TablePaths to, Awaited awaited) {
+    return new ShardMove(
+        succession,
+        tenure -> succession.latest().orElseThrow().schema(),
+        succession.checks(),
+        partition,
+        to,
+        awaited);
   }
 
   /** Commands about partitions. */

@@ -18,6 +18,7 @@ import io.coppice.replicated.health.Recovery;
 import io.coppice.replicated.health.SharedCleanup;
 import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.plan.MergePlanner;
+import io.coppice.replicated.plan.ShardIntake;
 import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
@@ -229,6 +230,7 @@ final class Succession implements Tenures {
       next.schema().start();
       next.planner().start();
       next.cleanup().start();
+      new ShardIntake(this, tenure, next.schema(), downloads).start();
       collecting.ifPresent(Duty::wake);
       tenure.log().start();
       wired = Optional.of(next);

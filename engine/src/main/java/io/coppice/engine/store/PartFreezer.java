@@ -39,7 +39,7 @@ public final class PartFreezer {
   private final Disk root;
 
   /** The data directory and all other disks. */
-  private final List<Disk> roots;
+  private final Collection<Disk> others;
 
   public PartFreezer(Disk root) {
     this(root, List.of());
@@ -48,7 +48,12 @@ public final class PartFreezer {
   /** A part is frozen on its own disk, which is the data directory or one of the others. */
   public PartFreezer(Disk root, Collection<Disk> others) {
     this.root = root;
-    this.roots = Stream.concat(Stream.of(root), others.stream()).toList();
+    this.others = others;
+  }
+
+  /** The others may become more while the engine is open. */
+  private List<Disk> roots() {
+    return Stream.concat(Stream.of(root), others.stream()).toList();
   }
 
   /**
@@ -135,7 +140,7 @@ public final class PartFreezer {
   }
 
   private void requireFree(String path) throws IOException {
-    for (Disk disk : roots) {
+    for (Disk disk : roots()) {
       if (disk.exists(path)) {
         throw EngineException.of(
             ErrorCode.DIRECTORY_ALREADY_EXISTS,
@@ -146,7 +151,7 @@ public final class PartFreezer {
   }
 
   private void deleteEverywhere(String path) throws IOException {
-    for (Disk disk : roots) {
+    for (Disk disk : roots()) {
       if (disk.exists(path)) {
         disk.deleteRecursively(path);
         disk.syncDirectory(DiskPath.parent(path));
@@ -224,7 +229,7 @@ public final class PartFreezer {
 
   private List<Disk.Entry> listEverywhere(String directory) throws IOException {
     List<Disk.Entry> entries = new ArrayList<>();
-    for (Disk disk : roots) {
+    for (Disk disk : roots()) {
       if (disk.exists(directory)) {
         entries.addAll(disk.list(directory));
       }

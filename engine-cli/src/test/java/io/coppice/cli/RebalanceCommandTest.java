@@ -1,0 +1,146 @@
+package io.coppice.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code coppice rebalance} on servers of three shards, of which the first has all rows. */
+@Tag("slow")
+@Timeout(300)
+class RebalanceCommandTest {
+  private static final int ROWS = 120_000;
+
+  @TempDir Path directory;
+  private LocalCluster cluster;
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster = new LocalCluster(directory, 3, 2, 0, 0);
+    sql(0, "CREATE DATABASE `my db` ON CLUSTER local");
+    sql(
+        0,
+        "CREATE TABLE `my db`.t ON CLUSTER local (k UInt64, v UInt64, s String, PROJECTION n (SELECT v, count() GROUP BY v)) ENGINE = ReplicatedMergeTree PARTITION BY toString(k % 12) ORDER BY k");
+    sql(0, "CREATE TABLE every AS `my db`.t ENGINE = Distributed(local, `my db`, t, rand())");
+    sql(0, "INSERT INTO `my db`.t SELECT number, 0, toString(number) FROM numbers(" + ROWS + ")");
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private String sql(int server, String statement) {
+    try {
+      return new RemoteServer(cluster.servers().get(server).addresses().get(0), "default")
+          .send("", statement)
+          .strip();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Object[] command(Object... more) {
+    String server = cluster.servers().get(0).nativeAddresses().get(0).getAuthority();
+    return Stream.concat(Stream.of("rebalance", "--server", server), Stream.of(more)).toArray();
+  }
+
+  private String rebalance(Object... more) {
+    Cli.Result result = Cli.run(command(more));
+    assertThat(result.status()).as(result.text() + result.err()).isZero();
+    return result.text();
+  }
+
+  @Test
+  void aKilledCommandAndTwoAtOnceEndWithEachRowOnceUnderInsertsAndMutations() throws Exception {
+    assertThat(rebalance("--dry-run", "`my db`.t"))
+        .contains("120,000 | 0 | 0", "would make 8 moves", "40,000 | 40,000 | 40,000");
+    assertThat(sql(0, "SELECT count() FROM `my db`.t")).isEqualTo("" + ROWS);
+
+    AtomicBoolean going = new AtomicBoolean(true);
+    CompletableFuture<Long> inserted =
+        CompletableFuture.supplyAsync(
+            () -> {
+              long next = ROWS;
+              for (; going.get(); next += 4) {
+                sql(1, "INSERT INTO `my db`.t SELECT number, 0, '' FROM numbers(" + next + ", 4)");
+              }
+              return next;
+            },
+            task -> new Thread(task).start());
+    try {
+      Process killed =
+          Cli.process(directory, command("`my db`.t")).redirectErrorStream(true).start();
+      try (BufferedReader lines = killed.inputReader(StandardCharsets.UTF_8)) {
+        assertThat(lines.lines().anyMatch(line -> line.contains("[2/"))).isTrue();
+      } finally {
+        killed.destroyForcibly().waitFor();
+      }
+      List<CompletableFuture<String>> two =
+          Stream.of(1, 2)
+              .map(
+                  any ->
+                      CompletableFuture.supplyAsync(
+                          () -> rebalance("`my db`.t"), task -> new Thread(task).start()))
+              .toList();
+      for (int i = 0; i < 3; i++) {
+        sql(0, "ALTER TABLE `my db`.t ON CLUSTER local UPDATE v = v + 1 WHERE k < " + ROWS);
+        sql(0, "OPTIMIZE TABLE `my db`.t");
+      }
+      two.forEach(one -> System.out.print(one.join()));
+    } finally {
+      going.set(false);
+    }
+    long rows = inserted.join();
+    sql(0, "SYSTEM SYNC REPLICA ON CLUSTER local `my db`.t");
+    assertThat(sql(0, "SELECT count() FROM every GROUP BY _shard_num").lines().map(Long::valueOf))
+        .hasSize(3)
+        .allMatch(count -> Math.abs(count - rows / 3) < rows / 12);
+
+    assertThat(rebalance("--empty", 1, "`my db`.t")).contains("rows by shard: 0 |");
+    sql(0, "ALTER TABLE `my db`.t ON CLUSTER local DELETE WHERE 0 SETTINGS mutations_sync = 2");
+    for (String order : List.of("in_order", "round_robin")) {
+      assertThat(
+              sql(
+                  0,
+                  "SELECT count(), uniqExact(k), countIf(v = 3 AND s = toString(k)) FROM every SETTINGS load_balancing = '%s'"
+                      .formatted(order)))
+          .isEqualTo(rows + "\t" + rows + "\t" + ROWS);
+    }
+    assertThat(sql(0, "SELECT count() FROM clusterAllReplicas(local, `my db`.t)"))
+        .isEqualTo("" + 2 * rows);
+    assertThat(sql(0, "SELECT count() FROM clusterAllReplicas(local, system.detached_parts)"))
+        .isEqualTo("0");
+  }
+
+  private void refused(String why, Object... more) {
+    Cli.Result result = Cli.run(command(more));
+    assertThat(result.status()).isEqualTo(Main.WRONG);
+    assertThat(result.err()).contains(why);
+  }
+
+  @Test
+  void aDryRunRefusesWhatARunWould() {
+    refused("not a Distributed one", "every");
+    refused("no shard 4", "--empty", 4, "`my db`.t");
+    refused("could take rows", "--empty", 1, "--empty", 2, "--empty", 3, "`my db`.t");
+    refused("the clusters are local", "--cluster", "other", "`my db`.t");
+    sql(0, "CREATE TABLE keyed AS `my db`.t ENGINE = Distributed(local, `my db`, t, k)");
+    refused("sharding key k", "--dry-run", "`my db`.t");
+    assertThat(rebalance("--ignore-sharding-key", "`my db`.t")).contains("made 8 moves");
+    assertThat(rebalance("`my db`.t")).contains("made 0 moves");
+  }
+}

@@ -1,0 +1,168 @@
+package io.coppice.simulation.move;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.replicated.exchange.SimPartTransport;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import io.coppice.simulation.Weather;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+
+/**
+ * Two commands move partitions while clients insert, merge and mutate, and machines fail. In the
+ * end each row is there once, and each mutation for all shards has changed it once.
+ */
+final class MoveRun {
+  private static final int PARTITIONS = 3;
+  private static final int FIRST_ROWS = 12;
+  private static final String QUEUE = "/clickhouse/task_queue/ddl";
+
+  private final MoveWorld grid;
+  private final SimWorld world;
+  private final SplittableRandom random;
+  private final Set<Long> inserted = new TreeSet<>();
+  private long nextKey = FIRST_ROWS;
+
+  MoveRun(MoveWorld grid) {
+    this.grid = grid;
+    this.world = grid.world;
+    this.random = world.random().split();
+  }
+
+  void play() {
+    for (long key = 0; key < FIRST_ROWS; key++) {
+      insert(key, key % 4 == 0 ? List.of("c") : List.of("a", "b"));
+    }
+    world.setWeather(new Weather(0.3, 0.05, 0.01 * random.nextInt(3), 0.2));
+    for (SimPartTransport.Fault fault : SimPartTransport.Fault.values()) {
+      world.transport().chance(fault, fault == SimPartTransport.Fault.DELAY ? 0.5 : 0.01);
+    }
+    List<SimWorld.Task<Boolean>> tasks = new ArrayList<>();
+    for (int command = 0; command < 2; command++) {
+      Set<Integer> emptied = random.nextInt(3) == 0 ? Set.of() : Set.of(1 + random.nextInt(2));
+      Duration patience = random.nextInt(3) == 0 ? someTime() : Duration.ofMinutes(20);
+      tasks.add(repeat(1, () -> unlessAway(() -> grid.rebalance(emptied, patience))));
+      tasks.add(
+          repeat(
+              8,
+              () ->
+                  insert(nextKey++, random.nextBoolean() ? List.of("a", "b") : List.of("c", "d"))));
+    }
+    tasks.add(repeat(3, () -> unlessAway(() -> anyMachine().sql("OPTIMIZE TABLE t FINAL"))));
+    tasks.add(repeat(random.nextInt(4), this::mutate));
+    tasks.add(repeat(random.nextInt(3), this::fail));
+    tasks.forEach(SimWorld.Task::join);
+
+    world.setWeather(Weather.CALM);
+    world.transport().calm();
+    assertThat(world.runUntil(Duration.ofMinutes(30), this::drained)).as("DDL ends").isTrue();
+    world.settle();
+    check();
+    grid.rebalance(Set.of(1), Duration.ofMinutes(20));
+    world.check();
+    assertThat(grid.machine("b").sql("SELECT count() FROM t")).containsExactly("0");
+    check();
+  }
+
+  private Duration someTime() {
+    return Duration.ofNanos((long) (1e6 * Math.pow(2000, random.nextDouble())));
+  }
+
+  private SimReplica anyMachine() {
+    return grid.machines.get(random.nextInt(grid.machines.size()));
+  }
+
+  private SimWorld.Task<Boolean> repeat(int times, Runnable step) {
+    return world.begin(
+        () -> {
+          for (int i = 0; i < times; i++) {
+            world.run(someTime());
+            step.run();
+          }
+          return true;
+        });
+  }
+
+  /** Whether it has succeeded. Only the errors that a client must expect are passed over. */
+  private static boolean unlessAway(Supplier<?> work) {
+    try {
+      return work.get() != null;
+    } catch (EngineException e) {
+      if (e.code().retry() == ErrorCode.Retry.NEVER
+          && e.code() != ErrorCode.CHECKSUM_DOESNT_MATCH
+          && e.code() != ErrorCode.CORRUPTED_DATA) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** Retries within the shard. Some clients send a row again much later, when it may have moved. */
+  private void insert(long key, List<String> shard) {
+    String statement =
+        "INSERT INTO t SETTINGS insert_quorum = %d VALUES (%d, %d, 0)"
+            .formatted(key >= FIRST_ROWS && key % 5 == 0 ? 2 : 0, key, key % PARTITIONS);
+    for (int times = 1 + random.nextInt(2); times > 0; ) {
+      SimReplica machine = grid.machine(shard.get(random.nextInt(shard.size())));
+      times -= unlessAway(() -> machine.sql(statement)) ? 1 : 0;
+      if (times > 0) {
+        world.run(someTime());
+      }
+    }
+    inserted.add(key);
+  }
+
+  private void mutate() {
+    unlessAway(
+        () ->
+            anyMachine()
+                .sql(
+                    "ALTER TABLE t ON CLUSTER grid UPDATE v = v + 1 WHERE k < %d SETTINGS distributed_ddl_task_timeout = 0"
+                        .formatted(FIRST_ROWS)));
+  }
+
+  private void fail() {
+    SimReplica machine = anyMachine();
+    switch (random.nextInt(3)) {
+      case 0 -> {
+        machine.ensemble().expireSession();
+        return;
+      }
+      case 1 -> machine.stop();
+      default -> machine.crash();
+    }
+    do {
+      world.run(someTime());
+    } while (!unlessAway(
+        () -> {
+          grid.restart(machine);
+          return machine;
+        }));
+  }
+
+  private boolean drained() {
+    return world.keeper().children(QUEUE).stream()
+        .allMatch(
+            entry ->
+                world.keeper().children(QUEUE + "/" + entry + "/finished").size()
+                    == grid.machines.size());
+  }
+
+  private void check() {
+    int mutations = world.keeper().children(QUEUE).size();
+    assertThat(grid.ofAllShards("SELECT k FROM t"))
+        .as("each row once")
+        .isEqualTo(inserted.stream().map(String::valueOf).sorted().toList());
+    assertThat(grid.ofAllShards("SELECT v FROM t WHERE k < " + FIRST_ROWS))
+        .as("each mutation once")
+        .containsOnly(Integer.toString(mutations));
+  }
+}

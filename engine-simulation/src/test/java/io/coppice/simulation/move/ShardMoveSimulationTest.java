@@ -1,0 +1,92 @@
+package io.coppice.simulation.move;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.ForwardingCoordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.fixtures.Sweep;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("simulation")
+@Tag("sweep")
+class ShardMoveSimulationTest {
+  private static final int MOST_SEEDS_FOR_A_FAULT = 400;
+
+  private static void run(int seeds, UnaryOperator<Coordinator> sessions) {
+    for (long seed = Seeds.seed(); seed < Seeds.seed() + seeds; seed++) {
+      try (MoveWorld grid = new MoveWorld(seed, sessions)) {
+        new MoveRun(grid).play();
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("-Dcoppice.seed=" + seed + ": " + e.getMessage(), e);
+      }
+    }
+  }
+
+  @Test
+  void noRowIsLostOrDoubledAndNoneMissesAMutation() {
+    run(Seeds.count(Sweep.size(2, 25)), UnaryOperator.identity());
+  }
+
+  /** Sessions that leave some operations out of the transaction that commits a move. */
+  private static UnaryOperator<Coordinator> without(Predicate<Op> omitted) {
+    return inner ->
+        new ForwardingCoordinator(inner) {
+          @Override
+          public List<MultiResult> pipeline(List<List<Op>> transactions) {
+            return session.pipeline(transactions.stream().map(this::flawed).toList());
+          }
+
+          private List<Op> flawed(List<Op> ops) {
+            return ops.stream().anyMatch(op -> text(op).contains("\nCOMMITTED\n"))
+                ? ops.stream().map(op -> omitted.test(op) ? Op.check("/", Op.ANY) : op).toList()
+                : ops;
+          }
+        };
+  }
+
+  private static String text(Op op) {
+    return new String(op.data(), StandardCharsets.UTF_8);
+  }
+
+  private static void caught(String check, UnaryOperator<Coordinator> sessions) {
+    assertThatThrownBy(() -> run(MOST_SEEDS_FOR_A_FAULT, sessions))
+        .satisfies(e -> System.out.println(e.getMessage().lines().findFirst().orElseThrow()))
+        .hasMessageContaining(check);
+  }
+
+  @Test
+  void aSourceThatKeepsItsRowsIsCaught() {
+    caught("each row once", without(op -> text(op).contains("\ndrop\n")));
+  }
+
+  @Test
+  void aMoveThatOverlooksStatementsForAllShardsIsCaught() {
+    caught(
+        "each mutation once",
+        inner ->
+            new ForwardingCoordinator(inner) {
+              @Override
+              public List<Optional<Znode>> read(List<Read> reads) {
+                boolean asking =
+                    StackWalker.getInstance()
+                        .walk(
+                            frames ->
+                                frames.anyMatch(
+                                    frame -> frame.getMethodName().equals("lastFinishedChange")));
+                return session.read(
+                    asking ? reads.stream().map(any -> Read.data("/absent")).toList() : reads);
+              }
+            });
+  }
+}
