@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "replace",
     description =
-        "Replaces one of three members by a new one that was started with --join. --peers lists all four.",
+        "Replaces one of three or five members by a new one that was started with --join. --peers lists the new one too.",
     mixinStandardHelpOptions = true)
 final class KeeperReplaceCommand implements Callable<Integer> {
   private final Shell shell;

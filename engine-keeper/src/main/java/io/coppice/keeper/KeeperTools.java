@@ -103,8 +103,8 @@ public final class KeeperTools {
   }
 
   /**
-   * Replaces one member of an ensemble of three by one that was started with {@code join}. If it is
-   * interrupted, the same call continues it.
+   * Replaces one member of an ensemble of three or five by one that was started with {@code join}.
+   * If it is interrupted, the same call continues it.
    *
    * @param ensemble with {@code peers}, which include the new member, and the {@code secret} and
    *     TLS settings

@@ -202,12 +202,18 @@ final class Simulation {
     }
   }
 
+  /** Starts the member that is to take the place of another. */
+  SimMember add(int old) {
+    SimMember added = new SimMember(this, members.size() + 1, voters);
+    members.add(added);
+    added.start();
+    removed.add(old);
+    return added;
+  }
+
   void beginReplacement(int old) {
-    if (replacement == null && voters.size() == 3 && voters.contains(old)) {
-      SimMember added = new SimMember(this, members.size() + 1, voters);
-      members.add(added);
-      added.start();
-      removed.add(old);
+    if (replacement == null && voters.size() > 1 && voters.contains(old)) {
+      SimMember added = add(old);
       replacement = new Replacement(old, added.id, "host:" + added.id);
       continueReplacement();
     }
@@ -223,6 +229,7 @@ final class Simulation {
         && asked.pausedUntilMillis <= nowMillis()
         && asked.process.replica.replace(wanted).stage() == Replacement.Stage.DONE) {
       count("replaced members");
+      count("replaced members of " + voters.size());
       voters =
           Stream.concat(
                   voters.stream().filter(id -> id != wanted.oldMember()),

@@ -43,7 +43,8 @@ class SimulationTest {
       "power cuts",
       "rollbacks",
       "snapshot installs",
-      "replaced members",
+      "replaced members of 3",
+      "replaced members of 5",
       "expired sessions",
       "resumed sessions",
       "watch events",
@@ -206,19 +207,51 @@ class SimulationTest {
   }
 
   @Test
-  void theLeaderItselfCanBeReplacedButNoMemberOfFive() {
-    Simulation world = new Simulation(1, 3);
-    world.run(3000);
-    world.beginReplacement(world.leader().orElseThrow().id);
-    world.settle();
-    assertThat(world.counts).containsEntry("replaced members", 1L);
+  void theLeaderItselfCanBeReplaced() {
+    for (int members : new int[] {3, 5}) {
+      Simulation world = new Simulation(1, members);
+      world.run(3000);
+      world.beginReplacement(world.leader().orElseThrow().id);
+      world.settle();
+      assertThat(world.counts).containsEntry("replaced members", 1L);
+    }
+  }
 
-    Simulation five = new Simulation(1, 5);
-    five.run(3000);
-    assertThat(five.leader().orElseThrow().process.replica.replace(new Replacement(1, 6, "host:6")))
-        .isEqualTo(
-            new Replacement.Progress(
-                Replacement.Stage.REFUSED,
-                "only an ensemble of three can replace a member, and the voters are [1, 2, 3, 4, 5]"));
+  @Test
+  void twoLostMembersOfFiveAreReplacedOneAfterTheOther() {
+    Simulation world = new Simulation(1, 5);
+    world.run(3000);
+    for (int lost : new int[] {1, 2}) {
+      world.member(lost).retired = true;
+      world.member(lost).kill();
+    }
+    for (int lost : new int[] {1, 2}) {
+      world.beginReplacement(lost);
+      world.runUntil(
+          "it is replaced", () -> world.counts.getOrDefault("replaced members", 0L) == lost);
+    }
+    world.settle();
+  }
+
+  /** MicroRaft alone commits with two of four, which the next five voters can elect without. */
+  @Test
+  void twoOfFourVotersCommitNothing() {
+    Simulation world = new Simulation(1, 5);
+    world.run(3000);
+    SimMember leader = world.leader().orElseThrow();
+    List<SimMember> others = world.members.stream().filter(one -> one != leader).toList();
+    Replacement replacement = new Replacement(others.get(0).id, 6, "host:6");
+    world.add(replacement.oldMember());
+    world.runUntil(
+        "the old member is being removed",
+        () -> leader.process.replica.replace(replacement).detail().startsWith("removing"));
+    long before = world.checks.acknowledgedCount;
+    world.runUntil("four voters commit", () -> world.checks.acknowledgedCount > before + 50);
+
+    others.subList(0, 3).forEach(world::isolate);
+    world.run(50);
+    long committed = world.checks.lastIndex;
+    world.run(10_000);
+    assertThat(world.checks.lastIndex).isEqualTo(committed);
   }
 }

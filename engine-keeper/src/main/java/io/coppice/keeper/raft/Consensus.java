@@ -27,6 +27,7 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,8 @@ final class Consensus implements RaftStore, StateMachine, Transport {
   private final Speculation state;
   private final Replica.Listener listener;
   private final RaftNode raft;
+  private final int self;
+  private final MajorityGate gate = new MajorityGate();
 
   /** The last index of a follower whose refusal is being handled. */
   private final Map<Integer, Long> shortLogs = new HashMap<>();
@@ -72,6 +75,7 @@ final class Consensus implements RaftStore, StateMachine, Transport {
     this.snapshots = snapshots;
     this.state = state;
     this.listener = listener;
+    this.self = config.id();
     // MicroRaft's log is a ring of this size plus the distance; it must hold what was restored.
     int room =
         Math.max(
@@ -155,9 +159,23 @@ final class Consensus implements RaftStore, StateMachine, Transport {
     if (message instanceof AppendEntriesFailureResponse) {
       shortLogs.put(Endpoint.idOf(message.getSender()), senderLastIndex);
     }
-    raft.handle(message);
+    if (message instanceof AppendEntriesSuccessResponse response && isGated(response)) {
+      List<Integer> followers = members().voters().stream().filter(id -> id != self).toList();
+      loop.guard(changelog::flush); // the leader is the third
+      gate.pass(response, followers).forEach(raft::handle);
+    } else {
+      raft.handle(message);
+    }
     loop.drain();
     shortLogs.clear();
+  }
+
+  private boolean isGated(AppendEntriesSuccessResponse response) {
+    Collection<RaftEndpoint> voters = raft.getEffectiveMembers().getVotingMembers();
+    return voters.size() == MajorityGate.VOTERS
+        && voters.contains(response.getSender())
+        && response.getTerm() == term()
+        && leader() == self;
   }
 
   @Override

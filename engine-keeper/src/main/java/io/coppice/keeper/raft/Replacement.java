@@ -6,11 +6,11 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Replaces one of three voters: add a learner, remove the old member, promote the learner. The
- * leader takes one step each time it is asked, so an interrupted replacement can be continued.
+ * Replaces one of three or five voters: add a learner, remove the old member, promote the learner.
+ * The leader takes one step each time it is asked, so an interrupted replacement can be continued.
  *
- * <p>The order avoids two faults of MicroRaft 0.9, each of which can elect a leader without all
- * committed entries: a leader that removes itself, and a change to or from four voters.
+ * <p>Two faults of MicroRaft 0.9 can each elect a leader without all committed entries. The order
+ * avoids a leader that removes itself, and {@link MajorityGate} makes four voters safe.
  */
 public record Replacement(int oldMember, int newMember, String address) {
   /** How far a replacement is. */
@@ -28,16 +28,16 @@ public record Replacement(int oldMember, int newMember, String address) {
     Membership members = consensus.members();
     List<Integer> voters = members.voters();
     boolean removed = !members.ids().contains(oldMember);
+    boolean complete = voters.size() % 2 == 1;
     if (consensus.isChangingMembers()) {
       return underWay("waiting for a change of the members to be committed");
-    } else if (removed && voters.contains(newMember) && voters.size() == 3) {
+    } else if (removed && voters.contains(newMember) && complete) {
       return new Progress(Stage.DONE, "the voters are " + voters);
-    } else if (voters.size() != 2 && voters.size() != 3) {
+    } else if (voters.size() == 1) {
+      return refused("a keeper that runs alone cannot be replaced");
+    } else if (complete ? !voters.contains(oldMember) : !removed) {
       return refused(
-          "only an ensemble of three can replace a member, and the voters are " + voters);
-    } else if (voters.size() == 3 ? !voters.contains(oldMember) : !removed) {
-      return refused(
-          voters.size() == 3
+          complete
               ? "member " + oldMember + " is not among the voters " + voters
               : "another replacement is unfinished, and the voters are "
                   + voters
@@ -60,17 +60,19 @@ public record Replacement(int oldMember, int newMember, String address) {
       }
     }
     List<Integer> staying = voters.stream().filter(id -> id != oldMember && id != leader).toList();
+    List<Integer> up = staying.stream().filter(synced::contains).toList();
+    int needed = (voters.size() - 1) / 2 + (leader == oldMember ? 1 : 0);
     if (!members.ids().contains(newMember)) {
       return change(consensus, Entry.Kind.ADD_LEARNER, newMember, "adding member ");
     } else if (!synced.contains(newMember)) {
       return underWay("waiting for member " + newMember + " at " + address + " to catch up");
     } else if (removed) {
       return change(consensus, Entry.Kind.PROMOTE, newMember, "promoting member ");
-    } else if (!synced.containsAll(staying)) {
-      return underWay("waiting for the members " + staying + ", which must be up");
+    } else if (up.size() < needed) {
+      return underWay("waiting until " + needed + " of the members " + staying + " are up");
     } else if (leader == oldMember) {
-      consensus.transferLeadership(staying.get(0));
-      return underWay("moving the leadership to member " + staying.get(0));
+      consensus.transferLeadership(up.get(0));
+      return underWay("moving the leadership to member " + up.get(0));
     }
     return change(consensus, Entry.Kind.REMOVE, oldMember, "removing member ");
   }
