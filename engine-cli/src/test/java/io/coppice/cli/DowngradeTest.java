@@ -1,7 +1,6 @@
 package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.object.ObjectDisk;
@@ -19,10 +18,8 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,52 +33,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(900)
 class DowngradeTest {
-  private static final String RELEASE = "60fa973e";
-  private static final Path ROOT =
-      Path.of(System.getProperty("coppice.root", "..")).toAbsolutePath();
-  private static final String RECORDED = "src/test/resources/releases/" + RELEASE;
+  private static final String RECORDED = "src/test/resources/releases/" + Release.COMMIT;
 
-  @TempDir static Path release;
+  @TempDir static Path logs;
   @TempDir Path directory;
 
   @BeforeAll
   static void buildTheRelease() throws Exception {
-    assumeTrue(
-        command(ROOT, "sh", "-c", "git cat-file -e " + RELEASE + "^{commit}").start().waitFor()
-            == 0,
-        "the downgrade is NOT tested: git lacks the commit "
-            + RELEASE
-            + "; run git fetch --unshallow");
-    Path sources = release.resolve("sources.tar");
-    output(command(ROOT, "git", "archive", "-o", sources, RELEASE));
-    output(command(release, "tar", "-xf", sources));
-    output(
-        command(
-            release,
-            "mvn",
-            "-B",
-            "-ntp",
-            "-q",
-            "-Dmaven.test.skip=true",
-            "-pl",
-            "engine-cli",
-            "-am",
-            "package"));
-  }
-
-  private static ProcessBuilder command(Path in, Object... words) {
-    return new ProcessBuilder(Stream.of(words).map(Object::toString).toList())
-        .directory(in.toFile());
+    Release.build();
   }
 
   /** The command {@code coppice} of the release. */
   private ProcessBuilder old(Object... arguments) {
-    ProcessBuilder process = Cli.process(directory, arguments).directory(directory.toFile());
-    List<String> command = process.command();
-    command.set(
-        command.indexOf("-cp") + 1,
-        "%1$s/*:%1$s/lib/*".formatted(release.resolve("engine-cli/target")));
-    return process;
+    return Release.of(current(arguments));
   }
 
   private ProcessBuilder current(Object... arguments) {
@@ -89,7 +53,7 @@ class DowngradeTest {
   }
 
   private static String output(ProcessBuilder command) throws IOException, InterruptedException {
-    Path errors = release.resolve("errors");
+    Path errors = logs.resolve("errors");
     Process process = command.redirectError(errors.toFile()).start();
     process.getOutputStream().close();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -100,7 +64,7 @@ class DowngradeTest {
 
   @Test
   void theReleaseReadsAndChangesADirectoryAndRestoresItsBackup() throws Exception {
-    Path recorded = ROOT.resolve("engine-query").resolve(RECORDED);
+    Path recorded = Release.ROOT.resolve("engine-query").resolve(RECORDED);
     output(current("local", "--path", "data", "--queries-file", recorded.resolve("make.sql")));
 
     Path questions = recorded.resolve("questions.sql");
@@ -164,7 +128,8 @@ class DowngradeTest {
     try (LocalCluster cluster = new LocalCluster(data, 2, 2, 0, 0)) {
       RemoteServer first = new RemoteServer(cluster.servers().get(0).addresses().get(0), "default");
       for (String sql :
-          Files.readAllLines(ROOT.resolve("engine-cli").resolve(RECORDED).resolve("make.sql"))) {
+          Files.readAllLines(
+              Release.ROOT.resolve("engine-cli").resolve(RECORDED).resolve("make.sql"))) {
         first.send("", sql);
       }
     }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 
 /** {@code coppice server} as a process on free ports, which a test can kill and start again. */
 final class ServerProcess {
@@ -26,19 +27,26 @@ final class ServerProcess {
   }
 
   void start(String yaml) throws Exception {
+    start(yaml, UnaryOperator.identity());
+  }
+
+  /** Starts a changed command, such as that of a {@link Release}. */
+  void start(String yaml, UnaryOperator<ProcessBuilder> changed) throws Exception {
     Path config = Files.writeString(directory.resolve(name + ".yaml"), yaml);
     process =
-        Cli.process(
-                directory,
-                "server",
-                "--config",
-                config,
-                "--path",
-                directory.resolve(name),
-                "--http-port",
-                httpPort,
-                "--tcp-port",
-                tcpPort)
+        changed
+            .apply(
+                Cli.process(
+                    directory,
+                    "server",
+                    "--config",
+                    config,
+                    "--path",
+                    directory.resolve(name),
+                    "--http-port",
+                    httpPort,
+                    "--tcp-port",
+                    tcpPort))
             .redirectErrorStream(true)
             .redirectOutput(
                 ProcessBuilder.Redirect.appendTo(directory.resolve(name + ".log").toFile()))

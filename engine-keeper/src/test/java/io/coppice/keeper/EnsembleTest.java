@@ -72,6 +72,25 @@ class EnsembleTest {
 
   @Test
   @Tag("slow")
+  void aLostMemberOfFiveIsReplaced() throws Exception {
+    try (Ensembles ensemble = new Ensembles(directory, 5, settings -> settings)) {
+      ensemble.start(1, 2, 3, 4, 5);
+      ensemble.awaitLeader();
+      try (ZooKeeper client = Await.client(ensemble.clientPort(1))) {
+        set(client, "/before", null);
+        ensemble.stop(5);
+        ensemble.running.put(6, Keeper.start(ensemble.settings(6).with("join", true)));
+        KeeperTools.replace(ensemble.settings(6), 5, 6, Duration.ofSeconds(120), step -> {});
+        ensemble.stop(3);
+        ensemble.stop(4); // a majority now needs the new member
+        set(client, "/after", null);
+        ensemble.awaitEqualDigests();
+        assertThat(RawClient.figure(ensemble.clientPort(6), "zk_znode_count")).isEqualTo("6");
+      }
+    }
+  }
+
+  @Test
   void aMemberIsReplacedOverTlsAndGetsASnapshotOfSeveralPieces() throws Exception {
     Path store = Ensembles.keyStore(directory);
     try (Ensembles ensemble =

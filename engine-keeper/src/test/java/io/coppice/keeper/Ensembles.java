@@ -20,11 +20,19 @@ import java.util.stream.IntStream;
 final class Ensembles implements AutoCloseable {
   final Map<Integer, Keeper> running = new TreeMap<>();
   private final Path directory;
-  private final List<Integer> ports = FreePorts.next(8);
+  private final int size;
+  private final List<Integer> ports;
   private final UnaryOperator<KeeperSettings> adjusted;
 
-  /** Reserves ports for four members, and starts none. */
+  /** An ensemble of three. */
   Ensembles(Path directory, UnaryOperator<KeeperSettings> adjusted) {
+    this(directory, 3, adjusted);
+  }
+
+  /** Reserves ports for its members and one more, and starts none. */
+  Ensembles(Path directory, int size, UnaryOperator<KeeperSettings> adjusted) {
+    this.size = size;
+    this.ports = FreePorts.next(2 * size + 2);
     this.directory = directory;
     this.adjusted = adjusted;
   }
@@ -72,10 +80,10 @@ final class Ensembles implements AutoCloseable {
         .collect(Collectors.joining(","));
   }
 
-  /** The fourth member knows all four; the others know the first three. */
+  /** The one more member knows all; the others do not know it. */
   KeeperSettings settings(int id) {
     String peers =
-        IntStream.rangeClosed(1, Math.max(3, id))
+        IntStream.rangeClosed(1, Math.max(size, id))
             .mapToObj(each -> each + "=127.0.0.1:" + peerPort(each))
             .collect(Collectors.joining(","));
     return adjusted.apply(

@@ -1,0 +1,278 @@
+package io.coppice.cli;
+
+import static io.coppice.cli.ServerProcess.eventually;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.TimeSource;
+import io.coppice.fixtures.peer.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Follows the runbook's upgrade from the last recorded release: three keepers, and the shards of
+ * the servers a and b, and of c. The seed chooses the order of the six processes. Clients insert
+ * all the time, and repeat some inserts on a server that may be of the other release.
+ */
+@Tag("slow")
+@Timeout(1200)
+class UpgradeTest {
+  private static final int KEEPERS = 3;
+  private static final int ROWS = 4;
+  private static final int INSERTS_AFTER_A_STEP = 4;
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  @TempDir Path directory;
+  private final List<Integer> keeperPorts = FreePorts.next(2 * KEEPERS);
+  private final Map<Integer, Process> keepers = new HashMap<>();
+  private final List<ServerProcess> servers = new ArrayList<>();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final List<Client> clients = new ArrayList<>();
+  private volatile boolean inserting = true;
+
+  @AfterEach
+  void killAll() throws InterruptedException {
+    inserting = false;
+    threads.shutdownNow();
+    for (ServerProcess server : servers) {
+      server.kill();
+    }
+    for (Process keeper : keepers.values()) {
+      keeper.destroyForcibly().waitFor();
+    }
+  }
+
+  private void startKeeper(int id, UnaryOperator<ProcessBuilder> release) throws IOException {
+    String peers =
+        IntStream.rangeClosed(1, KEEPERS)
+            .mapToObj(each -> each + "=127.0.0.1:" + keeperPorts.get(KEEPERS + each - 1))
+            .collect(Collectors.joining(","));
+    ProcessBuilder command =
+        Cli.process(
+            directory,
+            "keeper",
+            "--path",
+            directory.resolve("k" + id),
+            "--port",
+            keeperPorts.get(id - 1),
+            "--id",
+            id,
+            "--peers",
+            peers,
+            "--set",
+            "snapshot_distance=300");
+    keepers.put(
+        id,
+        release
+            .apply(command)
+            .redirectErrorStream(true)
+            .redirectOutput(
+                ProcessBuilder.Redirect.appendTo(directory.resolve("k" + id + ".log").toFile()))
+            .start());
+  }
+
+  private String requireServing(int id) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), keeperPorts.get(id - 1))) {
+      socket.setSoTimeout(10_000);
+      socket.getOutputStream().write("srvr".getBytes(US_ASCII));
+      String state = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+      if (!state.contains("Mode: ")) {
+        throw new IOException("keeper " + id + ": " + state);
+      }
+      return state;
+    }
+  }
+
+  private String yaml(ServerProcess server) {
+    return """
+        zookeeper: {hosts: '127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d', session_timeout_ms: 8000}
+        interserver_http_port: %d
+        distributed_ddl: {host_name: 127.0.0.1}
+        macros: {shard: %d, replica: %s}
+        remote_servers:
+          c:
+            shard:
+              - {internal_replication: true, replica: [{host: 127.0.0.1, port: %d}, {host: 127.0.0.1, port: %d}]}
+              - {internal_replication: true, replica: {host: 127.0.0.1, port: %d}}
+        """
+        .formatted(
+            keeperPorts.get(0),
+            keeperPorts.get(1),
+            keeperPorts.get(2),
+            FreePorts.next(),
+            server.name.equals("c") ? 2 : 1,
+            server.name,
+            servers.get(0).tcpPort,
+            servers.get(1).tcpPort,
+            servers.get(2).tcpPort);
+  }
+
+  /**
+   * Sends each insert until a server has acknowledged it. It sends all columns, because the two
+   * releases give an insert into a Distributed table different ids otherwise.
+   */
+  private final class Client {
+    final AtomicLong acknowledged = new AtomicLong();
+    final Future<Long> running;
+
+    Client(int id, String table, List<ServerProcess> targets) {
+      running =
+          threads.submit(
+              () -> {
+                while (inserting) {
+                  long first = ROWS * acknowledged.get();
+                  String insert =
+                      IntStream.range(0, ROWS)
+                          .mapToObj(row -> "(%d, %d, 0)".formatted(id, first + row))
+                          .collect(
+                              Collectors.joining(", ", "INSERT INTO " + table + " VALUES ", ""));
+                  send(insert, targets, id);
+                  if (acknowledged.incrementAndGet() % 3 == 0) {
+                    send(insert, targets, id + 1);
+                  }
+                  TimeSource.system().pause(PAUSE);
+                }
+                return ROWS * acknowledged.get();
+              });
+    }
+
+    private void send(String insert, List<ServerProcess> targets, int first) throws Exception {
+      AtomicLong turn = new AtomicLong(first);
+      eventually(() -> targets.get((int) (turn.getAndIncrement() % targets.size())).sql(insert));
+    }
+
+    void awaitMore() throws Exception {
+      long wanted = acknowledged.get() + INSERTS_AFTER_A_STEP;
+      while (acknowledged.get() < wanted) {
+        if (running.isDone()) {
+          throw new AssertionError("a client has stopped after " + running.get() + " rows");
+        }
+        TimeSource.system().pause(Duration.ofMillis(20));
+      }
+    }
+  }
+
+  private void sync(ServerProcess server) throws Exception {
+    for (String table : List.of("t", "copy")) {
+      eventually(() -> server.sql("SYSTEM SYNC REPLICA " + table));
+    }
+  }
+
+  @Test
+  void eachAcknowledgedRowIsThereOnceAfterAllProcessesAreUpgraded() throws Exception {
+    Release.build();
+    Stream.of("a", "b", "c").forEach(name -> servers.add(new ServerProcess(directory, name)));
+    try {
+      upgrade();
+    } catch (Exception | AssertionError e) {
+      for (String name : List.of("k1", "k2", "k3", "a", "b", "c")) {
+        Path log = directory.resolve(name + ".log");
+        List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();
+        lines.stream()
+            .skip(Math.max(0, lines.size() - 15))
+            .forEach(line -> System.out.println(name + ": " + line));
+      }
+      throw e;
+    }
+  }
+
+  private void upgrade() throws Exception {
+    for (int id = 1; id <= KEEPERS; id++) {
+      startKeeper(id, Release::of);
+    }
+    eventually(() -> requireServing(1));
+    for (ServerProcess server : servers) {
+      server.start(yaml(server), Release::of);
+    }
+    ServerProcess a = servers.get(0);
+    String columns = "(client UInt8, k UInt64, v UInt8) ENGINE = ReplicatedMergeTree ORDER BY k";
+    a.sql("CREATE TABLE t ON CLUSTER c " + columns);
+    a.sql("CREATE TABLE copy ON CLUSTER c " + columns);
+    a.sql("CREATE MATERIALIZED VIEW copying ON CLUSTER c TO copy AS SELECT client, k FROM t");
+    a.sql("CREATE TABLE every ON CLUSTER c AS t ENGINE = Distributed(c, default, t, k)");
+    a.sql("INSERT INTO t VALUES (9, 0, 0)");
+    clients.add(new Client(0, "t", servers.subList(0, 2)));
+    clients.add(new Client(1, "t", servers.subList(0, 2)));
+    clients.add(new Client(2, "every", servers));
+
+    SplittableRandom random = new SplittableRandom(Seeds.seed());
+    List<String> left = new ArrayList<>(List.of("1", "2", "3", "a", "b", "c"));
+    int steps = left.size();
+    while (!left.isEmpty()) {
+      String next = left.remove(random.nextInt(left.size()));
+      System.out.println("seed " + Seeds.seed() + ": upgrading " + next);
+      if (Character.isDigit(next.charAt(0))) {
+        int id = Integer.parseInt(next);
+        keepers.get(id).destroy();
+        keepers.get(id).waitFor();
+        startKeeper(id, UnaryOperator.identity());
+        eventually(() -> requireServing(id));
+      } else {
+        ServerProcess server = servers.get(next.charAt(0) - 'a');
+        server.stop();
+        server.start(yaml(server));
+      }
+      for (ServerProcess server : servers) {
+        sync(server);
+      }
+      for (Client client : clients) {
+        client.awaitMore();
+      }
+      servers
+          .get(random.nextInt(servers.size()))
+          .sql("ALTER TABLE t ON CLUSTER c UPDATE v = v + 1 WHERE client = 9");
+    }
+
+    inserting = false;
+    StringBuilder expected = new StringBuilder();
+    for (int id = 0; id < clients.size(); id++) {
+      long rows = clients.get(id).running.get();
+      expected.append("%d\t%d\t%d\t%d\n".formatted(id, rows, rows, rows - 1));
+    }
+    System.out.print("client, rows, distinct rows, last row:\n" + expected);
+    for (ServerProcess server : servers) {
+      eventually(() -> server.sql("SYSTEM FLUSH DISTRIBUTED every"));
+    }
+    for (ServerProcess server : servers) {
+      sync(server);
+    }
+    a.sql("ALTER TABLE t DELETE WHERE 0 SETTINGS mutations_sync = 2");
+    for (ServerProcess server : servers.subList(0, 2)) { // each reads its own replica
+      for (String table : List.of("t", "copy")) {
+        assertThat(
+                server.sql(
+                    "SELECT client, count(), uniqExact(k), max(k) FROM cluster(c, default.%s) WHERE client < 9 GROUP BY 1 ORDER BY 1"
+                        .formatted(table)))
+            .as("%s on %s", table, server.name)
+            .isEqualTo(expected.toString().strip());
+      }
+      assertThat(server.sql("SELECT v FROM t WHERE client = 9")).isEqualTo("" + steps);
+    }
+    assertThat(a.sql("SELECT sum(lost_part_count) FROM clusterAllReplicas(c, system.replicas)"))
+        .isEqualTo("0");
+    assertThat(keepers.values()).as("no digest has differed").allMatch(Process::isAlive);
+  }
+}
