@@ -124,8 +124,15 @@ public final class DdlQueue {
                     "ON CLUSTER needs distributed_ddl in the server's configuration, or ClusterDdl.start in Java"));
   }
 
-  /** As {@link DdlNode#lastFinishedChange}; an empty text without a worker. */
+  /**
+   * As {@link DdlNode#lastFinishedChange}, or from the log of the table's Replicated database; an
+   * empty text without a worker.
+   */
   Optional<String> lastFinishedChange(TableName table) {
+    String database = table.database().orElseThrow();
+    if (databases.find(database).isPresent()) {
+      return databases.replica(database).lastFinished().map(entry -> "log entry " + entry);
+    }
     return node().map(node -> node.lastFinishedChange(table)).orElse(Optional.of(""));
   }
 

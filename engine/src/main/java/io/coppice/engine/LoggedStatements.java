@@ -66,6 +66,7 @@ public final class LoggedStatements {
           Alter.DetachPartition.class,
           Alter.AttachPartition.class,
           Alter.ReplacePartition.class,
+          Alter.MovePartitionToShard.class,
           Alter.FetchPartition.class,
           Alter.ForgetPartition.class,
           Alter.FreezePartition.class,

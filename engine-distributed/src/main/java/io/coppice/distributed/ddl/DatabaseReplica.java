@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -152,6 +153,20 @@ public final class DatabaseReplica {
   /** The last entry that its tables include; 0 while it starts or recovers. */
   public long pointer() {
     return worker.reached();
+  }
+
+  /** The last entry of the log; empty while one is undecided, or this replica has yet to run it. */
+  public Optional<Long> lastFinished() {
+    long newest = newest();
+    boolean undecided =
+        asking(
+            session ->
+                parts.log().after(session, newest).stream()
+                    .flatMap(name -> session.children(context.entry(name)).stream())
+                    .anyMatch(
+                        Set.of(DatabaseLog.TRY, DatabaseLog.OPEN, DatabaseLog.COMMITTED)
+                            ::contains));
+    return Optional.of(newest).filter(any -> !undecided && worker.reached() >= newest);
   }
 
   /** Whether it is active in a session that has not ended. */

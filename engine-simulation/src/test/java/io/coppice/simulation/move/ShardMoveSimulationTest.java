@@ -48,11 +48,15 @@ class ShardMoveSimulationTest {
           }
 
           private List<Op> flawed(List<Op> ops) {
-            return ops.stream().anyMatch(op -> text(op).contains("\nCOMMITTED\n"))
+            return commitsMove(ops)
                 ? ops.stream().map(op -> omitted.test(op) ? Op.check("/", Op.ANY) : op).toList()
                 : ops;
           }
         };
+  }
+
+  private static boolean commitsMove(List<Op> ops) {
+    return ops.stream().anyMatch(op -> text(op).contains("\nCOMMITTED\n"));
   }
 
   private static String text(Op op) {
@@ -68,6 +72,28 @@ class ShardMoveSimulationTest {
   @Test
   void aSourceThatKeepsItsRowsIsCaught() {
     caught("each row once", without(op -> text(op).contains("\ndrop\n")));
+  }
+
+  @Test
+  void aSourceThatForgetsItsDeduplicationIdsIsCaught() {
+    caught(
+        "each row once",
+        inner ->
+            new ForwardingCoordinator(inner) {
+              @Override
+              public List<MultiResult> pipeline(List<List<Op>> transactions) {
+                List<MultiResult> results = session.pipeline(transactions);
+                if (transactions.stream().anyMatch(ShardMoveSimulationTest::commitsMove)) {
+                  for (String kind : List.of("/t/1/blocks", "/t/1/deduplication_hashes")) {
+                    session.multi(
+                        session.children(kind).stream()
+                            .map(id -> Op.delete(kind + "/" + id))
+                            .toList());
+                  }
+                }
+                return results;
+              }
+            });
   }
 
   @Test
