@@ -174,6 +174,8 @@ class StatementFaultsTest {
           "they change znodes; ReplicaFaultsTest and ExactlyOnceTest have them",
           "DropDatabaseReplica RestoreDatabaseReplica SyncDatabaseReplica",
           "they change znodes; DatabaseSimulationTest and DatabaseReplicasTest have them",
+          "MovePartitionToShard",
+          "it commits in ZooKeeper; ShardMoveSimulationTest and ShardMoveStoriesTest have it",
           "SetStatistics",
           "it is refused");
 
