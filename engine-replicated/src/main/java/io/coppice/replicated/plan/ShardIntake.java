@@ -137,9 +137,11 @@ public final class ShardIntake {
           Op.set(
               path, taken.then(Reply.State.COMMITTED, Optional.empty()).text(), MoveOffer.TAKEN));
       ops.addAll(offer.leaving());
-      new Partitions(tenures)
+      if (new Partitions(tenures)
           .receive(tenure, locks, numbers, offer.table(), parts, false, ops)
-          .orElseThrow(() -> new MoveConflict("another statement has changed one of the tables"));
+          .isEmpty()) {
+        throw new MoveConflict("another statement has changed one of the tables");
+      }
     } finally {
       for (String directory : directories) {
         replica.local().directory().deleteRecursively(directory);
@@ -149,12 +151,10 @@ public final class ShardIntake {
 
   private void requireSameStatement(MoveOffer offer) {
     String theirs = offer.lastStatement();
-    replica
-        .local()
-        .lastClusterStatement(offer.table())
-        .filter(own -> own.equals(theirs) || own.isEmpty() || theirs.isEmpty())
-        .orElseThrow(
-            () -> new MoveConflict("a statement for all shards is unfinished on " + replica));
+    Optional<String> own = replica.local().lastClusterStatement(offer.table());
+    if (own.filter(one -> one.equals(theirs) || one.isEmpty() || theirs.isEmpty()).isEmpty()) {
+      throw new MoveConflict("a statement for all shards is unfinished on " + replica);
+    }
   }
 
   private List<NewPart> fetch(String path, MoveOffer offer, List<String> directories)

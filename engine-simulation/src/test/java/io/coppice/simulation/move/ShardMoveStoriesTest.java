@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** MOVE PARTITION TO SHARD, with other statements at exact moments. */
 @Tag("simulation")
+@Tag("slow")
 class ShardMoveStoriesTest {
   private static final String MOVE = "ALTER TABLE t MOVE PARTITION 0 TO SHARD '/t/3'";
   private static final String ASYNC = " SETTINGS mutations_sync = 0, alter_sync = 0";
