@@ -190,7 +190,7 @@ public final class Replicas {
   private void catchUp(ReplicaPair pair) throws Exception {
     String table = create(pair, ", max_replicated_merges_in_queue = 0");
     pair.run(2, "DETACH TABLE " + table);
-    send(statements(pair, table, options.parts()), MANY_THREADS);
+    send(statements(pair, table, options.parts()), 1); // several at once would share parts
     Span span = new Span(pair, "catch-up: ", options.parts());
     pair.run(2, "ATTACH TABLE " + table);
     awaitRows(pair, table, options.parts());

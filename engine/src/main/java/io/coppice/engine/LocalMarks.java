@@ -157,7 +157,9 @@ final class LocalMarks implements MarkStore {
   @GuardedBy("this")
   private void takeBack(SortedMap<String, Mark> before, IOException failure) {
     try {
-      save(before);
+      if (!MarkFile.read(table.disks().home()).equals(before)) {
+        save(before);
+      }
     } catch (IOException again) {
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,

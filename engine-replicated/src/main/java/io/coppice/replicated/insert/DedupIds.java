@@ -32,7 +32,10 @@ public final class DedupIds {
     COMPATIBLE_DOUBLE_HASHES,
     /** By the rows of the whole block, in {@code deduplication_hashes}. */
     NEW_UNIFIED_HASH,
-    /** The unified id alone if all replicas read it, else both. */
+    /**
+     * The unified id alone if all replicas read it, else both. A gathered insert has both, because
+     * {@code async_blocks} has a longer window.
+     */
     AUTO
   }
 
@@ -87,7 +90,7 @@ public final class DedupIds {
   public static Ids of(
       Replica replica, Version version, boolean gathered, String separate, String unified) {
     List<String> ids = of(replica.settings(), version, gathered, separate, unified);
-    if (version != Version.AUTO || !replica.allCurrent()) {
+    if (version != Version.AUTO || gathered || !replica.allCurrent()) {
       return new Ids(ids, List.of());
     }
     return new Ids(ids.subList(1, 2), ids.subList(0, 1));
