@@ -202,7 +202,7 @@ final class ProducerRun {
       long next = 0;
       while (next < ROWS) {
         boolean fenced = epochs[who] > epoch;
-        long from = Math.max(0, next - random.nextInt(4) * random.nextInt(2));
+        long from = Math.max(0, next - random.nextLong(4) * random.nextInt(2));
         long to = Math.min(ROWS, next + 1 + random.nextInt(3));
         if (attempt(machine, insert(from, to)).isPresent()) {
           assertThat(fenced).as("a zombie's insert was taken, seed %d", seed).isFalse();

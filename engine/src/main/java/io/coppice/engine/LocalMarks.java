@@ -106,8 +106,7 @@ final class LocalMarks implements MarkStore {
     return commit.number();
   }
 
-  @GuardedBy("this")
-  private void save(SortedMap<String, Mark> now) throws IOException {
+  private synchronized void save(SortedMap<String, Mark> now) throws IOException {
     MarkFile.write(table.disks().home(), now);
     while (!unsaved.isEmpty()) {
       jointCommits.delete(unsaved.get(0));

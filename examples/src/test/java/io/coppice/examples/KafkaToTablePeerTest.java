@@ -11,6 +11,7 @@ import io.coppice.fixtures.peer.KafkaPeer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
@@ -227,7 +228,7 @@ class KafkaToTablePeerTest {
   }
 
   private boolean leads(int keeper) {
-    try (Socket socket = new Socket("127.0.0.1", keeperPorts.get(keeper))) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), keeperPorts.get(keeper))) {
       socket.setSoTimeout(1000);
       socket.getOutputStream().write("srvr".getBytes(UTF_8));
       return new String(socket.getInputStream().readAllBytes(), UTF_8).contains("Mode: leader");

@@ -31,6 +31,11 @@ import java.util.stream.Stream;
  * a transaction that another was faster than is refused and left at that. Thread-safe.
  */
 public final class Cleanup {
+  /** Each pull lists the log, so one that is longer by so many entries is trimmed sooner. */
+  private static final int LONG_LOG = 300;
+
+  private static final Duration LONG_LOG_PERIOD = Duration.ofSeconds(1);
+
   private final Tenure tenure;
   private final Replica replica;
   private final TablePaths paths;
@@ -52,6 +57,13 @@ public final class Cleanup {
     this.windows =
         TablePaths.ID_DIRECTORIES.stream().map(one -> new IdWindow(tenure, one)).toList();
     this.duty = tenure.duty("clean up", Lane.COORDINATION, this::run);
+    Duty trimming = tenure.duty("trim the log", Lane.COORDINATION, this::trimLongLog);
+    tenure.onChange(
+        () -> {
+          if (isLogLong()) {
+            trimming.wakeIn(LONG_LOG_PERIOD);
+          }
+        });
   }
 
   /** Cleans up when the period has passed, and so on. */
@@ -91,6 +103,24 @@ public final class Cleanup {
     windows.forEach(
         ids -> ids.trim(peers.stream().anyMatch(Peer::server), this::coordinatorMillis));
     replica.shard().lookForOldIds(tenure);
+  }
+
+  private boolean isLogLong() {
+    return tenure.log().length() > LONG_LOG
+        && replica.allCurrent()
+        && tenure.log().length() - LONG_LOG > replica.settings().number(ReplicaSettings.MIN_LOGS);
+  }
+
+  /** Only while all replicas are active: one that restarts has the whole period to come back. */
+  private void trimLongLog() {
+    if (!isLogLong() || replica.stopped().contains(Activity.CLEANUP)) {
+      return;
+    }
+    int replicasVersion = tenure.require(Read.data(paths.replicas())).version();
+    List<Peer> peers = tenure.peers();
+    if (peers.stream().allMatch(peer -> peer.active() != peer.lost())) {
+      trimLog(tenure.session().children(paths.log()), peers, replicasVersion);
+    }
   }
 
   /**

@@ -174,6 +174,11 @@ public final class LogPuller {
     return pointer;
   }
 
+  /** How many entries the log had at the last pull. */
+  public int length() {
+    return length;
+  }
+
   /** When the log was last looked at, milliseconds since 1970. */
   public long pulledMillis() {
     return pulledMillis;

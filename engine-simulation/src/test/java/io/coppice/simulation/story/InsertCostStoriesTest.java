@@ -10,6 +10,8 @@ import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.InsertResult;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.EarlierRelease;
 import io.coppice.simulation.SimReplica;
@@ -146,6 +148,22 @@ class InsertCostStoriesTest extends TwoReplicas {
     world.settle();
     assertThat(transactions).hasSizeLessThan(400);
     endsWith(upTo(100));
+  }
+
+  @Test
+  void aLongLogIsTrimmedBeforeTheCleanupUnlessAReplicaIsOffline() {
+    create("cleanup_delay_period = 3000", "max_replicated_logs_to_keep = 20");
+    b.stop();
+    String entry = LogEntry.of(0, "a", new Action.SyncPinnedPartUuids()).text();
+    for (int i = 0; i < 400; i++) {
+      world.keeper().apply(Op.create(Op.Kind.CREATE_SEQUENTIAL, "/t/log/log-", entry));
+    }
+    seconds(5);
+    assertThat(world.keeper().children("/t/log")).hasSize(400);
+    b.start();
+    seconds(5);
+    assertThat(world.keeper().children("/t/log")).hasSizeLessThan(300);
+    assertThat(world.hits(Probe.REPLICA_MARKED_LOST)).isZero();
   }
 
   @ParameterizedTest
