@@ -107,10 +107,12 @@ final class MoveRun {
 
   /** Retries within the shard. Some clients send a row again much later, when it may have moved. */
   private void insert(long key, List<String> shard) {
-    String statement =
-        "INSERT INTO t SETTINGS insert_quorum = %d VALUES (%d, %d, 0)"
-            .formatted(key >= FIRST_ROWS && key % 5 == 0 ? 2 : 0, key, key % PARTITIONS);
-    for (int times = 1 + random.nextInt(2); times > 0; ) {
+    // A retry with a quorum keeps failing once its rows have moved, as the manual says.
+    int quorum = key >= FIRST_ROWS && key % 5 == 0 ? 2 : 0;
+    for (int times = 1 + random.nextInt(2); times > 0; quorum = 0) {
+      String statement =
+          "INSERT INTO t SETTINGS insert_quorum = %d VALUES (%d, %d, 0)"
+              .formatted(quorum, key, key % PARTITIONS);
       SimReplica machine = grid.machine(shard.get(random.nextInt(shard.size())));
       times -= unlessAway(() -> machine.sql(statement)) ? 1 : 0;
       if (times > 0) {
