@@ -282,6 +282,7 @@ record DatabaseRecovery(
    * A table may need a dictionary or another table, so those that are refused get another round.
    */
   private void create(List<Wanted> tables) {
+    List<ManagedStorage> made = new ArrayList<>();
     Map<Wanted, EngineException> refused = new LinkedHashMap<>();
     for (int from = 0; from < tables.size(); from += TABLES_AT_A_TIME) {
       List<TableEntry> entries = new ArrayList<>();
@@ -298,9 +299,10 @@ record DatabaseRecovery(
         }
       }
       if (!entries.isEmpty()) {
-        registry().newTables().createAll(entries);
+        made.addAll(registry().newTables().createAll(entries));
       }
     }
+    made.forEach(ManagedStorage::awaitStart);
     if (!refused.isEmpty() && refused.size() < tables.size()) {
       create(List.copyOf(refused.keySet()));
       return;

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
@@ -51,13 +52,17 @@ record NewTables(
   Optional<List<TableEntry>> registered(CreateTable create, Map<String, Literal> allowing) {
     TableName name = TableRegistry.inDefault(create.name());
     LoggedStatements.requireLogged(registry, name);
-    Optional<TableEntry> planned =
-        lock.changed(
-            "create table " + name.text(),
-            () ->
-                wanted(create, name)
-                    ? Optional.of(planned(create, name, allowing))
-                    : Optional.empty());
+    Optional<TableEntry> planned;
+    try {
+      planned =
+          lock.reading(
+              () ->
+                  wanted(create, name)
+                      ? Optional.of(planned(create, name, allowing))
+                      : Optional.empty());
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("create table " + name.text(), e);
+    }
     if (planned.isEmpty() || create.attach()) {
       return planned.map(List::of);
     }
@@ -76,9 +81,13 @@ record NewTables(
             .toList());
   }
 
-  /** Adds registered tables in one change of the catalog. Their names are free. */
-  void createAll(List<TableEntry> entries) {
-    lock.change(
+  /**
+   * Adds registered tables in one change of the catalog. Their names are free.
+   *
+   * @return the tables, which are starting
+   */
+  List<ManagedStorage> createAll(List<TableEntry> entries) {
+    return lock.changed(
         "create " + entries.size() + " tables",
         () -> {
           List<ManagedStorage> made = new ArrayList<>();
@@ -93,8 +102,11 @@ record NewTables(
             made.forEach(table -> open.detach(table, "could not be created"));
             throw e;
           }
-          serveInstead(made, List.of());
-          made.forEach(ManagedStorage::start);
+          for (ManagedStorage table : made) {
+            table.become(catalog.table(table.name()).orElseThrow());
+            open.serveStarting(table.name(), table);
+          }
+          return made;
         });
   }
 

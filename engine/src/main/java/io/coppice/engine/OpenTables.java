@@ -215,6 +215,12 @@ final class OpenTables {
     broken.remove(name);
   }
 
+  /** Registers and starts a new table; the caller waits for its start. */
+  void serveStarting(TableName name, ManagedStorage table) {
+    tables.put(name, table);
+    table.start();
+  }
+
   /** Closes a table whose files stay. */
   void detach(ManagedStorage table, String why) {
     table.retire(why, () -> {});
