@@ -169,6 +169,7 @@ public record DatabaseNodes(String root) {
     String id = host.id() + ":" + uuid;
     for (int attempt = 1; ; attempt++) {
       session.sync();
+      finishLastDrop(session);
       List<Optional<Znode>> nodes =
           session.read(
               List.of(
@@ -231,6 +232,14 @@ public record DatabaseNodes(String root) {
             own,
             refused.map(one -> one.reason().name()).orElse("it is being dropped"));
       }
+    }
+  }
+
+  /** A crash in the last DROP must not leave its definitions to a new database at this path. */
+  private void finishLastDrop(Coordinator session) {
+    if (session.get(of(TRIMMED)).isPresent() && members(session).isEmpty()) {
+      session.children(replicas()).forEach(name -> remove(session, name));
+      DdlContext.refusal(session, List.of(Op.delete(replicas())));
     }
   }
 

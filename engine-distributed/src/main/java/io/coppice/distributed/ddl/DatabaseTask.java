@@ -150,7 +150,7 @@ final class DatabaseTask {
       EngineException error = outcome.error().orElseThrow();
       boolean own = entry.initiator().equals(parts.server());
       // The initiator may have changed its own tables, so a passing fault here decides nothing.
-      if ((!own && error.code().kind() != ErrorCode.Kind.USAGE) || markedInAnyShard(session)) {
+      if ((!own && !isRefusal(error)) || markedInAnyShard(session)) {
         throw error;
       }
       parts.receipts().delete(steps::owns);
@@ -178,6 +178,12 @@ final class DatabaseTask {
           "commit " + path + " at " + ops.get(refused.get().index()), refused.get());
     }
     return refused.isEmpty();
+  }
+
+  /** Whether an error is about the statement, and not about this moment. */
+  static boolean isRefusal(EngineException error) {
+    return error.code().kind() == ErrorCode.Kind.USAGE
+        && error.code().retry() == ErrorCode.Retry.NEVER;
   }
 
   private boolean markedInAnyShard(Coordinator session) {

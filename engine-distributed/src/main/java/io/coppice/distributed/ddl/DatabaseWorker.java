@@ -568,7 +568,7 @@ final class DatabaseWorker {
     }
     if (outcome.failedWithoutEffect()) {
       EngineException error = outcome.error().orElseThrow().within("entry " + name);
-      if (task.isPresent() && error.code().kind() != ErrorCode.Kind.USAGE) {
+      if (task.isPresent() && !DatabaseTask.isRefusal(error)) {
         throw error;
       }
       if (defines) {

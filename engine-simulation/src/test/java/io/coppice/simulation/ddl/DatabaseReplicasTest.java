@@ -3,13 +3,21 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.distributed.ddl.DatabaseReplica;
+import io.coppice.engine.catalog.Layout;
 import io.coppice.simulation.SimReplica;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -147,7 +155,7 @@ class DatabaseReplicasTest {
         .hasMessageContaining("SYSTEM DROP DATABASE REPLICA '1|b' FROM ZKPATH '/db/r' WITH TABLES");
     db.cluster.sql(d, "SYSTEM DROP DATABASE REPLICA '1|b' FROM ZKPATH '/db/r' WITH TABLES");
     assertThat(db.sql(db.a, "SELECT total_replicas FROM system.replicas")).containsExactly("1");
-    db.world.settle();
+    db.world.run(Duration.ofSeconds(5));
     assertThat(db.c.engine().distribution().cluster("r").shard(1).replicas()).hasSize(1);
 
     db.cluster.restart(db.b);
@@ -233,5 +241,120 @@ class DatabaseReplicasTest {
         .hasMessageContaining("TABLE_NOT_EMPTY");
     db.assertSame("after the recovery");
     assertThat(db.setAside(db.c)).containsExactly("r_broken_tables.t 1");
+  }
+
+  @Test
+  void rowsInMemoryAndInASpoolAreSetAsideToo() {
+    create("t", "ReplicatedMergeTree ORDER BY k", db.b);
+    db.sql(
+        db.b,
+        "CREATE TABLE every AS t ENGINE = Distributed(r, r, t, 1)",
+        "SYSTEM STOP DISTRIBUTED SENDS every",
+        "INSERT INTO every VALUES (5)");
+    create("memory", "Memory", db.b);
+    db.b.ensemble().setReachable(false);
+    db.world.run(Duration.ofSeconds(30));
+    db.sql(db.a, "ALTER TABLE memory ADD COLUMN v UInt8", "ALTER TABLE every ADD COLUMN v UInt8");
+    db.fillLog(db.a);
+    db.b.ensemble().setReachable(true);
+    db.assertSame("after the recovery");
+    assertThat(db.sql(db.b, "SELECT k FROM merge('r_broken_tables', '^memory')"))
+        .containsExactly("1");
+    db.world.run(Duration.ofMinutes(1));
+    assertThat(db.sql(db.c, "SELECT k FROM t")).containsExactly("5");
+  }
+
+  @Test
+  void aSpoolWaitsForTheClusterOfItsDatabaseAfterARestart() {
+    db.sql(
+        db.b,
+        "CREATE TABLE t (k UInt8) ENGINE = ReplicatedMergeTree ORDER BY k",
+        "CREATE TABLE every AS t ENGINE = Distributed(r, r, t, 1)",
+        "SYSTEM STOP DISTRIBUTED SENDS every",
+        "INSERT INTO every VALUES (5)");
+    db.b.crash();
+    db.b.start();
+    db.world.run(Duration.ofMinutes(1));
+    db.cluster.startWorker(db.b, "b");
+    db.world.run(Duration.ofMinutes(2));
+    assertThat(db.sql(db.c, "SELECT k FROM t")).containsExactly("5");
+  }
+
+  @Test
+  void aTableWhoseFileWasDeletedByHandComesBackWithItsRows() throws IOException {
+    create("t", "MergeTree ORDER BY k", db.b);
+    UUID database = db.b.engine().ddl().databases().find("r").orElseThrow().uuid();
+    db.takeAway(db.b);
+    db.b.disk().delete(Layout.store(database) + "/t.sql");
+    db.assertSame("after the start");
+    assertThat(db.sql(db.b, "SELECT k FROM t")).containsExactly("1");
+  }
+
+  @Test
+  void maxBrokenTablesRatioKeepsTheTablesInPlace() {
+    db.cluster.sql(
+        db.b, "DROP DATABASE r", DatabaseWorld.CREATE + " SETTINGS max_broken_tables_ratio = 0.5");
+    create("t", "MergeTree ORDER BY k", db.b);
+    db.takeAway(db.b);
+    db.sql(db.a, "DROP TABLE t");
+    db.fillLog(db.a);
+    db.cluster.restart(db.b);
+    db.refused(db.b, ErrorCode.DATABASE_REPLICATION_FAILED, "SYSTEM SYNC DATABASE REPLICA r");
+    assertThat(problems(db.b)).singleElement().asString().contains("max_broken_tables_ratio");
+    assertThat(db.sql(db.b, "SELECT k FROM t")).containsExactly("1");
+  }
+
+  @Test
+  void aDatabaseThatIsCreatedAfterAnInterruptedLastDropIsEmpty() {
+    create("t", "Memory", db.a);
+    db.cluster.sql(db.b, "DROP DATABASE r");
+    db.cluster.sql(db.c, "DROP DATABASE r");
+    db.cluster.crashAt(db.a, SimEnsemble.touching("/replicas/1|a/digest"));
+    assertThatThrownBy(() -> db.cluster.sql(db.a, "DROP DATABASE r"))
+        .isInstanceOf(EngineException.class);
+    assertThat(db.world.keeper().children(DatabaseWorld.ROOT + "/metadata")).containsExactly("t");
+    assertThat(db.cluster.sql(db.b, DatabaseWorld.CREATE, "SHOW TABLES FROM r")).isEmpty();
+  }
+
+  /** Writes an entry as ClickHouse does, with one more znode, and returns its path. */
+  private String foreignEntry(String query, String child) {
+    SimKeeper keeper = db.world.keeper();
+    String counter =
+        ((MultiResult.Committed)
+                keeper.apply(Op.create(Op.Kind.CREATE_SEQUENTIAL, "/db/r/counter/cnt-", "")))
+            .paths()
+            .get(0);
+    String entry = counter.replace("counter/cnt-", "log/query-");
+    keeper.apply(
+        Op.delete(counter),
+        Op.create(
+            entry,
+            "version: 2\nquery: "
+                + query
+                + "\nhosts: []\ninitiator: x:9000\nsettings: load_balancing = 'random'\n"),
+        Op.create(entry + "/active", ""),
+        Op.create(entry + "/finished", ""),
+        Op.create(entry + "/synced", ""),
+        Op.create(entry + "/" + child, "3|x"));
+    return entry;
+  }
+
+  @Test
+  void entriesOfClickHouseAreRunIfCommittedAndSkippedIfTheirInitiatorHangs() {
+    foreignEntry("DROP TABLE t", "try");
+    String table = "UUID '00000000-0000-4000-8000-000000000001' (`k` UInt8) ENGINE = Memory";
+    String entry = foreignEntry("CREATE TABLE t " + table, "committed");
+    db.world
+        .keeper()
+        .apply(
+            Op.set("/db/r/max_log_ptr", "" + Long.parseLong(entry.replaceAll(".*-", ""))),
+            Op.create("/db/r/metadata/t", "ATTACH TABLE _ " + table));
+    db.world.run(Duration.ofMinutes(59));
+    assertThat(db.sql(db.a, "SHOW TABLES")).isEmpty();
+    db.world.run(Duration.ofMinutes(2));
+    assertThat(db.world.keeper().children(entry + "/finished")).hasSize(3);
+    SimReplica d = db.add("d", 1);
+    db.cluster.sql(d, DatabaseWorld.CREATE);
+    assertThat(db.tables(d)).hasSize(1).isEqualTo(db.tables(db.a));
   }
 }

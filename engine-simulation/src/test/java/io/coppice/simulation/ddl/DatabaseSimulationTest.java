@@ -251,8 +251,11 @@ class DatabaseSimulationTest {
       for (String table : List.of("dropped", "altered", "x", "y", "shared")) {
         db.sql(
             db.b,
-            "CREATE TABLE %s (s String) ENGINE = %s ORDER BY s"
-                .formatted(table, table.equals("shared") ? REPLICATED : PLAIN),
+            "CREATE TABLE %s (s String) ENGINE = %s ORDER BY s%s"
+                .formatted(
+                    table,
+                    table.equals("shared") ? REPLICATED : PLAIN,
+                    table.equals("altered") ? " SETTINGS disk = 'cold'" : ""),
             "INSERT INTO %s VALUES ('%s')".formatted(table, table));
       }
       db.world.settle();
@@ -284,6 +287,12 @@ class DatabaseSimulationTest {
                           String.join(",", db.sql(db.b, "SELECT s FROM " + table + " ORDER BY s"))))
           .as(trial)
           .containsExactly("y", "x", "new,shared", "new", "");
+      assertThat(
+              db.b.sql(
+                  "SELECT s FROM r_broken_tables."
+                      + db.sql(db.b, "SHOW TABLES FROM r_broken_tables").get(0)))
+          .as(trial)
+          .containsExactly("altered");
       return true;
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.simulation.ddl;
 
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,7 +42,7 @@ final class DatabaseWorld implements AutoCloseable {
   }
 
   DatabaseWorld(long seed, DdlWorld.Variant variant, String settings) {
-    cluster = new DdlWorld(seed, variant, config -> config);
+    cluster = new DdlWorld(seed, variant, config -> config, true);
     world = cluster.world;
     a = cluster.a;
     b = cluster.b;

@@ -10,6 +10,8 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.engine.storage.DiskConfig;
+import io.coppice.engine.storage.StorageConfig;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
@@ -48,6 +50,7 @@ final class DdlWorld implements AutoCloseable {
   final SimReplica a;
   final SimReplica b;
   final SimReplica c;
+  private final boolean withDisk;
   private final Variant variant;
   private final UnaryOperator<DdlConfig> adjust;
 
@@ -56,7 +59,15 @@ final class DdlWorld implements AutoCloseable {
   }
 
   DdlWorld(long seed, Variant variant, UnaryOperator<DdlConfig> adjust) {
+    this(seed, variant, adjust, false);
+  }
+
+  /**
+   * @param withDisk whether the machines have the disk {@code cold}
+   */
+  DdlWorld(long seed, Variant variant, UnaryOperator<DdlConfig> adjust, boolean withDisk) {
     this.world = new SimWorld(seed);
+    this.withDisk = withDisk;
     this.variant = variant;
     this.adjust = adjust;
     a = add("a", "a", 1);
@@ -75,7 +86,11 @@ final class DdlWorld implements AutoCloseable {
         world.add(
             name,
             config ->
-                config
+                (withDisk
+                        ? config.withStorage(
+                            StorageConfig.NONE.withDisk(
+                                DiskConfig.of("cold", config.disk().within("cold"))))
+                        : config)
                     .withReplication(
                         config.replication().orElseThrow().withMacro("shard", "" + shard))
                     .withClusters(

@@ -65,6 +65,10 @@ final class ObjectDisks implements Closeable {
           Disks.createDurably(local.root());
         }
         metadata.createDirectories("");
+        if (data.exists("disks")) {
+          data.syncDirectory("disks"); // the default place
+          data.syncDirectory("");
+        }
         AtomicFile.write(
             metadata, ID_FILE, (UUID.randomUUID() + "\n").getBytes(StandardCharsets.UTF_8));
       }
