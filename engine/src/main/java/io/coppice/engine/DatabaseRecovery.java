@@ -170,23 +170,19 @@ record DatabaseRecovery(
   /** Drops a table without rows, and moves any other to another database. */
   private void remove(TableEntry table, long entry) {
     Cancellation.current().check();
-    // It is moved first, so that no insert finds it by its name while its rows are counted.
-    TableName aside = setAside(table, entry);
-    ManagedStorage storage = registry().storage(aside);
-    new WaitingRows(context.resources(), registry()).flush(aside::equals);
+    ManagedStorage storage = registry().storage(table.name());
+    new WaitingRows(context.resources(), registry()).flush(table.name()::equals);
     try {
-      boolean dropped = registry().running().without(storage, () -> dropIfEmpty(storage));
-      if (!dropped) {
+      if (!registry().running().without(storage, () -> dropIfEmpty(storage))) {
+        TableName aside = setAside(table, entry);
         LOG.log(
             System.Logger.Level.WARNING,
             "table {0} does not fit the definitions of its database and has rows; it is now {1}",
             table.name().text(),
             aside.text());
-      } else if (tables(aside.database().orElseThrow()).isEmpty()) {
-        engine.dropDatabase(aside.database().orElseThrow(), true);
       }
     } catch (IOException e) {
-      throw IoFailures.ofWrite("drop table " + aside.text(), e);
+      throw IoFailures.ofWrite("drop table " + table.name().text(), e);
     }
   }
 

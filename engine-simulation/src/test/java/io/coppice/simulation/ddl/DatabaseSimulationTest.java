@@ -258,11 +258,12 @@ class DatabaseSimulationTest {
                     table.equals("altered") ? " SETTINGS disk = 'cold'" : ""),
             "INSERT INTO %s VALUES ('%s')".formatted(table, table));
       }
+      db.sql(db.b, "CREATE TABLE unused AS shared"); // no crash may leave it among those set aside
       db.world.settle();
       db.takeAway(db.b);
       db.sql(
           db.a,
-          "DROP TABLE dropped",
+          "DROP TABLE dropped, unused",
           "ALTER TABLE altered ADD COLUMN v UInt8",
           "EXCHANGE TABLES x AND y",
           "RENAME TABLE shared TO moved",
@@ -335,7 +336,17 @@ class DatabaseSimulationTest {
   void randomStatementsAmongRandomFaultsLeaveEqualReplicas() {
     for (long seed = SEED; seed < SEED + SEEDS; seed++) {
       try (DatabaseWorld db = new DatabaseWorld(seed, "logs_to_keep = 4")) {
-        story(db, "seed " + seed);
+        try {
+          story(db, "seed " + seed);
+        } catch (AssertionError | EngineException e) {
+          List<String> warnings =
+              db.world.logged().stream()
+                  .filter(line -> line.startsWith("WARNING"))
+                  .distinct()
+                  .toList();
+          throw new AssertionError(
+              "seed %d, after the warnings%n%s".formatted(seed, String.join("\n", warnings)), e);
+        }
       }
     }
   }
