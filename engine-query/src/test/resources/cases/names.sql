@@ -60,19 +60,16 @@ SELECT count() OVER w FROM numbers(1) WINDOW w AS ();
 -- 1
 -- 1
 
--- case access_statements_are_refused: statements about users and grants were syntax errors
+-- case access_statements_name_what_is_missing: statements about users and grants were syntax errors
 GRANT SELECT ON t TO somebody;
 REVOKE SELECT ON t FROM somebody;
-CREATE ROW POLICY p ON t USING 1 TO ALL;
 ALTER USER somebody IDENTIFIED BY 'x';
 DROP ROLE r;
 SHOW GRANTS;
 SHOW USERS;
 -- expect:
--- error 48
--- error 48
--- error 48
--- error 48
--- error 48
--- error 48
--- error 48
+-- error 511
+-- error 511
+-- error 192
+-- error 511
+-- GRANT ALL ON *.* TO default WITH GRANT OPTION

@@ -19,11 +19,6 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
   }
 
   @Override
-  public final String getUserName() {
-    return "default";
-  }
-
-  @Override
   public final boolean nullsAreSortedHigh() {
     return false;
   }

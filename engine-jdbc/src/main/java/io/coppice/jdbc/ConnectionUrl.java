@@ -20,13 +20,15 @@ import java.util.Properties;
  * @param engine the options of the engine, which all its connections share
  * @param settings of the session
  * @param keep whether a named temporary database outlives its last connection
+ * @param login the user and the password, which may be empty
  */
 record ConnectionUrl(
     String location,
     Map<String, String> engine,
     Optional<String> database,
     Map<String, String> settings,
-    boolean keep) {
+    boolean keep,
+    UserLogin login) {
   static final String PREFIX = "jdbc:coppice:";
 
   static final List<String> ENGINE_OPTIONS =
@@ -47,9 +49,7 @@ record ConnectionUrl(
           options.containsKey("password") ? "[HIDDEN]" : pair); // perhaps the rest of the password
       options.put(option[0], option[1]);
     }
-    // Pools and tools always send these. The files' permissions are the only access control.
-    options.remove("user");
-    options.remove("password");
+    UserLogin login = new UserLogin(options.remove("user"), options.remove("password"));
     Optional<String> database = Optional.ofNullable(options.remove("database"));
     if (takeFlag(options, "jvm_timezone")) {
       Check.argument(
@@ -65,7 +65,7 @@ record ConnectionUrl(
         !halves[0].startsWith("//") || halves[0].startsWith("///"),
         "%s names a host, but this driver opens a directory; reach a server with ClickHouse's driver",
         halves[0].replaceFirst("//.*@", "//"));
-    return new ConnectionUrl(halves[0], engine, database, options, keep);
+    return new ConnectionUrl(halves[0], engine, database, options, keep, login);
   }
 
   private static boolean takeFlag(Map<String, String> options, String name) {

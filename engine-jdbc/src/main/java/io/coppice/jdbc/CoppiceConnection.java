@@ -54,11 +54,11 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   private volatile int isolation = TRANSACTION_NONE;
   private volatile int networkTimeoutMillis;
 
-  CoppiceConnection(String url, Engine engine, Closeable release) {
+  CoppiceConnection(String url, Engine engine, Session session, Closeable release) {
     this.url = url;
     this.engine = engine;
     this.release = release;
-    session = new Session(engine);
+    this.session = session;
   }
 
   void configure(ConnectionUrl options) throws SQLException {

@@ -23,18 +23,22 @@ public final class CoppiceDataSource implements DataSource {
 
   @Override
   public Connection getConnection() throws SQLException {
+    return open(UserLogin.NONE);
+  }
+
+  private Connection open(UserLogin login) throws SQLException {
     return Errors.translated(
         () -> {
           engine.requireOpen();
           Optional<String> url = engine.config().path().map(path -> ConnectionUrl.PREFIX + path);
-          return new CoppiceConnection(url.orElse(null), engine, () -> {});
+          return new CoppiceConnection(url.orElse(null), engine, login.open(engine), () -> {});
         });
   }
 
-  /** An embedded engine has no users, so both arguments are ignored. */
+  /** Both arguments are ignored unless CREATE USER has made users for the engine. */
   @Override
   public Connection getConnection(String user, String password) throws SQLException {
-    return getConnection();
+    return open(new UserLogin(user, password));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.coppice.jdbc;
 
+import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -8,6 +10,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.ResultColumn;
 import io.coppice.query.Session;
+import io.coppice.query.system.SystemAccess;
 import io.coppice.query.system.SystemTables;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -124,10 +127,17 @@ final class CoppiceDatabaseMetaData extends Capabilities {
     return catalog == null || catalog.isEmpty() || catalog.equals("%");
   }
 
+  @Override
+  public String getUserName() {
+    return connection.session().permissions().user().map(UserAccess::name).orElse("default");
+  }
+
   private Stream<ListedTable> tables(String catalog, String schemas, String names) {
     Predicate<String> schema = like(schemas);
     Predicate<String> name = like(names);
+    Permissions access = connection.session().permissions();
     return ListedTable.all(connection.engine())
+        .filter(table -> SystemAccess.shows(access, List.of(table.database(), table.name())))
         .filter(table -> isOurs(catalog) && schema.test(table.database()))
         .filter(table -> name.test(table.name()));
   }
@@ -150,6 +160,8 @@ final class CoppiceDatabaseMetaData extends Capabilities {
             Stream.concat(
                     connection.engine().databases().stream(), Stream.of(SystemTables.DATABASE))
                 .filter(like(schemas).and(any -> isOurs(catalog)))
+                .filter(
+                    name -> SystemAccess.shows(connection.session().permissions(), List.of(name)))
                 .distinct()
                 .sorted()
                 .map(name -> row(name, null)));
@@ -196,7 +208,13 @@ final class CoppiceDatabaseMetaData extends Capabilities {
                     table ->
                         IntStream.range(0, table.columns().size())
                             .filter(i -> name.test(table.columns().get(i).name()))
+                            .filter(i -> shows(table, table.columns().get(i).name()))
                             .mapToObj(i -> column(table, i))));
+  }
+
+  private boolean shows(ListedTable table, String column) {
+    return SystemAccess.shows(
+        connection.session().permissions(), List.of(table.database(), table.name(), column));
   }
 
   private static List<Object> column(ListedTable table, int index) {

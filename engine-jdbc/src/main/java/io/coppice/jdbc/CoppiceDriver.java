@@ -1,5 +1,6 @@
 package io.coppice.jdbc;
 
+import io.coppice.query.Session;
 import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.DriverManager;
@@ -42,8 +43,19 @@ public final class CoppiceDriver implements Driver {
     }
     ConnectionUrl parsed = Errors.translated(() -> ConnectionUrl.parse(url, properties));
     SharedEngine shared = Errors.translated(() -> SharedEngine.acquire(parsed));
+    Session session =
+        Errors.translated(
+            () -> {
+              try {
+                return parsed.login().open(shared.engine());
+              } catch (RuntimeException e) {
+                shared.release();
+                throw e;
+              }
+            });
     CoppiceConnection connection =
-        new CoppiceConnection(ConnectionUrl.withoutPassword(url), shared.engine(), shared::release);
+        new CoppiceConnection(
+            ConnectionUrl.withoutPassword(url), shared.engine(), session, shared::release);
     try {
       connection.configure(parsed);
       return connection;

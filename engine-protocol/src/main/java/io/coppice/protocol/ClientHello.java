@@ -50,15 +50,19 @@ public record ClientHello(
 
   /** Reads what the client adds after the server's answer. */
   public void readAddendum(WireReader in) throws IOException {
-    if (revision >= Revision.ADDENDUM) {
-      in.name();
-    }
+    readQuotaKey(in);
+  }
+
+  /** As {@link #readAddendum}; returns the client's quota key, which may be empty. */
+  public String readQuotaKey(WireReader in) throws IOException {
+    String quotaKey = revision >= Revision.ADDENDUM ? in.name() : "";
     if (revision >= Revision.CHUNKED_PACKETS) {
       requireUnchunked(in);
     }
     if (revision >= Revision.PARALLEL_REPLICAS_VERSION) {
       in.varUInt();
     }
+    return quotaKey;
   }
 
   /** Reads a peer's wishes for both directions. */

@@ -3,7 +3,11 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineObjects;
 import io.coppice.engine.Storage;
+import io.coppice.engine.access.Login;
+import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
@@ -11,6 +15,7 @@ import io.coppice.language.setting.SettingType;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
@@ -22,6 +27,7 @@ import io.coppice.query.exec.SpillThreshold;
 import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.system.SystemTables;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -40,6 +46,8 @@ import org.apache.arrow.memory.BufferAllocator;
  * @param client the user of a server whose statement it is
  * @param distributedDepth how often the query has been passed on to a shard
  * @param scope what names of tables mean beyond the catalog
+ * @param login the session's user, if it has one
+ * @param access what may be read and done: within a view with a definer, by that user
  */
 record Context(
     Engine engine,
@@ -52,9 +60,91 @@ record Context(
     BufferAllocator allocator,
     Optional<Caller> client,
     int distributedDepth,
-    TableScope scope) {
+    TableScope scope,
+    Optional<Login> login,
+    Permissions access) {
   Context {
-    surroundings = surroundings.with(settings).among(engine.objects().in(database));
+    surroundings = surroundings.with(settings).among(objects(engine, database, access));
+  }
+
+  private static StoredObjects objects(Engine engine, String database, Permissions access) {
+    StoredObjects all = engine.objects().in(database);
+    if (access.user().isEmpty()) {
+      return all;
+    }
+    return new StoredObjects() {
+      @Override
+      public Lookup lookup(String name, boolean join) {
+        ReadGuard.requireLookup(access, EngineObjects.name(name, database), join);
+        return all.lookup(name, join);
+      }
+
+      @Override
+      public Optional<Expression.Lambda> function(String name) {
+        return all.function(name);
+      }
+    };
+  }
+
+  /** The same with other rights. */
+  Context as(Permissions other) {
+    return new Context(
+        engine,
+        database,
+        settings,
+        inputs,
+        surroundings,
+        formats,
+        read,
+        allocator,
+        client,
+        distributedDepth,
+        scope,
+        login,
+        other);
+  }
+
+  /** The same without the session's temporary tables and inputs, as another server has it. */
+  Context withoutSession() {
+    return new Context(
+        engine,
+        database,
+        settings,
+        Map.of(),
+        surroundings,
+        formats,
+        read,
+        allocator,
+        client,
+        distributedDepth,
+        TableScope.of(new TemporaryTables()),
+        login,
+        access);
+  }
+
+  /** The context of a row policy on a table: all rights, and none of the reader's settings. */
+  Context ofPolicy(TableName table) {
+    return new Context(
+        engine,
+        table.database().orElseThrow(),
+        Map.of(),
+        Map.of(),
+        new Surroundings(engine.config().time(), surroundings.random(), ZoneOffset.UTC)
+            .atThisMoment(),
+        Settings.formats(Map.of()),
+        new ReadProgress(read.cancellation(), () -> {}),
+        allocator,
+        client,
+        distributedDepth,
+        new TableScope(new TemporaryTables(), Optional.empty(), scope.within())
+            .inside(TableName.of(table.database().orElseThrow(), "row policy on " + table.table())),
+        login,
+        Permissions.ALL);
+  }
+
+  /** What applies to the session's own user. */
+  Optional<UserAccess> user() {
+    return login.map(engine.access()::of);
   }
 
   /** A temporary table, or one of the catalog. */
@@ -75,7 +165,9 @@ record Context(
         allocator,
         client,
         distributedDepth,
-        scope.inside(table));
+        scope.inside(table),
+        login,
+        access);
   }
 
   /**
@@ -102,6 +194,7 @@ record Context(
   /** Refuses files of this machine to who is not on it. */
   void requireFiles() {
     requireNotUnattended("files");
+    access.require("FILE");
     if (client.isPresent()) {
       throw EngineException.of(
           ErrorCode.DATABASE_ACCESS_DENIED,
@@ -115,7 +208,8 @@ record Context(
    * @throws EngineException as {@link SettingChanges#applyNested}
    */
   Context nested(Map<String, Literal> own) {
-    Map<String, Literal> all = SettingChanges.applyNested(settings, own);
+    Map<String, Literal> all =
+        SettingChanges.applyNested(settings, own, SettingConstraints.of(access));
     return new Context(
         engine,
         database,
@@ -127,10 +221,15 @@ record Context(
         allocator,
         client,
         distributedDepth,
-        scope);
+        scope,
+        login,
+        access);
   }
 
-  /** The context in which this engine, as a shard, runs its share of the statement. */
+  /**
+   * The context in which this engine, as a shard, runs its share of the statement. It has all
+   * rights, as on any other shard.
+   */
   Context ofLocalShard(String shardDatabase, Map<String, InputTable> tables) {
     return new Context(
         engine,
@@ -143,7 +242,9 @@ record Context(
         allocator,
         client,
         distributedDepth + 1,
-        TableScope.of(new TemporaryTables()));
+        TableScope.of(new TemporaryTables()),
+        login,
+        Permissions.ALL);
   }
 
   /**
@@ -163,7 +264,10 @@ record Context(
         engine,
         client.map(Caller::server),
         values,
-        column -> filter.flatMap(condition -> Conditions.values(this, condition, column)));
+        column -> filter.flatMap(condition -> Conditions.values(this, condition, column)),
+        column -> true,
+        login,
+        access);
   }
 
   /** The engine's threads, but no more than {@code max_threads}. */

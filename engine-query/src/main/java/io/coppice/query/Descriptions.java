@@ -34,6 +34,7 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.system.InformationSchema;
 import io.coppice.query.system.Secrets;
+import io.coppice.query.system.SystemAccess;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -84,11 +85,16 @@ final class Descriptions {
             names.add(table.table());
           }
         }
+        names.removeIf(
+            name ->
+                !SystemAccess.shows(
+                    context.access(), ReadGuard.path(context, TableName.of(database, name))));
         yield listed(names.stream().distinct().sorted().toList(), show);
       }
       case DATABASES -> {
         List<String> names = new ArrayList<>(context.engine().databases());
         names.add(SystemTables.DATABASE);
+        names.removeIf(name -> !SystemAccess.shows(context.access(), List.of(name)));
         yield listed(names.stream().sorted().toList(), show);
       }
       case DICTIONARIES -> {

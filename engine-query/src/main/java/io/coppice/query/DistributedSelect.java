@@ -60,6 +60,10 @@ final class DistributedSelect {
 
   /** The plan of a query, whose items have these names. Only EXPLAIN connects to no shard. */
   PlanNode plan(ResolvedSelect query, List<String> names, Analysis analysis) throws IOException {
+    first
+        .guards()
+        .forEach(
+            guard -> guard.require(Needed.columns(query.expressions(), first), Optional.empty()));
     List<Integer> numbers =
         ShardPruning.shards(
             table,
@@ -117,7 +121,9 @@ final class DistributedSelect {
         Select sent =
             joins.isPresent()
                 ? joins.get().prepare(select, first, sets)
-                : sets.prepare(Trees.withExpressions(select, first::withoutAliases));
+                : sets.prepare(
+                    Trees.withExpressions(
+                        ShardGuards.restricted(first, select), first::withoutAliases));
         shards.start(
             number -> Query.of(forShard(sent, number)),
             sets.tables(),

@@ -68,6 +68,8 @@ final class DistributedSource implements Relation {
   /** The ALIAS columns of a Distributed table, which the shards need not have. */
   private final Map<String, Expression> aliases = new HashMap<>();
 
+  private final List<ReadGuard> guards = new ArrayList<>();
+
   private DistributedSource(
       ShardedTable table, List<ColumnDefinition> columns, List<List<String>> qualifiers) {
     this.table = table;
@@ -112,6 +114,7 @@ final class DistributedSource implements Relation {
       throws IOException {
     ShardAccess access = new ShardAccess(context);
     ShardedTable table = ShardFunctions.table(call, access);
+    ShardGuards.requireSome(context, table);
     List<ColumnDefinition> columns = new ArrayList<>();
     try (ShardRows rows = ShardRows.connectToAny(access.shardContext(), table, access)) {
       DescribeTable describe = new DescribeTable(table.remote(), Map.of(), Optional.empty());
@@ -138,6 +141,16 @@ final class DistributedSource implements Relation {
             .orElse(DefaultKind.DEFAULT);
     return new ColumnDefinition(
         cells.get(0), Parser.type(cells.get(1)), Optional.empty(), kind, Optional.empty());
+  }
+
+  /** Adds a guard, which {@link DistributedSelect} applies. */
+  DistributedSource guardedBy(ReadGuard guard) {
+    guards.add(guard);
+    return this;
+  }
+
+  List<ReadGuard> guards() {
+    return guards;
   }
 
   ShardedTable table() {

@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Table;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.Query;
@@ -45,7 +46,9 @@ final class Kills {
       return killQueries(kill);
     }
     List<List<String>> rows = new ArrayList<>();
-    for (List<String> meant : meant(kill, "mutations", NAMED)) {
+    List<List<String>> all = meant(kill, "mutations", NAMED);
+    all.forEach(meant -> requireKillable(List.of(meant.get(0), meant.get(1)), meant.get(3)));
+    for (List<String> meant : all) {
       List<String> mutation = meant.subList(0, 3);
       String status =
           kill.mode() == Kill.Mode.TEST ? "unknown_status" : statuses.getOrDefault(mutation, "");
@@ -60,6 +63,16 @@ final class Kills {
     List<String> names = new ArrayList<>(List.of("kill_status"));
     names.addAll(NAMED);
     return FixedRows.texts(names, rows, context.allocator());
+  }
+
+  /** A mutation is killed by who could have begun it. */
+  private void requireKillable(List<String> table, String command) {
+    String kind = command.replaceFirst("^\\(", "");
+    String privilege =
+        kind.startsWith("DELETE") || kind.startsWith("UPDATE _row_exists")
+            ? "ALTER DELETE"
+            : kind.startsWith("UPDATE") ? "ALTER UPDATE" : "ALTER TABLE";
+    context.access().require(Privilege.named(privilege), table);
   }
 
   private Rows killQueries(Kill kill) throws IOException {
@@ -83,6 +96,9 @@ final class Kills {
     List<List<String>> rows =
         meant(kill, "processes", List.of("'" + status + "'", "query_id", "user", "query"));
     rows.removeIf(row -> !running.containsKey(row.get(1)));
+    if (rows.stream().anyMatch(row -> !row.get(2).equals(context.client().orElseThrow().user()))) {
+      context.access().require("KILL QUERY");
+    }
     List<ProcessList.Running> meant = rows.stream().map(row -> running.get(row.get(1))).toList();
     if (kill.mode() != Kill.Mode.TEST) {
       meant.forEach(ProcessList.Running::kill);

@@ -32,7 +32,7 @@ final class MergeFunction {
   /** The rows of all tables whose names match. It has the columns of all of them. */
   static Relation of(Context context, FunctionCall call, Optional<String> alias)
       throws IOException {
-    List<TableName> members = members(context, call);
+    List<TableName> members = MergeTableSource.shown(context, members(context, call));
     if (members.isEmpty()) {
       throw EngineException.of(
           ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE, "%s: no table matches", call.text());
@@ -49,8 +49,7 @@ final class MergeFunction {
                         .putIfAbsent(column.name(), column.type()));
         continue;
       }
-      DeclaredColumns columns =
-          new DeclaredColumns(member, alias, context.engine().storage(member).columns());
+      DeclaredColumns columns = new DeclaredColumns(member, alias, shownColumns(context, member));
       columns
           .visible()
           .forEach(
@@ -72,6 +71,13 @@ final class MergeFunction {
                     Optional.empty())));
     return new MergeTableSource(
         context, new DeclaredColumns(TableName.of(NAME), alias, columns), members);
+  }
+
+  private static List<ColumnDefinition> shownColumns(Context context, TableName member) {
+    List<String> path = ReadGuard.path(context, member);
+    return context.engine().storage(member).columns().stream()
+        .filter(column -> context.access().shows(List.of(path.get(0), path.get(1), column.name())))
+        .toList();
   }
 
   private static DataType common(Context context, DataType a, DataType b) {

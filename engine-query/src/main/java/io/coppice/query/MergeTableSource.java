@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
@@ -21,6 +22,8 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.Source;
+import io.coppice.query.shard.Trees;
+import io.coppice.query.system.SystemAccess;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -42,7 +45,30 @@ final class MergeTableSource extends DeclaredSource {
   private final boolean finalRead;
 
   MergeTableSource(Context context, DeclaredColumns columns, List<TableName> members) {
-    this(context, columns.withHidden(Map.of("_table", NAME, "_database", NAME)), members, false);
+    this(
+        context,
+        columns.withHidden(Map.of("_table", NAME, "_database", NAME)),
+        shown(context, members),
+        false);
+  }
+
+  /** The tables that the user knows of. Each is read through its own guard. */
+  static List<TableName> shown(Context context, List<TableName> tables) {
+    return tables.stream()
+        .filter(
+            table ->
+                context.access().isUnfiltered()
+                    || SystemAccess.shows(context.access(), ReadGuard.path(context, table)))
+        .toList();
+  }
+
+  /** The tables are opened only when they are read, which a query that is checked never is. */
+  @Override
+  public void requireReadable(List<String> wanted, Optional<Expression> filter) {
+    for (TableName member : context.access().isUnfiltered() ? members : List.<TableName>of()) {
+      context.access().require(Privilege.SELECT, ReadGuard.path(context, member));
+      StoredQueries.plan(context, Trees.all(member));
+    }
   }
 
   private MergeTableSource(
@@ -151,8 +177,7 @@ final class MergeTableSource extends DeclaredSource {
       rows =
           new HoldingRows(
               relation instanceof Source source
-                  ? (finalRead
-                              || (source instanceof TableSource stored && stored.isFinalBySetting())
+                  ? (finalRead || source.isFinalBySetting()
                           ? source.merged(Optional.empty())
                           : source)
                       .open(read, Conjuncts.joined(early))
@@ -181,7 +206,7 @@ final class MergeTableSource extends DeclaredSource {
     return QueryPlanner.of(context).plan(((Query) Parser.statement(sql)).body());
   }
 
-  private static boolean printable(Expression expression) {
+  static boolean printable(Expression expression) {
     return ValueSet.of(expression).isEmpty()
         && expression.children().stream().allMatch(MergeTableSource::printable);
   }

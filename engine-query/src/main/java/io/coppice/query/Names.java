@@ -571,7 +571,7 @@ final class Names {
         ErrorCode.UNKNOWN_IDENTIFIER,
         "unknown column %s; there are %s",
         identifier.text(),
-        source.visible().size() > 20
+        source.visible().size() > 20 || !subqueries.showsColumns()
             ? source.visible().size() + " columns"
             : source.visible().stream().map(OutputColumn::name).collect(Collectors.joining(", ")));
   }

@@ -33,6 +33,7 @@ final class ObjectCalls {
         EngineObjects.named(FunctionCall.of(call.name(), first), context.database())
             .orElseGet(
                 () -> EngineObjects.name(new ShardAccess(context).text(first), context.database()));
+    ReadGuard.requireLookup(context.access(), name, call.name().startsWith("join"));
     if (loads && loaded.add(name)) {
       objects.lookups().forQuery(objects.lookups().find(name, call.name().startsWith("join")));
     }

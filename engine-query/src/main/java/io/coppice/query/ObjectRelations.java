@@ -7,6 +7,7 @@ import io.coppice.engine.Lookups;
 import io.coppice.engine.SmallEngines;
 import io.coppice.engine.Storage;
 import io.coppice.engine.ViewTable;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -14,6 +15,7 @@ import io.coppice.language.parse.QueryTables;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.LookupRows;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.exec.CountedRows;
@@ -75,14 +77,11 @@ final class ObjectRelations {
                   && call.arguments().get(0) instanceof Expression.Identifier word
               ? word.text()
               : new TableFunctions(context).text(call, 0, "name");
-      return ofTable(
-          context,
-          context
-              .engine()
-              .objects()
-              .lookups()
-              .find(EngineObjects.name(name, context.database()), false),
-          alias);
+      TableName full = EngineObjects.name(name, context.database());
+      ReadGuard.requireSome(context, full);
+      Storage dictionary = context.engine().objects().lookups().find(full, false);
+      return ofTable(context, dictionary, alias)
+          .map(whole -> ReadGuard.around(context, full, dictionary.columns(), whole, analysis));
     }
     Optional<Storage> found =
         new ViewStatements(context).find(EngineObjects.name(call.name(), context.database()));
@@ -90,6 +89,9 @@ final class ObjectRelations {
         || !QueryTables.isParameterized(view.query())) {
       return Optional.empty();
     }
+    List<String> path = ReadGuard.path(context, view.name());
+    context.access().require(Privilege.SELECT, path);
+    context.access().unfiltered("a view with parameters can't apply it").rowFilter(path);
     Map<String, Expression> values = new HashMap<>();
     for (Expression argument : call.arguments()) {
       if (!(argument.bare() instanceof FunctionCall pair
@@ -110,7 +112,10 @@ final class ObjectRelations {
                 .bind(index -> value(context, template.parameters().get(index), values))
                 .statement();
     return Optional.of(
-        QueryPlanner.ofSubqueries(context.inside(view.name()))
+        QueryPlanner.ofSubqueries(
+                context
+                    .inside(view.name())
+                    .as(ViewSecurity.rightsOf(context.engine(), view, context.access())))
             .relation(
                 new Select.Source.Subquery(
                     query.body(), alias.or(() -> Optional.of(view.name().table()))),

@@ -7,9 +7,11 @@ import io.coppice.engine.MergeTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.ViewTable;
+import io.coppice.engine.access.Permissions;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.system.AccessPaths;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -20,17 +22,19 @@ final class PartlessRelations {
   private PartlessRelations() {}
 
   /** The relation of a name that the statement's {@link TableScope} knows. */
-  static Optional<Relation> inScope(Context context, Select.Source.Table named) {
+  static Optional<Relation> inScope(Context context, Select.Source.Table named, Analysis analysis) {
     TableName full = named.name().in(context.database());
     Optional<ViewQueries.NewRows> rows =
         context.scope().newRows().filter(some -> some.source().equals(full));
     if (rows.isPresent()) {
-      return Optional.of(
+      ReadGuard.requireSome(context, full);
+      Relation block =
           new BatchSource(
               context,
               new DeclaredColumns(full, named.alias(), rows.get().columns()),
               rows.get().held(),
-              () -> borrowed(rows.get().batches())));
+              () -> borrowed(rows.get().batches()));
+      return Optional.of(ReadGuard.around(context, full, rows.get().columns(), block, analysis));
     }
     return context
         .scope()
@@ -72,7 +76,15 @@ final class PartlessRelations {
     if (!(table instanceof ViewTable view)) {
       return inMemory(context, table, alias);
     }
-    Context inside = context.inside(view.name());
+    // The rows of a materialized view are those of its target, whose policies apply to the reader.
+    Permissions rights = ViewSecurity.rightsOf(context.engine(), view, context.access());
+    Permissions reader =
+        view.target().isEmpty() || view.create().view().isEmpty()
+            ? rights
+            : context
+                .access()
+                .withGrantsOf(AccessPaths.hasInnerTable(view) ? Permissions.ALL : rights);
+    Context inside = context.inside(view.name()).as(reader);
     if (view.columns().isEmpty()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_QUERY_PARAMETER,
@@ -81,6 +93,9 @@ final class PartlessRelations {
           view.name().table());
     }
     if (view.target().isEmpty()) {
+      if (reader.isUnfiltered()) {
+        StoredQueries.plan(inside, view.query()); // which else is planned when it is read
+      }
       return new ViewSource(inside, columns, view.query());
     }
     Relation target =

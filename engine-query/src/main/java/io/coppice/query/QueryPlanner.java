@@ -25,6 +25,7 @@ import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.shard.Trees;
 import io.coppice.query.system.InformationSchema;
+import io.coppice.query.system.SystemAccess;
 import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -267,7 +268,7 @@ final class QueryPlanner {
         Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
         return analysis.own(new RowsSource(context, steps.get(name.table()).get(), alias));
       }
-      Optional<Relation> scoped = PartlessRelations.inScope(context, named);
+      Optional<Relation> scoped = PartlessRelations.inScope(context, named, analysis);
       if (scoped.isPresent()) {
         return scoped.get();
       }
@@ -278,7 +279,11 @@ final class QueryPlanner {
       }
       TableName full = name.in(context.database());
       if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {
-        return analysis.own(system(full.table(), named.alias()));
+        Source table = analysis.own(system(full.table(), named.alias()));
+        SystemAccess.require(context.access(), full.table());
+        boolean free = SystemAccess.isFree(context.access(), full.table());
+        return ReadGuard.around(
+            context, ReadGuard.path(context, full), List.of(), free, table, analysis);
       }
       if (InformationSchema.holds(full)
           && !context.engine().databases().contains(full.database().orElseThrow())) {
@@ -286,21 +291,10 @@ final class QueryPlanner {
             of(context).analyze(InformationSchema.query(full), analysis),
             List.of(List.of(named.alias().orElse(name.table()))));
       }
+      ReadGuard.requireSome(context, full);
       Storage storage = context.engine().storage(full);
-      Optional<Relation> keyed = ObjectRelations.ofTable(context, storage, named.alias());
-      if (keyed.isPresent()) {
-        return keyed.get();
-      }
-      if (storage instanceof DistributedTable distributed) {
-        return DistributedSource.of(distributed, named.alias());
-      }
-      if (storage.table().isEmpty()) {
-        return PartlessRelations.of(context, storage, named.alias(), analysis);
-      }
-      return new TableSource(
-          context,
-          new StoredTable.OfEngine(context.engine().table(full), context.settings()),
-          named.alias());
+      Relation whole = stored(full, storage, named.alias(), analysis);
+      return ReadGuard.around(context, full, storage.columns(), whole, analysis);
     }
     if (from instanceof Select.Source.Subquery subquery) {
       return new PlanNode.Subquery(
@@ -308,12 +302,16 @@ final class QueryPlanner {
           subquery.alias().stream().map(List::of).toList());
     }
     Select.Source.Function function = (Select.Source.Function) from;
+    TableFunctionRules.check(context, function.call().name());
     if (function.call().name().equals(Explanations.FUNCTION)) {
       Rows lines = new Explanations(context).explain(function.call(), this);
       return analysis.own(new RowsSource(context, lines, function.alias()));
     }
     if (ShardFunctions.NAMES.contains(function.call().name())) {
-      return DistributedSource.of(context, withValues(function.call()), function.alias());
+      return ShardGuards.around(
+          context,
+          DistributedSource.of(context, withValues(function.call()), function.alias()),
+          analysis);
     }
     if (function.call().name().equalsIgnoreCase("view")
         && function.call().arguments().size() == 1
@@ -335,6 +333,24 @@ final class QueryPlanner {
     }
     Rows rows = counted(new TableFunctions(context).open(withValues(function.call())));
     return analysis.own(new RowsSource(context, rows, function.alias()));
+  }
+
+  /** All rows and columns of a table of the catalog. */
+  private Relation stored(
+      TableName name, Storage storage, Optional<String> alias, Analysis analysis)
+      throws IOException {
+    Optional<Relation> keyed = ObjectRelations.ofTable(context, storage, alias);
+    if (keyed.isPresent()) {
+      return keyed.get();
+    }
+    if (storage instanceof DistributedTable distributed) {
+      return ShardGuards.around(context, DistributedSource.of(distributed, alias), analysis);
+    }
+    if (storage.table().isEmpty()) {
+      return PartlessRelations.of(context, storage, alias, analysis);
+    }
+    return new TableSource(
+        context, new StoredTable.OfEngine(context.engine().table(name), context.settings()), alias);
   }
 
   /** The plan of a query of WITH, whose name this planner does not know. */

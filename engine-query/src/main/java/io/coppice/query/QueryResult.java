@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
+import io.coppice.language.access.QuotaResource;
 import io.coppice.parts.arrow.JsonTextBatch;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.stream.DirectMemory;
@@ -46,6 +47,7 @@ public final class QueryResult implements AutoCloseable {
   private final NamedBatch named = new NamedBatch();
   private Optional<Rows> totals = Optional.empty();
   private JsonTextBatch texts;
+  private Optional<QuotaCharge> charge = Optional.empty();
   private boolean ended;
   private boolean closed;
 
@@ -75,6 +77,17 @@ public final class QueryResult implements AutoCloseable {
   /** What an INSERT did. */
   static QueryResult inserted(InsertResult result) {
     return new QueryResult(null, null, Optional.empty(), result.rows(), Optional.of(result));
+  }
+
+  /** Has its rows, its errors and its end counted for quotas. */
+  QueryResult chargedTo(QuotaCharge quotas) {
+    inserted.ifPresent(result -> quotas.add(QuotaResource.WRITTEN_BYTES, result.sizeBytes()));
+    if (rows == null) {
+      quotas.end();
+    } else {
+      charge = Optional.of(quotas);
+    }
+    return this;
   }
 
   /** The columns of the rows; none when the statement gives no rows. */
@@ -135,6 +148,7 @@ public final class QueryResult implements AutoCloseable {
     try {
       while (rows != null && advance()) {
         if (rows.batch().getRowCount() > 0) {
+          charge.ifPresent(quotas -> quotas.add(rows.batch()));
           return true;
         }
       }
@@ -147,10 +161,12 @@ public final class QueryResult implements AutoCloseable {
       }
       return false;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
+      charge.ifPresent(QuotaCharge::failed);
       throw Failures.counted(context.engine().statistics(), DirectMemory.lacking(e, "the query"));
     } catch (OutOfMemoryError e) {
       throw Failures.counted(context.engine().statistics(), Heap.exhausted(e));
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
+      charge.ifPresent(QuotaCharge::failed);
       throw Failures.counted(context.engine().statistics(), e);
     }
   }
@@ -246,6 +262,7 @@ public final class QueryResult implements AutoCloseable {
         Closing.all(Stream.concat(totals.stream(), Stream.of(rows)).toList());
       } finally {
         context.allocator().close();
+        charge.ifPresent(QuotaCharge::end);
       }
     }
   }

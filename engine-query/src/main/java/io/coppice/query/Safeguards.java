@@ -10,6 +10,7 @@ import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.TableKeys;
+import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.CreateDatabase;
@@ -36,6 +37,9 @@ final class Safeguards {
 
   private static final Set<Class<? extends Statement>> DDL =
       Set.of(
+          AccessStatement.Define.class,
+          AccessStatement.Remove.class,
+          AccessStatement.Grant.class,
           Alter.class,
           AttachTable.class,
           CreateDatabase.class,

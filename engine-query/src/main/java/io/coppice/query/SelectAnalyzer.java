@@ -73,6 +73,7 @@ final class SelectAnalyzer {
     ResolvedSelect query;
     try {
       if (planner.isRecursive()
+          || ShardGuards.runsHere(context, shards, select)
           || !select.joins().isEmpty()
               && select.sources().stream()
                   .anyMatch(one -> TableFilters.of(context, one).isPresent())) {
@@ -357,7 +358,7 @@ final class SelectAnalyzer {
       refuse(finalRead && prewhere.isPresent(), "FINAL with PREWHERE in this query across shards");
       rows = PlanNode.Read.of(new ShardTableSource(context, shards, all), name);
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
-    } else if (finalRead || from instanceof TableSource table && table.isFinalBySetting()) {
+    } else if (finalRead || from.isFinalBySetting()) {
       rows = PlanNode.Read.of(from.merged(prewhere), name);
     } else {
       rows = from instanceof Source source ? PlanNode.Read.of(source, name) : (PlanNode) from;

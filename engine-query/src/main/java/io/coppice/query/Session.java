@@ -9,9 +9,14 @@ import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.Storage;
+import io.coppice.engine.access.Login;
+import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserAccess;
+import io.coppice.language.access.ProfileElement;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
 import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CheckTable;
 import io.coppice.language.statement.CreateTable;
@@ -30,6 +35,7 @@ import io.coppice.language.statement.UseDatabase;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.protocol.Revision;
@@ -44,6 +50,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.SequenceInputStream;
+import java.net.InetAddress;
 import java.nio.file.FileSystemException;
 import java.security.SecureRandom;
 import java.time.ZoneId;
@@ -54,6 +61,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -83,7 +91,10 @@ public final class Session {
           DescribeTable.class,
           Exists.class,
           SetSettings.class,
-          UseDatabase.class);
+          UseDatabase.class,
+          AccessStatement.SetRole.class,
+          AccessStatement.ShowAccess.class,
+          AccessStatement.ShowGrants.class);
 
   private static final String PARAMETER = "param_";
 
@@ -97,6 +108,7 @@ public final class Session {
   private final SecureRandom random;
   private final Optional<Caller> client;
   private TemporaryTables temporary = new TemporaryTables();
+  private Optional<Login> login = Optional.empty();
   private String database = "default";
   private boolean refusesChanges;
   private boolean changed;
@@ -122,6 +134,52 @@ public final class Session {
     Session copy = copyAs(Optional.of(caller));
     copy.temporary = temporary;
     return copy;
+  }
+
+  /**
+   * A new session of a user that CREATE USER has made, with that user's grants, row policies,
+   * settings and quotas. A session without a user has all rights.
+   *
+   * @throws EngineException AUTHENTICATION_FAILED
+   */
+  public static Session of(Engine engine, String user, String password) {
+    return new Session(engine)
+        .copyFor(engine.access().login(user, password, InetAddress.getLoopbackAddress()));
+  }
+
+  /** A {@link #copy} for a user who has logged in, with the settings of that user. Internal. */
+  public Session copyFor(Login user) {
+    UserAccess access = engine.access().of(user);
+    Map<String, Literal> given = new LinkedHashMap<>();
+    for (ProfileElement.Setting element : access.settings()) {
+      RegisteredSetting known = SettingsRegistry.ofQueries().get(element.name());
+      element
+          .value()
+          .filter(value -> known != null && !(known.toleratedInProfile() && known.refuses(value)))
+          .ifPresent(value -> given.put(element.name(), value));
+    }
+    Session copy = copy();
+    copy.settings = SettingChanges.apply(Map.of(), given, SettingConstraints.of(Permissions.ALL));
+    copy.database = access.user().defaultDatabase().orElse(database);
+    copy.login = Optional.of(user);
+    return copy;
+  }
+
+  /** Names the key of the quotas that are keyed by the client. */
+  public void quotaKey(String key) {
+    login = login.map(user -> user.withQuotaKey(key));
+  }
+
+  /** What the session's user may do now. Internal. */
+  public Permissions permissions() {
+    return login.map(user -> engine.access().of(user).permissions()).orElse(Permissions.ALL);
+  }
+
+  /** Whether a statement changes nothing but its session: SET, SET ROLE and USE. */
+  public static boolean changesSession(Statement statement) {
+    return statement instanceof SetSettings
+        || statement instanceof UseDatabase
+        || statement instanceof AccessStatement.SetRole;
   }
 
   /**
@@ -151,6 +209,7 @@ public final class Session {
 
   private Session copyAs(Optional<Caller> caller) {
     Session copy = new Session(engine, caller, random);
+    copy.login = login;
     copy.database = database;
     copy.refusesChanges = refusesChanges;
     copy.settings = settings;
@@ -326,7 +385,7 @@ public final class Session {
     try (Cancellation.Binding bound = cancellation.bind()) {
       requireAllowed(statement);
       changed |= !READING.contains(statement.getClass()) && !(statement instanceof CheckTable);
-      return carryOut(ObjectStatements.resolved(statement, engine, database), data);
+      return charged(ObjectStatements.resolved(statement, engine, database), data);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       if (statement instanceof Insert
           && read.rows() == 0
@@ -403,7 +462,31 @@ public final class Session {
     }
   }
 
-  private QueryResult carryOut(Statement statement, InsertData data) throws IOException {
+  /** Carries out a statement within the user's quotas. */
+  private QueryResult charged(Statement statement, InsertData data) throws IOException {
+    Permissions access = permissions();
+    Optional<QuotaCharge> charge =
+        access
+            .user()
+            .flatMap(
+                user -> QuotaCharge.begin(engine, user, login.orElseThrow(), statement, read()));
+    if (charge.isEmpty()) {
+      return carryOut(statement, data, access);
+    }
+    try {
+      return carryOut(statement, data, access).chargedTo(charge.get());
+    } catch (IOException | RuntimeException e) {
+      charge.get().failed();
+      charge.get().end();
+      throw e;
+    }
+  }
+
+  private void changeSession(Statement statement, Context context) {
+    if (statement instanceof AccessStatement.SetRole set) {
+      Optional<Set<UUID>> roles = new AccessStatements(context).chosen(set);
+      login = login.map(user -> user.withRoles(roles));
+    }
     if (statement instanceof UseDatabase use) {
       boolean system = use.database().equals(SystemTables.DATABASE);
       if (!system && !engine.databases().contains(use.database())) {
@@ -411,7 +494,6 @@ public final class Session {
             ErrorCode.UNKNOWN_DATABASE, "database %s does not exist", use.database());
       }
       database = use.database();
-      return QueryResult.written(0);
     }
     if (statement instanceof SetSettings set) {
       Map<String, Literal> changes = new LinkedHashMap<>(set.settings());
@@ -424,15 +506,19 @@ public final class Session {
                       name.substring(PARAMETER.length()), Settings.text(changes.remove(name)));
                 }
               });
-      settings = SettingChanges.apply(settings, changes);
+      settings = SettingChanges.apply(settings, changes, SettingConstraints.of(context.access()));
       parameters = Map.copyOf(values);
-      return QueryResult.written(0);
     }
-    Map<String, Literal> all = SettingChanges.apply(settings, SettingsClauses.of(statement));
+  }
+
+  private QueryResult carryOut(Statement given, InsertData data, Permissions access)
+      throws IOException {
+    Map<String, Literal> all =
+        SettingChanges.apply(settings, SettingsClauses.of(given), SettingConstraints.of(access));
     Settings.timeLimit(all)
         .ifPresent(limit -> read.cancellation().limit(engine.config().time(), limit));
     boolean sendsRows =
-        statement instanceof Insert insert && !(insert.source() instanceof Insert.Source.Rows);
+        given instanceof Insert insert && !(insert.source() instanceof Insert.Source.Rows);
     BufferAllocator allocator =
         engine.allocator().newChildAllocator("statement", 0, Settings.memoryBytes(all));
     memory = Optional.of(allocator);
@@ -452,7 +538,15 @@ public final class Session {
               allocator,
               client,
               client.map(Caller::distributedDepth).orElse(0),
-              TableScope.of(temporary));
+              TableScope.of(temporary),
+              login,
+              access);
+      Statement prepared = new AccessStatements(context).prepared(given);
+      Statement statement = login.isEmpty() ? prepared : StatementRules.check(context, prepared);
+      if (changesSession(statement)) {
+        changeSession(statement, context);
+        return QueryResult.written(0);
+      }
       if (statement instanceof Query query && query.outfile().isPresent()
           || statement instanceof Insert insert && insert.infile().isPresent()) {
         context.requireFiles();
@@ -520,6 +614,9 @@ public final class Session {
               : planner.planResult(query.body());
       return Optional.of(BoundedRows.of(rows, context));
     }
+    if (statement instanceof AccessStatement access) {
+      return new AccessStatements(context).rows(access);
+    }
     if (statement instanceof Explain explain) {
       return Optional.of(new Explanations(context).explain(explain));
     }
@@ -561,6 +658,10 @@ public final class Session {
       return ofTemporary.get();
     }
     new Safeguards(context).check(statement);
+    if (statement instanceof AccessStatement access) {
+      new AccessStatements(context).change(access);
+      return QueryResult.written(0);
+    }
     if (new ObjectStatements(context).run(statement)) {
       return QueryResult.written(0);
     }

@@ -2,19 +2,25 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.access.Entity;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.SettingType;
+import io.coppice.language.text.Identifiers;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.protocol.Revision;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The functions that tell of the server or the session. Each is a constant of its statement. */
@@ -43,8 +49,16 @@ final class SessionFunctions {
           case "currentDatabase" -> text(context.database());
           case "currentSchemas" -> FunctionCall.of("array", text(context.database()));
           case "currentUser", "authenticatedUser" ->
-              text(client.map(Caller::user).orElse("default"));
-          case "currentRoles", "enabledRoles", "defaultRoles" -> cast(text("[]"), "Array(String)");
+              text(
+                  context
+                      .user()
+                      .map(UserAccess::name)
+                      .or(() -> client.map(Caller::user))
+                      .orElse("default"));
+          case "currentRoles" -> roles(UserAccess::currentRoles);
+          case "enabledRoles" -> roles(UserAccess::enabledRoles);
+          case "defaultRoles" ->
+              roles(user -> user.grantedRoles().stream().filter(user::isDefault).toList());
           case "timezone" -> text(zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId());
           case "serverTimezone" -> text("UTC");
           case "version" -> text(DIALECT);
@@ -61,6 +75,17 @@ final class SessionFunctions {
       requireArguments(call, name.equals("currentSchemas") ? 1 : 0);
     }
     return Optional.ofNullable(value);
+  }
+
+  private Expression roles(Function<UserAccess, List<Entity>> which) {
+    return cast(
+        text(
+            context.user().map(which).orElse(List.of()).stream()
+                .map(role -> role.name().name())
+                .sorted()
+                .map(Identifiers::quoteString)
+                .collect(Collectors.joining(",", "[", "]"))),
+        "Array(String)");
   }
 
   private Expression setting(FunctionCall call, int arguments) {

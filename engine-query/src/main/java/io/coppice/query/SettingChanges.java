@@ -24,9 +24,11 @@ final class SettingChanges {
    * Parses and checks the settings of a SET, a SETTINGS clause or a URL.
    *
    * @return all settings that hold afterwards, with their values in canonical form
-   * @throws EngineException READONLY, QUERY_IS_PROHIBITED, or as {@link Settings#check}
+   * @throws EngineException READONLY, QUERY_IS_PROHIBITED, SETTING_CONSTRAINT_VIOLATION, or as
+   *     {@link Settings#check}
    */
-  static Map<String, Literal> apply(Map<String, Literal> current, Map<String, Literal> changes) {
+  static Map<String, Literal> apply(
+      Map<String, Literal> current, Map<String, Literal> changes, SettingConstraints constraints) {
     Map<String, Literal> all = new LinkedHashMap<>(current);
     if (changes.isEmpty()) {
       return all;
@@ -35,7 +37,10 @@ final class SettingChanges {
         .forEach(
             (name, value) -> {
               if (differs(current, name, value)) {
-                requireChangeable(current, name, value);
+                if (!constraints.changeableInReadonly(name) || name.equals(Settings.READONLY)) {
+                  requireChangeable(current, name, value);
+                }
+                constraints.require(name, value);
               }
               SettingsRegistry.queryKey(name).ifPresent(key -> key.names().forEach(all::remove));
               all.put(name, value);
@@ -45,8 +50,8 @@ final class SettingChanges {
 
   /** As {@link #apply}, for the SETTINGS clause of a subquery. */
   static Map<String, Literal> applyNested(
-      Map<String, Literal> current, Map<String, Literal> changes) {
-    Map<String, Literal> all = apply(current, changes);
+      Map<String, Literal> current, Map<String, Literal> changes, SettingConstraints constraints) {
+    Map<String, Literal> all = apply(current, changes, constraints);
     changes.forEach(
         (name, value) -> {
           if (SettingsRegistry.has(name, Trait.WHOLE_STATEMENT) && differs(current, name, value)) {

@@ -122,6 +122,12 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
   }
 
   @Override
+  public void requireShippable(Query.Body query) {
+    StoredQueries.requireUnfiltered(
+        context, query, "the shards would not apply it; use GLOBAL IN or GLOBAL JOIN");
+  }
+
+  @Override
   public Rows runWhole(Query.Body query) throws IOException {
     return QueryPlanner.ofSubqueries(context).plan(query);
   }

@@ -50,6 +50,11 @@ final class ShardTableSource implements Source {
     return table.qualifiers();
   }
 
+  @Override
+  public void requireReadable(List<String> columns, Optional<Expression> filter) {
+    table.guards().forEach(guard -> guard.require(columns, filter));
+  }
+
   /** Shards get the conditions, but for those with a set that is held here. */
   @Override
   public Rows open(List<String> columns, Optional<Expression> filter) throws IOException {

@@ -4,8 +4,12 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
 import io.coppice.engine.ViewQueries;
+import io.coppice.engine.ViewTable;
+import io.coppice.engine.access.Permissions;
 import io.coppice.engine.catalog.Catalog;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.statement.Query;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
@@ -22,6 +26,7 @@ import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
+import io.coppice.query.system.AccessPaths;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -65,7 +70,9 @@ public final class SqlViewQueries implements ViewQueries {
               allocator,
               Optional.empty(),
               0,
-              new TableScope(new TemporaryTables(), rows, List.of())));
+              new TableScope(new TemporaryTables(), rows, List.of()),
+              Optional.empty(),
+              Permissions.ALL));
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the query of a view");
     }
@@ -99,11 +106,47 @@ public final class SqlViewQueries implements ViewQueries {
   public void run(
       Engine engine, Query.Body query, NewRows rows, List<ColumnDefinition> target, Receiver to)
       throws IOException {
+    run(engine, Permissions.ALL, query, rows, target, to);
+  }
+
+  @Override
+  public void run(
+      Engine engine,
+      Storage view,
+      Query.Body query,
+      NewRows rows,
+      List<ColumnDefinition> target,
+      Receiver to)
+      throws IOException {
+    run(engine, rights(engine, view), query, rows, target, to);
+  }
+
+  /** Those of a view's definer, who must be allowed to write its target; else all. */
+  private static Permissions rights(Engine engine, Storage owner) {
+    if (!(owner instanceof ViewTable view)) {
+      return Permissions.ALL;
+    }
+    Permissions rights = ViewSecurity.rightsOf(engine, view, Permissions.ALL);
+    if (!rights.has(Privilege.INSERT, List.of()) && !AccessPaths.hasInnerTable(view)) {
+      AccessPaths.written(engine, view.target().orElseThrow())
+          .forEach(target -> rights.require(Privilege.INSERT, target));
+    }
+    return rights;
+  }
+
+  private static void run(
+      Engine engine,
+      Permissions rights,
+      Query.Body query,
+      NewRows rows,
+      List<ColumnDefinition> target,
+      Receiver to)
+      throws IOException {
     with(
         engine,
         Optional.of(rows),
         context -> {
-          try (Rows result = planner(context).plan(query)) {
+          try (Rows result = planner(context.as(rights)).plan(query)) {
             pass(context, result, target, to);
           }
           return Optional.empty();
@@ -117,8 +160,19 @@ public final class SqlViewQueries implements ViewQueries {
         engine,
         Optional.empty(),
         outer -> {
+          Permissions rights =
+              reading
+                  .owner()
+                  .flatMap(engine::findStorage)
+                  .map(owner -> rights(engine, owner))
+                  .orElse(Permissions.ALL);
           Context context =
-              reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());
+              reading
+                  .owner()
+                  .map(outer::inside)
+                  .orElse(outer)
+                  .nested(reading.settings())
+                  .as(rights);
           try (Rows result = planner(context).plan(reading.query())) {
             pass(context, named(result, reading.names()), target, to);
           }

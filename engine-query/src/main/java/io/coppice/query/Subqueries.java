@@ -105,6 +105,11 @@ final class Subqueries implements AutoCloseable {
     planner = planner.inside(names);
   }
 
+  /** Whether an error may list the columns of any table. */
+  boolean showsColumns() {
+    return context.access().showsColumns(List.of());
+  }
+
   ObjectCalls objects() {
     return objects;
   }

@@ -25,10 +25,14 @@ final class TableFilters {
 
   private TableFilters() {}
 
+  static boolean isEmpty(Context context) {
+    return QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings()).matches("\\s*(\\{\\s*})?\\s*");
+  }
+
   /** The condition for what a FROM names, which the setting knows by its name or its alias. */
   static Optional<Expression> of(Context context, Select.Source source) {
     String map = QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings());
-    if (map.matches("\\s*(\\{\\s*})?\\s*") || !(source instanceof Select.Source.Table table)) {
+    if (isEmpty(context) || !(source instanceof Select.Source.Table table)) {
       return Optional.empty();
     }
     TableName name = table.name().in(context.database());

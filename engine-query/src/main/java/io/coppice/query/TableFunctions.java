@@ -38,7 +38,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Functions behind FROM, such as {@code numbers} and {@code file}. */
 final class TableFunctions {
-  private static final List<String> NAMES =
+  static final List<String> NAMES =
       Stream.concat(
               Stream.of(
                   "numbers",

@@ -335,7 +335,8 @@ final class TableSource implements Source {
   }
 
   /** Whether {@code final = 1} applies, which it does to the engines that have FINAL. */
-  boolean isFinalBySetting() {
+  @Override
+  public boolean isFinalBySetting() {
     return QueryKeys.FINAL.in(context.settings()) && FinalRead.serves(definition());
   }
 

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -340,6 +341,7 @@ final class FaultTrial {
               "SELECT arraySort(groupUniqArray((table, partition_id))) FROM system.detached_parts"
                   + " WHERE NOT startsWith(name, 'tmp_') AND NOT startsWith(name, 'deleting_')"));
       lines.add(sql("SELECT groupArray((producer, next_sequence)) FROM system.coppice_producers"));
+      lines.add(sql("SHOW ACCESS"));
       lines.add(sql("SELECT count() FROM system.mutations WHERE command LIKE '%throwIf%'"));
       int frozen = 0;
       for (String root : List.of("data", "slow", "far")) {

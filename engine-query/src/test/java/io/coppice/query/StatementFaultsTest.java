@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.parse.Script;
+import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Statement;
 import io.coppice.query.FaultTrial.Fault;
@@ -74,6 +75,9 @@ class StatementFaultsTest {
           "DROP TABLE t SETTINGS database_atomic_wait_for_drop_and_detach_synchronously = 0",
           "CREATE DICTIONARY n (k UInt64, v Int64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE t)) LAYOUT(HASHED()) LIFETIME(0)",
           "CREATE FUNCTION f AS x -> x + 1",
+          "CREATE ROLE a, b",
+          "CREATE ROLE a, b; GRANT SELECT(k) ON t TO a, b",
+          "CREATE ROLE a, b; DROP ROLE a, b",
           "CREATE FUNCTION f AS x -> x + 1; DROP FUNCTION f",
           "ALTER TABLE t ADD STATISTICS v TYPE minmax",
           "DETACH TABLE t PERMANENTLY",
@@ -166,6 +170,8 @@ class StatementFaultsTest {
           "a trial begins with a restart, which ends the time for it",
           "CheckTable DescribeTable Exists Explain Query Show SetSettings UseDatabase",
           "they write no data",
+          "SetRole ShowAccess ShowGrants",
+          "they store nothing",
           "BackupTable",
           "it runs as a Backup",
           "CreateTemporaryTable",
@@ -335,8 +341,9 @@ class StatementFaultsTest {
       }
     }
     assertThat(
-            Stream.of(Statement.class, Alter.Command.class)
+            Stream.of(Statement.class, AccessStatement.class, Alter.Command.class)
                 .flatMap(type -> Arrays.stream(type.getPermittedSubclasses()))
+                .filter(type -> !type.isSealed())
                 .map(Class::getSimpleName)
                 .filter(kind -> !known.contains(kind)))
         .isEmpty();

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  */
 record ConfigChange(ServerConfig inForce, List<String> applied, List<String> awaitingRestart) {
   private static final Pattern OF_USERS =
-      Pattern.compile("(?!profiles/default/compatibility$)(users|profiles)/.*");
+      Pattern.compile("(?!profiles/default/compatibility$)(users|profiles|quotas)/.*");
   private static final Pattern RELOADABLE =
       Pattern.compile(
           String.join(

@@ -30,7 +30,6 @@ public final class CoppiceServer implements AutoCloseable {
   private final SSLContext tls = certificates.context();
   private final Reloads reloads;
   private final Optional<ReplicaLinks> links;
-  private final Admission admission;
 
   private final Optional<Keeper> keeper;
   private final Engine engine;
@@ -64,6 +63,7 @@ public final class CoppiceServer implements AutoCloseable {
       }
       engine = Engine.open(adjusted.apply(local));
       shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
+      UsersSection.start(engine, config);
       engine.backups().configure(settings.backups());
       engine.reconfiguration().readFrom(reloads);
       ServerState state =
@@ -73,9 +73,7 @@ public final class CoppiceServer implements AutoCloseable {
               () -> settings.remoteHosts(),
               new MetricLog(settings.loggedSamples()));
       settings.ddl().ifPresent(worker -> DdlSection.start(engine, state, config, worker));
-      admission =
-          new Admission(
-              engine, state, settings.http().users().values(), settings.http().mostQueries());
+      Admission admission = new Admission(engine, state, List.of(), settings.http().mostQueries());
       tcp = new TcpInterface(admission, settings.tcp());
       shutdown.before("ending the statements of the native port", tcp::close);
       http = new HttpInterface(admission, settings.http());
@@ -147,7 +145,7 @@ public final class CoppiceServer implements AutoCloseable {
       ServerSettings next = ServerSettings.of(config, tls);
       List<Runnable> steps =
           new ArrayList<>(
-              List.of(certificates.prepare(config), UsersSection.prepare(admission, config)));
+              List.of(certificates.prepare(config), UsersSection.prepare(engine, config)));
       links.ifPresent(open -> steps.add(open.prepare(withOwnKeeper(config))));
       if (!config.below(STORAGE).equals(storage)) {
         // The last step that can fail, and the first that changes anything.
@@ -167,7 +165,7 @@ public final class CoppiceServer implements AutoCloseable {
 
     @Override
     public void applyUsers(ServerConfig config) {
-      UsersSection.prepare(admission, config).run();
+      UsersSection.prepare(engine, config).run();
     }
   }
 

@@ -80,7 +80,12 @@ final class DdlSection {
         name ->
             config
                 .below("profiles/" + name)
-                .forEach((key, text) -> settings.put(key, Session.settingValue(key, text))));
+                .forEach(
+                    (key, text) -> {
+                      if (!key.contains("/") && !key.equals("profile")) {
+                        settings.put(key, Session.settingValue(key, text));
+                      }
+                    }));
     try {
       if (!settings.isEmpty()) {
         session.execute(new SetSettings(settings)).close();

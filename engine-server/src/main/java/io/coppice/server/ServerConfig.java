@@ -68,8 +68,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "query_log/max_size_rows",
               "metric_log/max_size_rows",
               "metric_log/collect_interval_milliseconds",
-              "users/[^/]+/(password|password_sha256_hex|profile)",
-              "profiles/[^/]+/\\w+",
+              UsersSection.KEYS,
               "tls/(key_store|password)",
               "max_(connections|concurrent_queries|request_size|server_memory_usage)",
               "keep_alive_timeout",
@@ -195,6 +194,9 @@ public record ServerConfig(SortedMap<String, String> values) {
       List<Node> list = sequence.getValue();
       for (int i = 0; i < list.size(); i++) {
         flatten(prefix + i, list.get(i), into);
+      }
+      if (list.isEmpty() && path.startsWith("users/")) {
+        throw blank(path); // no grants or networks must not come to mean all
       }
     } else if (node instanceof ScalarNode value) {
       if (value.isPlain() && value.getValue().matches("|~|null|Null|NULL")) {

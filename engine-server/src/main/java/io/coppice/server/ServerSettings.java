@@ -50,6 +50,7 @@ record ServerSettings(
   static ServerSettings of(ServerConfig config, SSLContext context) {
     Supplier<SSLContext> tls = () -> forPort(config, context);
     HttpSettings http = http(config, tls);
+    UsersSection.read(config);
     long grace = http.grace().toSeconds();
     return new ServerSettings(
         http,
@@ -111,7 +112,7 @@ record ServerSettings(
     }
     return new HttpSettings(
         ports,
-        UsersSection.read(config),
+        Map.of(),
         config.count("max_connections", 4096),
         config.count("max_concurrent_queries", 200),
         config.number("max_request_size", 64L << 30, 1, Long.MAX_VALUE),

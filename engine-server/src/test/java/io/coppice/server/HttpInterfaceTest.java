@@ -338,7 +338,7 @@ class HttpInterfaceTest {
     }
     refused(
         ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
-        () -> start("users: {a: {password: b, networks: {ip: '::1'}}}"));
+        () -> start("users: {a: {password: b, allow_databases: {database: d}}}"));
     refused(ErrorCode.INVALID_CONFIG_PARAMETER, () -> start("users: {a: {profile: default}}"));
     for (String blank : List.of("{password: }", "{password: ~}", "{password: null}", "{}")) {
       refused(ErrorCode.INVALID_CONFIG_PARAMETER, () -> start("users: {a: " + blank + "}"));

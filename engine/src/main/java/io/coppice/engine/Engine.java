@@ -8,6 +8,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.object.ObjectDisk;
+import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
@@ -74,6 +75,7 @@ public final class Engine implements AutoCloseable {
   private final WaitingRows waiting;
   private final DdlQueue ddl;
   private final Backups backups;
+  private final AccessControl access;
   private final Reconfiguration reconfiguration;
   private final ScratchDirectories scratches;
 
@@ -118,6 +120,7 @@ public final class Engine implements AutoCloseable {
       waiting = new WaitingRows(resources, registry);
       reconfiguration = new Reconfiguration(resources, registry);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
+      access = EngineAccess.of(resources, registry);
       opened = true;
     } finally {
       if (!opened) {
@@ -263,6 +266,19 @@ public final class Engine implements AutoCloseable {
   /** Its SQL functions and dictionaries. Internal. */
   public EngineObjects objects() {
     return registry.objects();
+  }
+
+  /** The users, roles and grants. Internal. */
+  public AccessControl access() {
+    return access;
+  }
+
+  /**
+   * Keeps users, roles and grants below a path of ZooKeeper from now on, and no longer in the
+   * directory {@code access}. All engines with that path share them. Call it once, after opening.
+   */
+  public void replicateAccess(String path) {
+    EngineAccess.replicate(access, requireReplication("keep users in ZooKeeper"), path);
   }
 
   /** What refreshes a table; empty unless it is a materialized view with REFRESH. Internal. */

@@ -59,14 +59,18 @@ final class ViewDefinitions {
 
   /** Runs the query of a materialized view over new rows. */
   void run(
-      Query.Body whole, ViewQueries.NewRows rows, TableDefinition target, ViewQueries.Receiver to)
+      Storage view,
+      Query.Body whole,
+      ViewQueries.NewRows rows,
+      TableDefinition target,
+      ViewQueries.Receiver to)
       throws IOException {
     Query.Body query = whole;
     while (query instanceof Query.Union union) {
       query =
           union.operands().get(0); // only ClickHouse creates such a view, and runs no more of it
     }
-    queries().run(engine, query, rows, insertable(target.columns()), to);
+    queries().run(engine, view, query, rows, insertable(target.columns()), to);
   }
 
   /** Runs the query of a dictionary or a refreshable view. */

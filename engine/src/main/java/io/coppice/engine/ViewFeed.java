@@ -314,6 +314,7 @@ final class ViewFeed implements GatheredBlock.Observer {
     views.requireColumnsKept(
         branch.view.version(), branch.named, branch.view.target().definition());
     views.run(
+        branch.view.table(),
         branch.links().query(),
         new ViewQueries.NewRows(
             branch.named.name(),

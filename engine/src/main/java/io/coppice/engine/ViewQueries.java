@@ -72,4 +72,16 @@ public interface ViewQueries {
   void run(
       Engine engine, Query.Body query, NewRows rows, List<ColumnDefinition> target, Receiver to)
       throws IOException;
+
+  /** The same for a materialized view, with the rights that its SQL SECURITY gives it. */
+  default void run(
+      Engine engine,
+      Storage view,
+      Query.Body query,
+      NewRows rows,
+      List<ColumnDefinition> target,
+      Receiver to)
+      throws IOException {
+    run(engine, query, rows, target, to);
+  }
 }

@@ -1,6 +1,6 @@
 /*
  * ClickHouse's dialect, as far as Coppice speaks it: expressions, queries, and the statements
- * of a MergeTree database.
+ * of a MergeTree database. Those about users and grants are read by AccessParser.
  *
  * Keywords are not reserved: nearly every one of them may name a column or a function. Types are
  * recognised here only by their extent; io.coppice.language.parse.TypeParser reads what is inside.
@@ -433,7 +433,6 @@ describeStatement
 otherStatement
   : USE DATABASE? identifier                                                   # useDatabase
   | SET setting (',' setting)*                                                 # setSettings
-  | SET ID (ALL | DEFAULT | identifier) (',' identifier)*                       # setRole
   | SYSTEM SYNC ID (onCluster tableName | tableName onCluster?) (IF EXISTS)?
     (ID (FROM STRING (',' STRING)*)?)?                                         # syncReplica
   | SYSTEM (SYNC | RESTORE) DATABASE ID

@@ -865,21 +865,6 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.UseDatabaseContext use) {
       return new UseDatabase(TreeBuilder.name(use.identifier()));
     }
-    if (node instanceof ClickHouseParser.SetRoleContext role) {
-      if (!role.ID().getText().equalsIgnoreCase("ROLE")) {
-        throw SyntaxErrors.error(
-            role.getChild(2) instanceof TerminalNode word
-                ? word.getSymbol()
-                : role.identifier(0).getStart(),
-            "'='");
-      }
-      String name = role.getChild(role.getChildCount() - 1).getText();
-      if (role.getChildCount() > 3 || !name.matches("(?i)NONE|ALL|DEFAULT")) {
-        throw EngineException.of(
-            ErrorCode.UNKNOWN_ROLE, "there is no role %s; Coppice has users, and no roles", name);
-      }
-      return new SetSettings(Map.of());
-    }
     if (node instanceof ClickHouseParser.SetSettingsContext set) {
       return new SetSettings(expressions.settings(set.setting()));
     }

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.antlr.v4.runtime.CommonTokenStream;
 import org.antlr.v4.runtime.Token;
 
@@ -17,12 +16,7 @@ import org.antlr.v4.runtime.Token;
  * Stateless.
  */
 final class UnservedWords {
-  private static final Set<String> OBJECTS =
-      Set.of("USER", "ROLE", "QUOTA", "PROFILE", "POLICY", "WORKLOAD", "RESOURCE", "COLLECTION");
-
-  private static final Pattern ACCESS =
-      Pattern.compile(
-          "(CREATE |CURRENT |ENABLED )?(ROW |SETTINGS )?(GRANTS|ACCESS|PRIVILEGES|USERS?|ROLES?|QUOTAS?|PROFILES?|POLICY|POLICIES) ");
+  private static final Set<String> OBJECTS = Set.of("POLICY", "WORKLOAD", "RESOURCE", "COLLECTION");
 
   private final List<Token> tokens;
 
@@ -82,12 +76,6 @@ final class UnservedWords {
         return given(i == 0 && (next.isEmpty() || next.equals("TRANSACTION")), "a transaction");
       case "COMMIT", "ROLLBACK":
         return given(i == 0, "a transaction");
-      case "GRANT", "REVOKE":
-        return given(i == 0, word(i));
-      case "SHOW":
-        return given(
-            i == 0 && ACCESS.matcher(next + " " + word(2) + " " + word(3)).lookingAt(),
-            "showing users, roles or grants");
       default:
         return object(i);
     }

@@ -375,6 +375,11 @@ public record CreateTable(
       public View unpopulated() {
         return new View(body, materialized, to, innerUuid, false, security, refresh);
       }
+
+      /** The same with other clauses DEFINER and SQL SECURITY. */
+      public View withSecurity(String clauses) {
+        return new View(body, materialized, to, innerUuid, populate, clauses, refresh);
+      }
     }
   }
 

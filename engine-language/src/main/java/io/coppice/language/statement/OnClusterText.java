@@ -28,6 +28,9 @@ final class OnClusterText {
                 ? StatementText.name(on.cluster())
                 : StatementText.quoted(on.cluster()));
     Statement statement = on.statement();
+    if (statement instanceof AccessStatement access) {
+      return access.text(clause);
+    }
     if (statement instanceof Backup backup) {
       return backup.text(clause);
     }

@@ -3,7 +3,7 @@ package io.coppice.language.statement;
 import io.coppice.language.expression.Literal;
 import java.util.Map;
 
-/** {@code SET name = value, …}: for the session. {@code SET ROLE NONE} sets nothing. */
+/** {@code SET name = value, …}: for the session. */
 public record SetSettings(Map<String, Literal> settings) implements Statement {
   public SetSettings {
     settings = StatementText.ordered(settings);
@@ -11,6 +11,6 @@ public record SetSettings(Map<String, Literal> settings) implements Statement {
 
   @Override
   public String text() {
-    return settings.isEmpty() ? "SET ROLE NONE" : StatementText.settings("SET ", settings);
+    return settings.isEmpty() ? "SET ROLE DEFAULT" : StatementText.settings("SET ", settings);
   }
 }

@@ -8,7 +8,8 @@ import java.util.Optional;
  * <p>{@link #text()} is ClickHouse's canonical text, that of its {@code formatQuery}.
  */
 public sealed interface Statement
-    permits Alter,
+    permits AccessStatement,
+        Alter,
         AttachTable,
         Backup,
         BackupTable,

@@ -25,6 +25,11 @@ public interface Relation {
     return Optional.empty();
   }
 
+  /** Whether the setting {@code final} makes it {@link #merged}. */
+  default boolean isFinalBySetting() {
+    return false;
+  }
+
   /**
    * The same rows as they will be when all of them are merged.
    *

@@ -74,6 +74,9 @@ public interface Source extends Relation, AutoCloseable {
     return Optional.empty();
   }
 
+  /** Refuses columns, and those of a condition, that the user may not read. */
+  default void requireReadable(List<String> columns, Optional<Expression> filter) {}
+
   /** Refuses a finished plan that reads this source, if the settings insist on a projection. */
   default void requireProjection(PlanNode plan) {}
 

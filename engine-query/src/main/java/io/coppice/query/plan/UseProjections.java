@@ -22,6 +22,7 @@ final class UseProjections implements Rule {
   static Rule required(PlanNode plan) {
     return node -> {
       if (node instanceof PlanNode.Read read) {
+        read.source().requireReadable(read.names(), read.condition());
         read.source().requireProjection(plan);
       }
       return node;

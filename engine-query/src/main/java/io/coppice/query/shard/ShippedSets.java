@@ -67,6 +67,9 @@ public final class ShippedSets implements AutoCloseable {
     /** The distinct rows of a query; the caller closes them. */
     Rows run(Query.Body query) throws IOException;
 
+    /** Refuses a query that the shards would run with more rights than its user has. */
+    default void requireShippable(Query.Body query) {}
+
     /** The same with repeated rows, where {@link #run} leaves them out. */
     default Rows runWhole(Query.Body query) throws IOException {
       return run(query);
@@ -99,17 +102,16 @@ public final class ShippedSets implements AutoCloseable {
   public Join.Table prepare(Join.Table join, List<String> columns) {
     needsThisServer = join.global() || settings.get(ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN);
     Select.Source source = needsThisServer ? join.source() : qualified(join.source(), Set.of());
-    if (!needsThisServer) {
-      return join.withSource(source);
-    }
     List<Expression> items =
         columns.isEmpty()
             ? List.of(Literal.IntegerLiteral.of(1))
             : columns.stream().<Expression>map(Identifier::of).toList();
-    String name =
-        table(
-            Trees.select(items, join.source(), join.finalRead(), join.sample()),
-            Optional.of(columns));
+    Select read = Trees.select(items, join.source(), join.finalRead(), join.sample());
+    if (!needsThisServer) {
+      environment.requireShippable(read);
+      return join.withSource(source);
+    }
+    String name = table(read, Optional.of(columns));
     return new Join.Table(
         join.kind(),
         join.strictness(),
@@ -130,6 +132,9 @@ public final class ShippedSets implements AutoCloseable {
     needsThisServer =
         call.name().startsWith("global") || settings.get(ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN);
     Query.Body qualified = needsThisServer ? body : qualified(body, Set.of());
+    if (!needsThisServer) {
+      environment.requireShippable(body);
+    }
     Expression set =
         needsThisServer
             ? Identifier.of(names.computeIfAbsent(body, one -> table(one, Optional.empty())))

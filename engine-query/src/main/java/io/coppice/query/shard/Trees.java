@@ -211,7 +211,18 @@ public final class Trees {
 
   /** The same SELECT with another WHERE. */
   public static Select withWhere(Select select, Optional<Expression> where) {
-    return with(select, select.with(), select.from(), true, select.joins(), where);
+    return withConditions(select, select.prewhere(), where);
+  }
+
+  /** The same SELECT with another PREWHERE and WHERE. */
+  public static Select withConditions(
+      Select select, Optional<Expression> prewhere, Optional<Expression> where) {
+    return with(select, select.with(), select.from(), true, select.joins(), prewhere, where);
+  }
+
+  /** A SELECT of some expressions from a table, and nothing else. */
+  public static Select of(List<Expression> items, TableName table) {
+    return select(items, new Select.Source.Table(table, Optional.empty()), false, Optional.empty());
   }
 
   /** A SELECT without FROM, FINAL and SAMPLE, for a source that the planner is handed. */
@@ -225,7 +236,7 @@ public final class Trees {
       Optional<Select.Source> from,
       boolean modifiers,
       List<Join> joins) {
-    return with(select, with, from, modifiers, joins, select.where());
+    return with(select, with, from, modifiers, joins, select.prewhere(), select.where());
   }
 
   private static Select with(
@@ -234,6 +245,7 @@ public final class Trees {
       Optional<Select.Source> from,
       boolean modifiers,
       List<Join> joins,
+      Optional<Expression> prewhere,
       Optional<Expression> where) {
     return new Select(
         with,
@@ -242,7 +254,7 @@ public final class Trees {
         from,
         select.finalRead() && modifiers,
         select.sample().filter(sample -> modifiers),
-        select.prewhere(),
+        prewhere,
         where,
         select.groupBy(),
         select.groupByAll(),

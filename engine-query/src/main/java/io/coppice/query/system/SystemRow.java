@@ -1,6 +1,7 @@
 package io.coppice.query.system;
 
 import io.coppice.language.text.Identifiers;
+import io.coppice.language.text.Quoted;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -10,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -79,6 +81,18 @@ public final class SystemRow {
   /** The field as TSV has it; {@code \N} where nothing was set. */
   public String field(String column) {
     return fields.getOrDefault(column, "\\N");
+  }
+
+  /** The value of a column of strings. */
+  String text(String column) {
+    String field = fields.getOrDefault(column, "");
+    return field.contains("\\") ? Quoted.value("'" + field.replace("'", "''") + "'") : field;
+  }
+
+  /** Forgets the values of all other columns. */
+  SystemRow only(Predicate<String> kept) {
+    fields.keySet().removeIf(kept.negate());
+    return this;
   }
 
   private static String escaped(String text) {

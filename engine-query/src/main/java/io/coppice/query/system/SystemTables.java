@@ -4,6 +4,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
+import io.coppice.engine.access.Login;
+import io.coppice.engine.access.Permissions;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.query.status.ServerStatus;
@@ -52,9 +54,21 @@ public final class SystemTables {
       Optional<ServerState> server,
       Map<String, String> settings,
       Function<String, Optional<Set<String>>> only,
-      Predicate<String> wanted) {
+      Predicate<String> wanted,
+      Optional<Login> login,
+      Permissions access) {
     public Asked {
       settings = Map.copyOf(settings);
+    }
+
+    /** A question with all rights. */
+    public Asked(
+        Engine engine,
+        Optional<ServerState> server,
+        Map<String, String> settings,
+        Function<String, Optional<Set<String>>> only,
+        Predicate<String> wanted) {
+      this(engine, server, settings, only, wanted, Optional.empty(), Permissions.ALL);
     }
 
     /** A question about all columns. */
@@ -68,7 +82,8 @@ public final class SystemTables {
 
     /** The same about some columns: the others may be left out, or be wrong. */
     public Asked withColumns(Collection<String> columns) {
-      return new Asked(engine, server, settings, only, Set.copyOf(columns)::contains);
+      return new Asked(
+          engine, server, settings, only, Set.copyOf(columns)::contains, login, access);
     }
 
     /** The tables that the column {@code table} may name: rows of others need not be made. */
@@ -91,9 +106,9 @@ public final class SystemTables {
       columns = List.copyOf(columns);
     }
 
-    /** The rows of this moment. */
+    /** The rows of this moment that the asking user may see. */
     public List<SystemRow> rows(Asked asked) throws IOException {
-      return source.rows(asked);
+      return SystemAccess.rows(this, asked);
     }
   }
 
@@ -141,6 +156,7 @@ public final class SystemTables {
     StaticTables.addTo(sources);
     SettingTables.addTo(sources);
     ObjectTables.addTo(sources);
+    AccessTables.addTo(sources);
     ServerState.addTo(sources);
     DistributedTables.addTo(sources);
     sources.put("distributed_ddl_queue", DdlQueueTable::rows);

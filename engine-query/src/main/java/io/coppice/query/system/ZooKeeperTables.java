@@ -172,12 +172,13 @@ final class ZooKeeperTables {
   private static String withoutPasswords(String value) {
     Matcher entry = DDL_ENTRY.matcher(value);
     if (!entry.lookingAt()) {
-      return value;
+      return value.startsWith("ATTACH USER ") ? Secrets.mask(value) : value;
     }
     String line = entry.group(1);
     String quoted = "'" + line + "'";
     String query = Quoted.end(quoted, 0) == quoted.length() ? Quoted.value(quoted) : line;
-    String masked = Secrets.maskDefinition(query);
+    String masked =
+        query.matches("(?s)\\w+ USER .*") ? Secrets.mask(query) : Secrets.maskDefinition(query);
     if (masked.equals(query)) {
       return value;
     }

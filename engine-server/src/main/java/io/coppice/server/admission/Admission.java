@@ -2,9 +2,20 @@ package io.coppice.server.admission;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Engine;
+import io.coppice.engine.access.AccessControl;
+import io.coppice.engine.access.AccessState;
+import io.coppice.engine.access.Entity;
+import io.coppice.engine.access.Login;
+import io.coppice.engine.access.Logins;
+import io.coppice.engine.access.UserAccess;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.HostPattern;
+import io.coppice.language.access.ProfileElement;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingType;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.RegisteredSetting;
@@ -16,9 +27,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,7 +42,6 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
 /** Who may run statements on a server, with which settings, and how many at once. Thread-safe. */
 public final class Admission {
   private static final System.Logger LOG = System.getLogger(Admission.class.getName());
-  private static final int MOST_LOGGED_CHARS = 100;
   private static final int MOST_ID_CHARS = 500;
 
   /** Parameters of HTTP requests, also found in profiles, that are no settings of statements. */
@@ -42,6 +54,7 @@ public final class Admission {
           "password",
           "query_id",
           "quota_key",
+          "role",
           "session_id",
           "session_timeout",
           "session_check",
@@ -60,14 +73,39 @@ public final class Admission {
   private final Engine engine;
   private final ServerState server;
   private final QuerySlots slots;
-  private volatile Map<String, Known> users = Map.of();
+  private final Session anonymous;
 
-  /** A user, and what the user's sessions begin as; that is only copied. */
-  private record Known(Account user, Session fresh) {}
+  /** Users with all rights, and what their sessions begin as; that is only copied. */
+  private final Map<String, Map.Entry<Account, Session>> given = new HashMap<>();
+
+  /** One of the engine's users, from the configuration or from SQL, who has logged in. */
+  private record LoggedIn(UserAccess access, Login login, TimeSource time) implements Account {
+    @Override
+    public String name() {
+      return access.name();
+    }
+
+    @Override
+    public boolean local() {
+      return access.user().hosts().equals(List.of(HostPattern.LOCAL));
+    }
+
+    @Override
+    public Map<String, String> settings() {
+      return texts(access.settings());
+    }
+
+    @Override
+    public boolean admits(String password, InetAddress from) {
+      return Logins.refusal(access.user(), password, from, Instant.ofEpochMilli(time.wallMillis()))
+          .isEmpty();
+    }
+  }
 
   /**
    * Borrows the engine.
    *
+   * @param accounts users with all rights, beside those of the engine
    * @throws EngineException when a user has a setting that does not exist or is refused
    */
   public Admission(
@@ -75,46 +113,55 @@ public final class Admission {
     this.engine = engine;
     this.server = server;
     this.slots = new QuerySlots(mostQueries);
-    prepareUsers(accounts).run();
+    this.anonymous = new Session(engine);
+    for (Account user : accounts) {
+      given.put(user.name(), Map.entry(user, with(engine, "user " + user.name(), user.settings())));
+    }
   }
 
-  /**
-   * Checks other configured users, and changes nothing yet.
-   *
-   * @return the step that replaces the configured users at once; it cannot fail
-   * @throws EngineException when a user has a setting that does not exist or is refused
-   */
-  public Runnable prepareUsers(Collection<? extends Account> accounts) {
-    Map<String, Known> next = new HashMap<>();
-    for (Account user : accounts) {
-      Session session = new Session(engine);
-      try {
-        configure(session, supported(user));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      next.put(user.name(), new Known(user, session));
+  /** Refuses a setting that does not exist or is refused, in the profiles that users have. */
+  public static void checkSettings(Engine engine, List<Entity> configured) {
+    AccessState state = AccessState.of(configured);
+    for (Entity user : state.all(EntityKind.USER)) {
+      with(
+          engine,
+          user.described(),
+          texts(state.access(user.id(), Optional.empty()).orElseThrow().settings()));
     }
-    return () -> users = next;
+  }
+
+  private static Map<String, String> texts(List<ProfileElement.Setting> settings) {
+    Map<String, String> texts = new HashMap<>();
+    settings.forEach(
+        one -> one.value().ifPresent(value -> texts.put(one.name(), SettingType.text(value))));
+    return texts;
+  }
+
+  private static Session with(Engine engine, String user, Map<String, String> settings) {
+    Session session = new Session(engine);
+    try {
+      configure(session, supported(user, settings));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return session;
   }
 
   /** A user's settings without those that are refused but may stand in a profile. */
-  private static Map<String, String> supported(Account user) {
-    Map<String, String> supported = new HashMap<>(user.settings());
-    user.settings()
-        .forEach(
-            (name, text) -> {
-              RegisteredSetting setting = SettingsRegistry.ofQueries().get(name);
-              if (setting != null
-                  && setting.toleratedInProfile()
-                  && setting.refuses(Session.settingValue(name, text))) {
-                supported.remove(name);
-                LOG.log(
-                    Level.WARNING,
-                    "the setting %s of user %s is not honoured. %s"
-                        .formatted(name, user.name(), setting.reason()));
-              }
-            });
+  private static Map<String, String> supported(String user, Map<String, String> settings) {
+    Map<String, String> supported = new HashMap<>(settings);
+    settings.forEach(
+        (name, text) -> {
+          RegisteredSetting setting = SettingsRegistry.ofQueries().get(name);
+          if (setting != null
+              && setting.toleratedInProfile()
+              && setting.refuses(Session.settingValue(name, text))) {
+            supported.remove(name);
+            LOG.log(
+                Level.WARNING,
+                "the setting %s of %s is not honoured. %s".formatted(name, user, setting.reason()));
+          }
+        });
     return supported;
   }
 
@@ -132,35 +179,32 @@ public final class Admission {
    * @throws EngineException AUTHENTICATION_FAILED
    */
   public Account login(String name, String password, InetAddress from) {
-    Account known = Optional.ofNullable(users.get(name)).map(Known::user).orElse(null);
-    if (known != null && known.admits(password, from)) {
-      return known;
+    if (!given.containsKey(name)) {
+      Login login = engine.access().login(name, password, from);
+      return new LoggedIn(engine.access().of(login), login, engine.config().time());
     }
-    String shown = name.substring(0, Math.min(name.length(), MOST_LOGGED_CHARS));
-    LOG.log(
-        Level.WARNING,
-        "failed login of user '%s' from %s: %s"
-            .formatted(
-                shown.replaceAll("\\p{C}", "?"),
-                from.getHostAddress(),
-                known == null
-                    ? "no such user"
-                    : known.local() && !from.isLoopbackAddress()
-                        ? "not allowed from this address"
-                        : "wrong password"));
-    throw EngineException.of(
-        ErrorCode.AUTHENTICATION_FAILED,
-        "%s: no such user, a wrong password, or not allowed from this address",
-        name);
+    Account known = given.get(name).getKey();
+    if (!known.admits(password, from)) {
+      throw AccessControl.failed(
+          name,
+          from,
+          known.local() && !from.isLoopbackAddress()
+              ? "not allowed from this address"
+              : "wrong password");
+    }
+    return known;
   }
 
   /** A new session with a user's settings. */
   public Session session(Account user) {
-    Known known = users.get(user.name());
-    if (known == null) {
-      throw EngineException.of(ErrorCode.AUTHENTICATION_FAILED, "%s: no such user", user.name());
-    }
-    return known.fresh().copy();
+    return user instanceof LoggedIn own
+        ? anonymous.copyFor(own.login())
+        : given.get(user.name()).getValue().copy();
+  }
+
+  /** What tells a user from an earlier one of the same name. */
+  public static String identity(Account user) {
+    return user instanceof LoggedIn own ? own.login().user().toString() : user.name();
   }
 
   /** A slot for one statement; TOO_MANY_SIMULTANEOUS_QUERIES when there is none. Never waits. */

@@ -2,11 +2,14 @@ package io.coppice.server.http;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.access.Members;
+import io.coppice.language.access.Ref;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingType;
+import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.text.DataFormat;
@@ -21,6 +24,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashMap;
@@ -41,6 +45,7 @@ final class Asked {
   private final Request request;
   private final Map<String, String> parameters = new LinkedHashMap<>();
   private final Map<String, InputTable> tables = new LinkedHashMap<>();
+  private final List<Ref> roles = new ArrayList<>();
   private final Account user;
   private final InetAddress from;
 
@@ -57,6 +62,9 @@ final class Asked {
         String[] halves = pair.split("=", 2);
         if (!pair.isEmpty()) {
           parameters.put(decoded(halves[0]), halves.length > 1 ? decoded(halves[1]) : "");
+        }
+        if (pair.startsWith("role=")) { // it may be repeated
+          roles.add(new Ref.Named(decoded(halves[1])));
         }
       }
       basic =
@@ -80,6 +88,13 @@ final class Asked {
     from =
         ((InetSocketAddress) request.getConnectionMetaData().getRemoteSocketAddress()).getAddress();
     user = admission.login(name, password, from);
+  }
+
+  /** Whether a request names a user. */
+  static boolean namesUser(Request request) {
+    return request.getHeaders().contains("Authorization")
+        || request.getHeaders().contains("X-ClickHouse-User")
+        || Objects.toString(request.getHttpURI().getQuery(), "").matches("(.*&)?user=.*");
   }
 
   /** Bytes that are not UTF-8 stay what they are. */
@@ -226,8 +241,12 @@ final class Asked {
     return values;
   }
 
-  /** Gives a session the settings of the URL, and the external tables. */
+  /** Gives a session the roles and settings of the URL, and the external tables. */
   void configure(Session session) throws IOException {
+    either("quota_key", "X-ClickHouse-Quota").ifPresent(session::quotaKey);
+    if (!roles.isEmpty()) {
+      session.execute(new AccessStatement.SetRole(Optional.of(Members.of(roles)))).close();
+    }
     Admission.configure(session, parameters);
     tables.forEach(session::input);
   }

@@ -15,6 +15,7 @@ import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /** What monitors ask a server without being a user. Asks no coordinator. Stateless. */
@@ -25,7 +26,7 @@ final class Health {
   private Health() {}
 
   /** A line for each replica that is read-only or far behind; empty if there is none. */
-  static String complaints(Engine engine) {
+  static String complaints(Engine engine, Predicate<TableName> named) {
     StringBuilder out = new StringBuilder();
     for (Table table : engine.tables()) {
       table
@@ -34,7 +35,7 @@ final class Health {
               replica -> {
                 long delay = replica.delaySeconds();
                 if (replica.readOnly() || delay >= MOST_DELAY_SECONDS) {
-                  out.append(table.name().text())
+                  out.append(named.test(table.name()) ? table.name().text() : "A replica")
                       .append(
                           replica.readOnly()
                               ? ":\tis readonly.\n"
@@ -46,7 +47,7 @@ final class Health {
   }
 
   /** system.events and system.metrics in the text format of Prometheus, with ClickHouse's names. */
-  static String metrics(Engine engine, int running) throws IOException {
+  static String metrics(Engine engine, int running, Predicate<TableName> named) throws IOException {
     StringBuilder out = new StringBuilder();
     Session session = new Session(engine);
     add(
@@ -103,12 +104,13 @@ final class Health {
                     add("ClickHouseAsyncMetrics_DiskTotal_" + other.name(), bytes, "gauge", out));
       }
     }
-    byTable(engine, out);
+    byTable(engine, named, out);
     return out.toString();
   }
 
-  private static void byTable(Engine engine, StringBuilder out) {
-    List<TableFigures> all = TableFigures.of(engine);
+  private static void byTable(Engine engine, Predicate<TableName> named, StringBuilder out) {
+    List<TableFigures> all =
+        TableFigures.of(engine).stream().filter(t -> named.test(t.table().name())).toList();
     List<TableFigures> replicas =
         all.stream().filter(t -> t.table().replica().isPresent()).toList();
     Function<TableFigures, TableName> name = figures -> figures.table().name();
@@ -119,7 +121,8 @@ final class Health {
     labelled("replica_read_only", replicas, name, figures -> figures.readOnly() ? 1 : 0, out);
     labelled("replica_delay_seconds", replicas, name, TableFigures::delaySeconds, out);
     labelled("replica_queue_size", replicas, name, TableFigures::queueSize, out);
-    List<DistributedTable> spools = engine.distribution().tables();
+    List<DistributedTable> spools =
+        engine.distribution().tables().stream().filter(t -> named.test(t.name())).toList();
     labelled("spool_files", spools, DistributedTable::name, sum(q -> q.pending().files()), out);
     labelled("spool_bytes", spools, DistributedTable::name, sum(q -> q.pending().sizeBytes()), out);
     labelled(

@@ -3,6 +3,7 @@ package io.coppice.server.http;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
 import io.coppice.server.admission.Admission;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -137,10 +139,10 @@ public final class HttpInterface implements AutoCloseable {
             say(
                 response,
                 HttpStatus.OK_200,
-                Health.metrics(engine, server.processes().running().size()),
+                Health.metrics(engine, server.processes().running().size(), monitored(request)),
                 callback);
         case "/replicas_status" -> {
-          String complaints = Health.complaints(engine);
+          String complaints = Health.complaints(engine, monitored(request));
           say(
               response,
               complaints.isEmpty() ? HttpStatus.OK_200 : HttpStatus.SERVICE_UNAVAILABLE_503,
@@ -176,11 +178,28 @@ public final class HttpInterface implements AutoCloseable {
     response.write(true, ByteBuffer.wrap(body.get().bytes()), callback);
   }
 
-  /** Every user may read all system tables, so a login is all that this data needs. */
+  /**
+   * The tables that a monitor is told of. Once users are restricted, that takes a login and the
+   * right to read {@code system.parts}.
+   */
+  private Predicate<TableName> monitored(Request request) {
+    if (!engine.access().inUse()) {
+      return table -> true;
+    }
+    return Asked.namesUser(request)
+        ? Pages.listed(
+            engine, admission.session(new Asked(request, admission).user()).permissions())
+        : table -> false;
+  }
+
   private Pages.Body data(String path, Request request) throws IOException {
     Asked asked = new Asked(request, admission);
     try (QuerySlots.Slot place = admission.slot()) {
-      return Pages.data(path, engine, name -> asked.parameter(name).orElse("default"));
+      return Pages.data(
+          path,
+          engine,
+          admission.session(asked.user()).permissions(),
+          name -> asked.parameter(name).orElse("default"));
     }
   }
 
@@ -255,7 +274,7 @@ public final class HttpInterface implements AutoCloseable {
 
   private static int status(ErrorCode code) {
     return switch (code) {
-      case AUTHENTICATION_FAILED, DATABASE_ACCESS_DENIED -> HttpStatus.FORBIDDEN_403;
+      case AUTHENTICATION_FAILED, DATABASE_ACCESS_DENIED, ACCESS_DENIED -> HttpStatus.FORBIDDEN_403;
       case UNKNOWN_TABLE,
           UNKNOWN_DATABASE,
           UNKNOWN_FUNCTION,

@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * Who may ask, where, and how much.
  *
- * @param users by name
+ * @param users by name; they have all rights, and stand beside the users of the engine
  * @param mostRequestBytes of a body, once it is decompressed
  * @param idle how long a connection is kept between requests
  * @param grace how long statements may go on when the server is closed

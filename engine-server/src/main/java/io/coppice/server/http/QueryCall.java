@@ -7,7 +7,6 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Query;
-import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.parts.text.BatchWriter;
@@ -129,7 +128,7 @@ final class QueryCall {
     Heap.beginStatement();
     asked.configure(session);
     Optional<String> database = asked.either("database", "X-ClickHouse-Database");
-    if (database.isPresent()) {
+    if (database.isPresent() && !database.get().equals(session.database())) {
       session.execute(new UseDatabase(database.get())).close();
     }
     FileCompression encoding =
@@ -170,8 +169,7 @@ final class QueryCall {
       if (statement instanceof Query) {
         hangUp = asked.hangUp();
       }
-      Session in =
-          statement instanceof SetSettings || statement instanceof UseDatabase ? lasting : session;
+      Session in = Session.changesSession(statement) ? lasting : session;
       try (QueryResult result =
           text.item().data().isPresent()
               ? in.execute(text.item(), text.data())

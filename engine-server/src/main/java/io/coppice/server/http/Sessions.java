@@ -59,7 +59,7 @@ final class Sessions {
           LONGEST_SECONDS);
     }
     endExpired();
-    List<String> key = List.of(asked.user().name(), User.hash(id.get()));
+    List<String> key = List.of(Admission.identity(asked.user()), User.hash(id.get()));
     Kept known = kept.get(key);
     if (known == null && (asked.flag("session_check") || kept.size() == MOST)) {
       throw EngineException.of(

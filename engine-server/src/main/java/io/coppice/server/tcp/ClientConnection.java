@@ -22,6 +22,7 @@ import io.coppice.protocol.TableStatus;
 import io.coppice.protocol.Timeouts;
 import io.coppice.query.Session;
 import io.coppice.query.shard.TableStatuses;
+import io.coppice.query.system.AccessPaths;
 import io.coppice.server.admission.Account;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.listen.Port;
@@ -168,7 +169,8 @@ final class ClientConnection implements AutoCloseable {
     Account user =
         admission.login(hello.user().isEmpty() ? "default" : hello.user(), hello.password(), from);
     Session session = admission.session(user);
-    if (!hello.database().isEmpty()) {
+    // Drivers send the name default unasked, also for a user who has no grant there.
+    if (!hello.database().isEmpty() && !hello.database().equals(session.database())) {
       session.execute(new UseDatabase(hello.database())).close();
     }
     String zone =
@@ -177,7 +179,7 @@ final class ClientConnection implements AutoCloseable {
             .filter(id -> !id.isEmpty())
             .orElse("UTC");
     connection.send(ServerHello.ofCoppice(hello.revision(), zone, "coppice").packet());
-    hello.readAddendum(connection.reader());
+    session.quotaKey(hello.readQuotaKey(connection.reader()));
     loggedIn = true;
     return new Client(admission, connection, hello, user, from, session, allocator);
   }
@@ -224,7 +226,10 @@ final class ClientConnection implements AutoCloseable {
   private void tablesStatus(Client client) throws IOException {
     Map<TableName, TableStatus> found = new LinkedHashMap<>();
     for (TableName asked : TableStatus.readRequest(connection.reader())) {
-      TableStatuses.of(admission.engine(), asked.in(client.session().database()))
+      TableName name = asked.in(client.session().database());
+      TableStatuses.of(admission.engine(), name)
+          .filter(
+              any -> client.session().permissions().shows(AccessPaths.of(admission.engine(), name)))
           .ifPresent(status -> found.put(asked, status));
     }
     connection.send(TableStatus.response(found, client.revision()));

@@ -10,9 +10,7 @@ import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
-import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
-import io.coppice.language.statement.UseDatabase;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.FormatSettings;
@@ -213,7 +211,7 @@ final class NativeQuery implements AutoCloseable {
   }
 
   private QueryResult execute(Statement statement, Session own) throws IOException {
-    if (statement instanceof SetSettings || statement instanceof UseDatabase) {
+    if (Session.changesSession(statement)) {
       return client.session().execute(statement);
     }
     givesRows = statement instanceof Query;

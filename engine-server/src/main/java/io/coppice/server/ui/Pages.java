@@ -2,13 +2,19 @@ package io.coppice.server.ui;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.coppice.engine.Engine;
+import io.coppice.engine.access.Permissions;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.system.AccessPaths;
+import io.coppice.query.system.SystemAccess;
+import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** The routes below {@code /ui}: the page's files, and the data that needs a login. Stateless. */
 public final class Pages {
@@ -48,14 +54,40 @@ public final class Pages {
   /** The JSON of one of {@link #DATA}, given the request's parameters. */
   public static Body data(String path, Engine engine, UnaryOperator<String> parameters)
       throws IOException {
+    return data(path, engine, Permissions.ALL, parameters);
+  }
+
+  /**
+   * The tables whose parts a user sees, as in {@code system.parts}.
+   *
+   * @throws EngineException ACCESS_DENIED without SELECT on that
+   */
+  public static Predicate<TableName> listed(Engine engine, Permissions access) {
+    access.require("SELECT", SystemTables.DATABASE, "parts");
+    return table -> SystemAccess.seesParts(access, AccessPaths.of(engine, table));
+  }
+
+  /** The same for a user, who needs the grants on the system tables that have these data. */
+  public static Body data(
+      String path, Engine engine, Permissions access, UnaryOperator<String> parameters)
+      throws IOException {
     Object data =
         switch (path) {
-          case "/ui/status" -> ClusterReport.of(engine);
-          case "/ui/tables" -> TableReport.all(engine);
-          default ->
-              TableReport.of(
-                  engine.table(
-                      TableName.of(parameters.apply("database"), parameters.apply("table"))));
+          case "/ui/status" -> {
+            SystemAccess.require(access, "coppice_status");
+            yield ClusterReport.of(engine);
+          }
+          case "/ui/tables" -> TableReport.all(engine, listed(engine, access));
+          default -> {
+            TableName name = TableName.of(parameters.apply("database"), parameters.apply("table"));
+            Stream.of("merges", "mutations", "moves")
+                .forEach(table -> access.require("SELECT", SystemTables.DATABASE, table));
+            if (!listed(engine, access).test(name)) {
+              throw access.denied(
+                  "the parts of " + name.text() + " are shown to who may see all of it");
+            }
+            yield TableReport.of(engine.table(name));
+          }
         };
     return new Body("application/json", Json.MAPPER.writeValueAsBytes(data));
   }

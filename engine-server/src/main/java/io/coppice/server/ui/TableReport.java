@@ -6,6 +6,7 @@ import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Table;
 import io.coppice.engine.storage.MoveInfo;
 import io.coppice.engine.storage.Volume;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.query.status.TableFigures;
 import io.coppice.query.system.Secrets;
@@ -13,14 +14,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** What the page shows of this server's tables. It is read from memory. Stateless. */
 final class TableReport {
   private TableReport() {}
 
-  static List<Map<String, Object>> all(Engine engine) {
+  static List<Map<String, Object>> all(Engine engine, Predicate<TableName> listed) {
     return TableFigures.of(engine).stream()
+        .filter(figures -> listed.test(figures.table().name()))
         .map(
             figures ->
                 Map.<String, Object>of(

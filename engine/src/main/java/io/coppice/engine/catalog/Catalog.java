@@ -276,10 +276,18 @@ public final class Catalog {
 
   /** Writes a file that describes no table, or deletes it if there is no text. */
   public void changeFile(String path, Optional<String> text) throws IOException {
-    apply(
-        List.of(
-            text.map(content -> Journal.Change.write(path, content))
-                .orElseGet(() -> Journal.Change.delete(path))));
+    changeFiles(Map.of(path, text));
+  }
+
+  /** As {@link #changeFile} for several files, all or none. */
+  public void changeFiles(Map<String, Optional<String>> texts) throws IOException {
+    List<Journal.Change> changes = new ArrayList<>();
+    texts.forEach(
+        (path, text) ->
+            changes.add(
+                text.map(content -> Journal.Change.write(path, content))
+                    .orElseGet(() -> Journal.Change.delete(path))));
+    apply(changes);
   }
 
   /** Takes the drop of tables back, whose data {@link #finishDrop} has not deleted. */

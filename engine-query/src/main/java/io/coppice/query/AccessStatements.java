@@ -1,0 +1,293 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Storage;
+import io.coppice.engine.access.AccessControl;
+import io.coppice.engine.access.AccessState;
+import io.coppice.engine.access.Entity;
+import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserAccess;
+import io.coppice.language.access.Clause;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.EntityName;
+import io.coppice.language.access.Members;
+import io.coppice.language.access.Privilege;
+import io.coppice.language.access.ProfileElement;
+import io.coppice.language.access.Ref;
+import io.coppice.language.access.Right;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.AccessStatement;
+import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Statement;
+import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.system.AccessTables;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** The statements about users, roles, grants, row policies, settings profiles and quotas. */
+final class AccessStatements {
+  private static final List<EntityKind> GRANTEES = List.of(EntityKind.USER, EntityKind.ROLE);
+
+  private final Context context;
+  private final AccessControl control;
+  private final Permissions access;
+
+  AccessStatements(Context context) {
+    this.context = context;
+    this.control = context.engine().access();
+    this.access = context.access();
+  }
+
+  /**
+   * A statement that means the same on every server: its names are written out, and its passwords
+   * are hashed. Where all servers share their users, ON CLUSTER is left out.
+   */
+  Statement prepared(Statement statement) {
+    if (statement instanceof OnCluster on && on.statement() instanceof AccessStatement inner) {
+      if (control.replicated()) {
+        context.engine().distribution().cluster(on.cluster());
+        return prepared(inner);
+      }
+      if (inner instanceof AccessStatement.Grant grant && grant.current()) {
+        throw new EngineException(
+            ErrorCode.NOT_IMPLEMENTED, "GRANT CURRENT GRANTS takes no ON CLUSTER");
+      }
+      return new OnCluster(on.cluster(), prepared(inner));
+    }
+    if (statement instanceof AccessStatement.Define define) {
+      if (define.mode() == AccessStatement.Mode.ATTACH) {
+        throw new EngineException(
+            ErrorCode.SYNTAX_ERROR, "ATTACH is the form in which access is stored; use CREATE");
+      }
+      List<Clause> clauses =
+          define.clauses().stream()
+              .map(clause -> checked(clause).map((ref, kinds) -> Optional.of(named(ref))))
+              .toList();
+      return control.hashed(
+          new AccessStatement.Define(define.mode(), define.kind(), names(define.names()), clauses));
+    }
+    if (statement instanceof AccessStatement.Remove remove) {
+      return new AccessStatement.Remove(remove.kind(), names(remove.names()), remove.ifExists());
+    }
+    return statement instanceof AccessStatement.Grant grant
+        ? grant.with(
+            grant.rights().stream().map(right -> right.in(context.database())).toList(),
+            grant.roles(),
+            named(grant.to()))
+        : statement;
+  }
+
+  private UserAccess user() {
+    return access
+        .user()
+        .orElseThrow(
+            () ->
+                new EngineException(
+                    ErrorCode.UNKNOWN_USER, "this session has no current user; name one"));
+  }
+
+  private Ref named(Ref ref) {
+    return ref instanceof Ref.CurrentUser ? new Ref.Named(user().name()) : ref;
+  }
+
+  private Members named(Members members) {
+    return members.map(ref -> Optional.of(named(ref)));
+  }
+
+  private List<EntityName> names(List<EntityName> names) {
+    return names.stream()
+        .map(
+            name ->
+                name.name().isEmpty() ? EntityName.of(user().name()) : name.in(context.database()))
+        .toList();
+  }
+
+  /** Nobody gives a setting a value that the own constraints forbid. */
+  private Clause checked(Clause clause) {
+    if (clause instanceof Clause.Settings settings && settings.edit() != Clause.Edit.DROP) {
+      for (ProfileElement element : settings.elements()) {
+        if (element instanceof ProfileElement.Setting setting) {
+          SettingConstraints.check(setting);
+          Stream.of(setting.value(), setting.min(), setting.max())
+              .flatMap(Optional::stream)
+              .forEach(value -> SettingConstraints.of(access).require(setting.name(), value));
+        }
+      }
+    }
+    return clause;
+  }
+
+  /** Carries out a CREATE, ALTER, DROP, GRANT or REVOKE. */
+  void change(AccessStatement statement) {
+    if (statement instanceof AccessStatement.Remove remove && remove.kind() == EntityKind.USER) {
+      requireNoViews(remove.names());
+    } else if (statement instanceof AccessStatement.Define define
+        && define.kind() == EntityKind.USER
+        && define.clauses().stream().anyMatch(Clause.RenameTo.class::isInstance)) {
+      requireNoViews(define.names());
+    }
+    control.change(statement, access.user());
+  }
+
+  /** A view names its definer, and the next user of that name would take the place. */
+  private void requireNoViews(List<EntityName> users) {
+    for (Storage table : context.engine().storages()) {
+      table
+          .create()
+          .view()
+          .flatMap(view -> ViewSecurity.of(view).definer())
+          .map(EntityName::of)
+          .filter(
+              name ->
+                  users.contains(name) && control.state().find(EntityKind.USER, name).isPresent())
+          .ifPresent(
+              name -> {
+                throw EngineException.of(
+                    ErrorCode.HAVE_DEPENDENT_OBJECTS,
+                    "user %s is the definer of view %s; drop or replace that first",
+                    name.text(),
+                    table.name().text());
+              });
+    }
+  }
+
+  /** The roles that SET ROLE chooses; empty for the default ones. */
+  Optional<Set<UUID>> chosen(AccessStatement.SetRole set) {
+    List<Entity> granted = access.user().map(UserAccess::grantedRoles).orElse(List.of());
+    return set.roles()
+        .map(
+            roles -> {
+              Set<UUID> ids = new HashSet<>();
+              for (Entity role : control.state().require(roles, List.of(EntityKind.ROLE))) {
+                if (granted.stream().anyMatch(own -> own.id().equals(role.id()))) {
+                  ids.add(role.id());
+                } else if (!roles.all()) {
+                  throw EngineException.of(
+                      ErrorCode.SET_NON_GRANTED_ROLE,
+                      "%s is not granted to this user",
+                      role.described());
+                }
+              }
+              return ids;
+            });
+  }
+
+  /** The rows of a SHOW, if it is one. */
+  Optional<Rows> rows(AccessStatement statement) throws IOException {
+    if (statement instanceof AccessStatement.ShowGrants show) {
+      return Optional.of(lines("GRANTS", grants(show)));
+    }
+    if (!(statement instanceof AccessStatement.ShowAccess show)) {
+      return Optional.empty();
+    }
+    AccessState state = control.state();
+    String title = show.text().substring("SHOW ".length()).lines().findFirst().orElseThrow();
+    return Optional.of(
+        switch (show.what()) {
+          case NAMES -> lines("name", listed(show, state).map(one -> nameIn(show, one)).toList());
+          case DEFINITIONS -> lines(title, listed(show, state).map(state::definition).toList());
+          case CURRENT_USER -> lines(title, List.of(state.definition(user().user())));
+          case CURRENT_ROLES -> system("current_roles ORDER BY role_name");
+          case ENABLED_ROLES -> system("enabled_roles ORDER BY role_name");
+          case CURRENT_QUOTA -> system("quota_usage ORDER BY quota_name, duration");
+          case PRIVILEGES -> system("privileges");
+          case ACCESS -> {
+            access.require("SHOW ACCESS");
+            yield lines(
+                title,
+                Stream.concat(
+                        Stream.of(EntityKind.values())
+                            .flatMap(kind -> state.all(kind).stream())
+                            .map(state::definition),
+                        GRANTEES.stream()
+                            .flatMap(kind -> state.all(kind).stream())
+                            .flatMap(one -> state.grants(one).stream()))
+                    .toList());
+          }
+        });
+  }
+
+  private static String nameIn(AccessStatement.ShowAccess show, Entity entity) {
+    return show.names().stream().anyMatch(name -> name.on().size() == 2)
+        ? entity.name().name()
+        : AccessState.fullName(entity.name());
+  }
+
+  private Stream<Entity> listed(AccessStatement.ShowAccess show, AccessState state) {
+    Privilege privilege = AccessTables.showing(show.kind());
+    access.requireAny(privilege, List.of());
+    List<Entity> shown =
+        state.all(show.kind()).stream()
+            .filter(one -> access.has(privilege, one.name().on()))
+            .toList();
+    if (show.names().isEmpty()) {
+      return shown.stream();
+    }
+    List<Entity> found = new ArrayList<>();
+    for (EntityName written : show.names()) {
+      EntityName name = written.in(context.database());
+      List<Entity> matching =
+          shown.stream()
+              .filter(one -> name.name().isEmpty() || name.name().equals(one.name().name()))
+              .filter(one -> Collections.indexOfSubList(one.name().on(), name.on()) == 0)
+              .toList();
+      if (matching.isEmpty()
+          && !name.name().isEmpty()
+          && show.what() == AccessStatement.Shown.DEFINITIONS) {
+        throw EngineException.of(
+            show.kind().unknown(), "there is no %s %s", show.kind().noun(), name.text());
+      }
+      found.addAll(matching);
+    }
+    return found.stream();
+  }
+
+  /** A user may see the own grants, and those of the own roles. */
+  private List<String> grants(AccessStatement.ShowGrants show) {
+    if (access.user().isEmpty() && show.of().listed().equals(List.of(Ref.CURRENT_USER))) {
+      return List.of("GRANT ALL ON *.* TO default WITH GRANT OPTION");
+    }
+    AccessState state = control.state();
+    List<String> lines = new ArrayList<>();
+    for (Entity grantee : state.require(named(show.of()), GRANTEES)) {
+      boolean own =
+          access.user().stream()
+              .flatMap(user -> Stream.concat(Stream.of(user.user()), user.enabledRoles().stream()))
+              .anyMatch(one -> one.id().equals(grantee.id()));
+      if (!own && !access.has(AccessTables.showing(grantee.kind()), List.of())) {
+        if (show.of().all()) {
+          continue;
+        }
+        throw access.denied(Right.of(AccessTables.showing(grantee.kind())));
+      }
+      lines.addAll(
+          state.grants(
+              show.merged()
+                  ? grantee.withGrants(
+                      state.access(grantee.id(), Optional.empty()).orElseThrow().rights(), Map.of())
+                  : grantee));
+    }
+    return lines;
+  }
+
+  private Rows lines(String title, List<String> lines) {
+    return FixedRows.texts(
+        List.of(title), lines.stream().map(List::of).toList(), context.allocator());
+  }
+
+  private Rows system(String table) throws IOException {
+    return QueryPlanner.of(context)
+        .plan(((Query) Parser.statement("SELECT * FROM system." + table)).body());
+  }
+}

@@ -1,0 +1,378 @@
+package io.coppice.query;
+
+import io.coppice.engine.EngineObjects;
+import io.coppice.engine.Replication;
+import io.coppice.engine.Storage;
+import io.coppice.engine.Table;
+import io.coppice.engine.access.Permissions;
+import io.coppice.language.access.Privilege;
+import io.coppice.language.access.Right;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateDatabase;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableKind;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.plan.Expressions;
+import io.coppice.query.shard.Trees;
+import io.coppice.query.system.SystemAccess;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** What CREATE and ALTER need, for {@link StatementRules}. */
+final class DefinitionRules {
+  /** The privilege of each command of ALTER. One without an entry is refused. */
+  private static final Map<Class<? extends Alter.Command>, Function<Alter.Command, Need>> COMMANDS =
+      new HashMap<>();
+
+  /**
+   * A privilege on a table, or on some of its columns.
+   *
+   * @param computes whether the command computes from the columns that it names, or renames one
+   */
+  private record Need(String privilege, List<String> columns, boolean computes) {
+    static Need of(String privilege, boolean computes, String... columns) {
+      return new Need("ALTER " + privilege, List.of(columns), computes);
+    }
+
+    static Need ofElement(String verb, Alter.Element element, String name) {
+      String own =
+          element == Alter.Element.CONSTRAINT
+                  || element == Alter.Element.STATISTICS && verb.equals("CLEAR")
+              ? "DROP"
+              : verb;
+      return element == Alter.Element.COLUMN
+          ? of(own + " COLUMN", false, name)
+          : of(own + " " + element, false);
+    }
+  }
+
+  static {
+    need(Alter.AddColumn.class, add -> Need.of("ADD COLUMN", true, add.column().name()));
+    need(
+        Alter.ModifyColumn.class, modify -> Need.of("MODIFY COLUMN", true, modify.column().name()));
+    need(Alter.RemoveProperty.class, remove -> Need.of("MODIFY COLUMN", false, remove.column()));
+    need(
+        Alter.ModifyColumnSetting.class,
+        modify -> Need.of("MODIFY COLUMN", false, modify.column()));
+    need(Alter.ResetColumnSetting.class, reset -> Need.of("MODIFY COLUMN", false, reset.column()));
+    need(Alter.RenameColumn.class, rename -> Need.of("RENAME COLUMN", true, rename.from()));
+    need(Alter.CommentColumn.class, comment -> Need.of("COMMENT COLUMN", false, comment.column()));
+    need(Alter.DropElement.class, drop -> Need.ofElement("DROP", drop.element(), drop.name()));
+    need(Alter.ClearElement.class, clear -> Need.ofElement("CLEAR", clear.element(), clear.name()));
+    need(
+        Alter.MaterializeElement.class,
+        fill -> Need.ofElement("MATERIALIZE", fill.element(), fill.name()));
+    need(
+        Alter.SetStatistics.class,
+        set -> Need.of(set.modify() ? "MODIFY STATISTICS" : "ADD STATISTICS", false));
+    need(
+        Alter.Update.class,
+        update ->
+            Need.of(
+                "UPDATE",
+                false,
+                update.assignments().stream()
+                    .map(CreateTable.Assignment::column)
+                    .toArray(String[]::new)));
+    need(Need.of("ADD INDEX", true), List.of(Alter.AddIndex.class));
+    need(Need.of("ADD CONSTRAINT", true), List.of(Alter.AddConstraint.class));
+    need(Need.of("ADD PROJECTION", true), List.of(Alter.AddProjection.class));
+    need(Need.of("ORDER BY", true), List.of(Alter.ModifyOrderBy.class));
+    need(
+        Need.of("SAMPLE BY", true),
+        List.of(Alter.ModifySampleBy.class, Alter.RemoveSampleBy.class));
+    need(Need.of("TTL", true), List.of(Alter.ModifyTtl.class, Alter.RemoveTtl.class));
+    need(Need.of("MATERIALIZE TTL", false), List.of(Alter.MaterializeTtl.class));
+    need(Need.of("SETTINGS", false), List.of(Alter.ModifySetting.class, Alter.ResetSetting.class));
+    need(Need.of("MODIFY COMMENT", false), List.of(Alter.ModifyComment.class));
+    need(Need.of("VIEW MODIFY QUERY", false), List.of(Alter.ModifyQuery.class));
+    need(Need.of("UPDATE", false), List.of(Alter.ApplyPatches.class));
+    need(
+        Need.of("DELETE", false),
+        List.of(
+            Alter.Delete.class,
+            Alter.ApplyDeletedMask.class,
+            Alter.DropPartition.class,
+            Alter.DetachPartition.class,
+            Alter.ForgetPartition.class,
+            Alter.MovePartitionToTable.class));
+    need(
+        new Need("INSERT", List.of(), false),
+        List.of(Alter.AttachPartition.class, Alter.ReplacePartition.class));
+    need(Need.of("MOVE PARTITION", false), List.of(Alter.MovePartitionToDisk.class));
+    need(
+        Need.of("FREEZE PARTITION", false),
+        List.of(Alter.FreezePartition.class, Alter.UnfreezePartition.class));
+    need(Need.of("DELETE", false), List.of(Alter.MovePartitionToShard.class));
+    need(Need.of("FETCH PARTITION", false), List.of(Alter.FetchPartition.class));
+  }
+
+  private final Context context;
+  private final Permissions access;
+  private final StoredQueries queries;
+  private final boolean elsewhere;
+
+  /** With {@code elsewhere}, other servers run the statement, with all rights. */
+  DefinitionRules(Context context, boolean elsewhere) {
+    this.context = context;
+    this.access = context.access();
+    this.queries = new StoredQueries(context);
+    this.elsewhere = elsewhere;
+  }
+
+  private static <C extends Alter.Command> void need(Class<C> type, Function<C, Need> need) {
+    COMMANDS.put(type, command -> need.apply(type.cast(command)));
+  }
+
+  private static void need(Need need, List<Class<? extends Alter.Command>> types) {
+    types.forEach(type -> COMMANDS.put(type, command -> need));
+  }
+
+  static boolean hasRule(Class<?> command) {
+    return COMMANDS.containsKey(command);
+  }
+
+  private List<String> path(TableName name) {
+    return ReadGuard.path(context, name);
+  }
+
+  private Optional<Storage> find(TableName name) {
+    return new ViewStatements(context).find(name);
+  }
+
+  /** CREATE or DROP of a kind. Who may do it to a table may do it to a view. */
+  void require(String verb, TableKind kind, TableName name) {
+    Privilege ofTable = Privilege.named(verb + " TABLE");
+    if (kind != TableKind.VIEW || !access.has(ofTable, path(name))) {
+      access.require(
+          kind == TableKind.TABLE ? ofTable : Privilege.named(verb + " " + kind), path(name));
+    }
+  }
+
+  private static TableKind kind(CreateTable create) {
+    return create.view().isPresent()
+        ? TableKind.VIEW
+        : create.dictionary().isPresent() ? TableKind.DICTIONARY : TableKind.TABLE;
+  }
+
+  void create(CreateDatabase create) {
+    access.require("CREATE DATABASE", create.database());
+    if (create.uuid().isPresent()) {
+      access.requireReadsAll("a database with a given UUID");
+    }
+    create
+        .engine()
+        .filter(engine -> !engine.arguments().isEmpty())
+        .ifPresent(engine -> requirePath(engine, TableName.of(create.database(), "")));
+  }
+
+  void create(CreateTemporaryTable create) {
+    if (!access.hasAny(Privilege.named("CREATE TABLE"), List.of())) {
+      access.require("CREATE TEMPORARY TABLE");
+    }
+    contents(create.table());
+  }
+
+  void create(CreateTable create) {
+    TableName name = create.name().in(context.database());
+    require("CREATE", kind(create), name);
+    if (create.orReplace()) {
+      require(
+          "DROP",
+          find(name)
+              .map(old -> kind(old.create()))
+              .orElse(elsewhere ? TableKind.TABLE : kind(create)),
+          name);
+    }
+    if (create.attach()
+        || create.uuid().isPresent()
+        || create.view().flatMap(CreateTable.Source.View::innerUuid).isPresent()) {
+      access.requireReadsAll("ATTACH with a definition, or a given UUID,");
+    }
+    if (create.engine().filter(engine -> engine.name().equals("Distributed")).isPresent()) {
+      access.require("REMOTE");
+    }
+    create
+        .engine()
+        .filter(engine -> engine.name().startsWith("Replicated"))
+        .ifPresent(engine -> requirePath(engine, name));
+    create.view().ifPresent(view -> queries.check(view, view.body()));
+    if (create.dictionary().isPresent()) {
+      queries.requireNoSecurity();
+    }
+    if (create.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
+      if (!rows.empty()) {
+        access.require(Privilege.INSERT, path(name));
+      }
+      if (elsewhere) {
+        queries.requireReadable(rows.body(), "the other servers would not apply it");
+      }
+    }
+    contents(create);
+  }
+
+  private void contents(CreateTable create) {
+    if (create.source().orElse(null) instanceof CreateTable.Source.Like like) {
+      if (!SystemAccess.showsColumns(access, path(like.table()))) {
+        throw access.denied(new Right(Privilege.SHOW_COLUMNS, path(like.table())));
+      }
+      if (like.withRows()) {
+        access.requireWhole(path(like.table()), "CLONE AS");
+      }
+      if (create.engine().isEmpty()) {
+        find(like.table())
+            .flatMap(table -> table.create().engine())
+            .filter(engine -> engine.name().startsWith("Replicated"))
+            .ifPresent(engine -> requirePath(engine, create.name().in(context.database())));
+      }
+    }
+    requireLookups(create);
+  }
+
+  /** The engine computes the expressions of a table with all rights. */
+  private void requireLookups(Statement statement) {
+    if (access.reachesAll() && access.has(Privilege.DICT_GET, List.of())) {
+      return;
+    }
+    Parser.replacingCalls(
+        statement,
+        call -> {
+          if (Functions.has(call.name(), Trait.LOOKUP)) {
+            TableName name =
+                EngineObjects.named(call, context.database())
+                    .orElseThrow(() -> access.deniedAll(call.name() + " of a computed name"));
+            ReadGuard.requireLookup(access, name, call.name().startsWith("join"));
+          }
+          return call;
+        });
+  }
+
+  private void requirePath(Definition engine, TableName name) {
+    if (!engine.arguments().isEmpty()
+        && engine.arguments().get(0) instanceof Literal.StringLiteral path
+        && !path.value().contains("{uuid}")
+        && path.value().matches("(?s).*[/{].*")) {
+      requirePath(
+          path.value()
+              .replace("{database}", name.database().orElseThrow())
+              .replace("{table}", name.table()));
+    }
+  }
+
+  /** A replica gets all rows that are at its path in ZooKeeper, whatever it is called. */
+  private void requirePath(String path) {
+    if (access.reachesAll()) {
+      return;
+    }
+    Replication replication = context.engine().requireReplication("use the path " + path);
+    Replication.Place place = replication.place(path);
+    List<Table> there =
+        context.engine().tables().stream()
+            .filter(table -> table.replica().isPresent() && replication.place(table).equals(place))
+            .toList();
+    there.forEach(table -> access.requireWhole(path(table.name()), "another replica"));
+    if (there.isEmpty() && !place.ensemble().session().children(place.paths().root()).isEmpty()) {
+      access.requireReadsAll("a path in ZooKeeper that is in use");
+    }
+  }
+
+  void alter(Alter alter) {
+    List<String> path = path(alter.table());
+    for (Alter.Command command : alter.commands()) {
+      if (!COMMANDS.containsKey(command.getClass())) {
+        throw access.denied("no rule says who may run " + command.getClass().getSimpleName());
+      }
+      Need need = COMMANDS.get(command.getClass()).apply(command);
+      if (need.columns().isEmpty()) {
+        access.require(Privilege.named(need.privilege()), path);
+      }
+      need.columns()
+          .forEach(column -> access.require(need.privilege(), path.get(0), path.get(1), column));
+      if (!access.reachesAll()) {
+        access.requireNoPolicy(path, "a change of the table");
+        if (need.computes() && access.readsPartOf(path)) {
+          requireNamedColumns(alter.table(), command.text());
+        }
+      }
+      requireReads(alter.table(), command);
+    }
+    requireLookups(alter);
+  }
+
+  /** Any word of a text that is the name of a column counts as reading it. */
+  private void requireNamedColumns(TableName table, String text) {
+    List<Expression> named =
+        context.engine().storage(table.in(context.database())).columns().stream()
+            .map(ColumnDefinition::name)
+            .filter(
+                name ->
+                    text.contains(Identifiers.backQuote(name))
+                        || Pattern.compile("(?<!\\w)" + Pattern.quote(name) + "(?!\\w)")
+                            .matcher(text)
+                            .find())
+            .<Expression>map(Expression.Identifier::of)
+            .toList();
+    requireComputable(table, named);
+  }
+
+  /** What a mutation computes from must be readable, or its result or its error would show it. */
+  private void requireComputable(TableName table, List<Expression> expressions) {
+    Select read = Trees.of(expressions, table.in(context.database()));
+    boolean ofColumns =
+        expressions.stream()
+            .anyMatch(one -> Expressions.any(one, Expression.Identifier.class::isInstance));
+    if (!expressions.isEmpty()) {
+      queries.requireReadable(
+          ofColumns ? read : Trees.withoutSource(read), "a mutation would not apply it");
+    }
+  }
+
+  private void requireReads(TableName table, Alter.Command command) {
+    if (command instanceof Alter.Delete delete) {
+      requireComputable(table, List.of(delete.where()));
+    } else if (command instanceof Alter.Update update) {
+      requireComputable(
+          table,
+          Stream.concat(
+                  update.assignments().stream().map(CreateTable.Assignment::expression),
+                  Stream.of(update.where()))
+              .toList());
+    } else if (command instanceof Alter.ReplacePartition replace) {
+      access.requireWhole(path(replace.from()), "a copy of its parts");
+      if (replace.replace()) {
+        access.require(Privilege.named("ALTER DELETE"), path(table));
+      }
+    } else if (command instanceof Alter.MovePartitionToTable move) {
+      access.requireWhole(path(table), "a move of its parts");
+      access.require(Privilege.INSERT, path(move.to()));
+    } else if (command instanceof Alter.MovePartitionToShard) {
+      access.require("MOVE PARTITION BETWEEN SHARDS");
+      access.requireWhole(path(table), "a move of its parts");
+    } else if (command instanceof Alter.FetchPartition fetch) {
+      requirePath(fetch.from());
+    } else if (command instanceof Alter.ModifyQuery modify && !access.reachesAll()) {
+      context
+          .engine()
+          .storage(table.in(context.database()))
+          .create()
+          .view()
+          .ifPresent(view -> queries.check(view, modify.query()));
+    }
+  }
+}

@@ -1,0 +1,268 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.access.Permissions;
+import io.coppice.language.access.Privilege;
+import io.coppice.language.access.Right;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.Relation;
+import io.coppice.query.plan.Source;
+import io.coppice.query.system.AccessPaths;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * What a user may read of one table: which columns, and the condition of the row policies. Every
+ * table that a FROM names gets one, unless all of it may be read.
+ */
+final class ReadGuard {
+  /** Hidden columns that tell nothing of the rows. */
+  private static final Set<String> HARMLESS =
+      Set.of("_table", "_database", Sampling.FACTOR, DistributedSource.SHARD_NUM);
+
+  private static final Set<String> LOGICAL = Set.of("and", "or", "not");
+
+  /** Functions of a column and constants that fail for no value of the column. */
+  private static final Pattern TESTS =
+      Pattern.compile(
+          "equals|notEquals|(less|greater)(OrEquals)?|in|notIn|globalIn|globalNotIn|is(Not)?Null|like|notLike|startsWith|has(Any|All)?Tokens?|has");
+
+  private static final Pattern OF_TIME =
+      Pattern.compile("to(Date|Year|Month|Monday|YYYYMM(DD)?|StartOf(Year|Month|Day|Hour|Minute))");
+
+  private final Permissions access;
+  private final List<String> path;
+  private final Map<String, ColumnDefinition> columns = new HashMap<>();
+  private final boolean allColumns;
+  private final Optional<Expression> policy;
+  private final Map<String, DataType> types;
+
+  private ReadGuard(
+      Permissions access,
+      List<String> path,
+      List<ColumnDefinition> columns,
+      boolean allColumns,
+      Optional<Expression> policy,
+      Map<String, DataType> types) {
+    this.access = access;
+    this.path = path;
+    columns.forEach(column -> this.columns.put(column.name(), column));
+    this.allColumns = allColumns;
+    this.policy = policy;
+    this.types = types;
+  }
+
+  /** The path by which a table is granted. */
+  static List<String> path(Context context, TableName name) {
+    return AccessPaths.of(context.engine(), name.in(context.database()));
+  }
+
+  /** Refuses a table of which nothing may be read, before anybody learns whether it exists. */
+  static void requireSome(Context context, TableName name) {
+    Permissions access = context.access();
+    if (!access.readsAll()) {
+      List<String> path = path(context, name);
+      if (!access.has(Privilege.SELECT, path) && !readsAsDictionary(context, name, path)) {
+        access.requireAny(Privilege.SELECT, path);
+      }
+    }
+  }
+
+  private static boolean readsAsDictionary(Context context, TableName name, List<String> path) {
+    return context.access().has(Privilege.DICT_GET, path)
+        && new ViewStatements(context)
+            .find(name)
+            .flatMap(table -> table.create().dictionary())
+            .isPresent();
+  }
+
+  /** Refuses {@code dictGet} and {@code joinGet}, which apply no policy. */
+  static void requireLookup(Permissions access, TableName name, boolean join) {
+    List<String> path = List.of(name.database().orElseThrow(), name.table());
+    access.require(join ? Privilege.SELECT : Privilege.DICT_GET, path);
+    access
+        .unfiltered((join ? "joinGet" : "dictGet") + " would not apply it; use a join")
+        .rowFilter(path);
+  }
+
+  /** A table's relation as the statement's user may read it. */
+  static Relation around(
+      Context context,
+      TableName name,
+      List<ColumnDefinition> columns,
+      Relation relation,
+      Analysis analysis) {
+    if (context.access().readsAll()) {
+      return relation;
+    }
+    List<String> path = path(context, name);
+    return around(
+        context,
+        path,
+        columns,
+        context.access().has(Privilege.SELECT, path) || readsAsDictionary(context, name, path),
+        relation,
+        analysis);
+  }
+
+  /** As {@link #around}; with {@code allColumns} only the policies apply. */
+  static Relation around(
+      Context context,
+      List<String> path,
+      List<ColumnDefinition> columns,
+      boolean allColumns,
+      Relation relation,
+      Analysis analysis) {
+    Optional<Expression> written = context.access().rowFilter(path);
+    if (allColumns && written.isEmpty()) {
+      return relation;
+    }
+    Optional<Expression> policy =
+        written.map(condition -> resolved(context, path, condition, relation, analysis));
+    ReadGuard guard =
+        new ReadGuard(context.access(), path, columns, allColumns, policy, relation.types());
+    return relation instanceof DistributedSource shards
+        ? shards.guardedBy(guard)
+        : new GuardedSource((Source) relation, guard);
+  }
+
+  /** A policy means the same whatever the reader's settings, rights and temporary tables are. */
+  private static Expression resolved(
+      Context context,
+      List<String> path,
+      Expression condition,
+      Relation relation,
+      Analysis analysis) {
+    Context neutral = context.ofPolicy(TableName.of(path.get(0), path.get(1)));
+    try {
+      Expression policy =
+          new Names(
+                  relation,
+                  analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))))
+              .resolve(condition);
+      String type = Conditions.compile(neutral, policy, relation.types()).type().text();
+      return type.matches("(\\w+\\()*(UInt8|Bool)\\)*")
+          ? policy
+          : Expression.FunctionCall.of("notEquals", policy, Literal.IntegerLiteral.of(0));
+    } catch (EngineException e) {
+      // Its message may quote what the user may not read.
+      throw e.code().kind() != ErrorCode.Kind.USAGE
+          ? e
+          : new EngineException(
+              e.code(),
+              "a row policy on %s can't be applied (%s); try its condition in a WHERE"
+                  .formatted(
+                      Right.of(Privilege.SELECT, path.get(0), path.get(1)).target(), e.code()),
+              e);
+    }
+  }
+
+  boolean allColumns() {
+    return allColumns;
+  }
+
+  boolean allRows() {
+    return policy.isEmpty();
+  }
+
+  /** Refuses by ACCESS_DENIED unless these columns, and those of a condition, may be read. */
+  void require(Collection<String> names, Optional<Expression> filter) {
+    if (!allColumns) {
+      Set<String> done = new HashSet<>();
+      names.forEach(name -> require(name, done));
+      Needed.columns(filter.stream().toList(), types).forEach(name -> require(name, done));
+    }
+  }
+
+  /** An ALIAS that is not granted by its own name needs the columns that it is computed from. */
+  private void require(String name, Set<String> done) {
+    ColumnDefinition column = columns.get(name);
+    if (!done.add(name) || column == null && HARMLESS.contains(name)) {
+      return;
+    }
+    boolean ofParts = column == null && name.startsWith("_");
+    access.require(Privilege.SELECT, ofParts ? path : List.of(path.get(0), path.get(1), name));
+    if (column != null
+        && column.defaultKind() == DefaultKind.ALIAS
+        && access.begins(Privilege.SELECT, path)) {
+      Map<String, DataType> declared = new HashMap<>();
+      columns.forEach((other, definition) -> declared.put(other, definition.type()));
+      Needed.columns(column.expression().stream().toList(), declared)
+          .forEach(other -> require(other, done));
+    }
+  }
+
+  /**
+   * A condition with the policy added. A part that could fail, and show a value in its error, is
+   * computed only for rows that pass the policy. The other parts stay where indexes can use them.
+   */
+  Optional<Expression> restricted(Optional<Expression> filter) {
+    if (policy.isEmpty()) {
+      return filter;
+    }
+    List<Expression> all = new ArrayList<>(Expressions.operands("and", policy.get()));
+    List<Expression> risky = new ArrayList<>();
+    filter.ifPresent(
+        given ->
+            Expressions.operands("and", given)
+                .forEach(part -> (cannotFail(part) ? all : risky).add(part)));
+    Expressions.chain("and", risky)
+        .ifPresent(
+            rest ->
+                all.add(
+                    Expression.FunctionCall.of(
+                        "if", policy.get(), rest, Literal.IntegerLiteral.of(0))));
+    return Expressions.chain("and", all);
+  }
+
+  private boolean cannotFail(Expression condition) {
+    if (isConstant(condition)) {
+      return true;
+    }
+    if (!(condition instanceof Expression.FunctionCall call)) {
+      return isPlain(condition);
+    }
+    List<Expression> arguments = call.arguments();
+    return LOGICAL.contains(call.name())
+        ? arguments.stream().allMatch(this::cannotFail)
+        : TESTS.matcher(call.name()).matches()
+            && isPlain(arguments.get(0))
+            && arguments.stream().skip(1).allMatch(ReadGuard::isConstant);
+  }
+
+  private static boolean isConstant(Expression expression) {
+    return !Expressions.any(expression, Expression.Identifier.class::isInstance)
+        && Expressions.deterministic(expression);
+  }
+
+  /** A column whose values all have one type, or a part of a date. */
+  private boolean isPlain(Expression value) {
+    if (value instanceof Expression.FunctionCall call) {
+      return OF_TIME.matcher(call.name()).matches()
+          && call.arguments().size() == 1
+          && typeOf(call.arguments().get(0)).matches("Date|DateTime(\\(.*\\))?");
+    }
+    return !typeOf(value).matches("|.*(Dynamic|Variant|JSON).*");
+  }
+
+  private String typeOf(Expression value) {
+    return value instanceof Expression.Identifier name && types.containsKey(name.name())
+        ? types.get(name.name()).text()
+        : "";
+  }
+}

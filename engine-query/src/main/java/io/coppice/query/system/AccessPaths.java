@@ -1,0 +1,72 @@
+package io.coppice.query.system;
+
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
+import io.coppice.engine.ViewTable;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The names by which tables are granted. Stateless. */
+public final class AccessPaths {
+  private AccessPaths() {}
+
+  /** The database and the name of a table. The inner table of a view counts as that view. */
+  public static List<String> of(Engine engine, TableName name) {
+    TableName owner =
+        !name.table().startsWith(".inner")
+            ? name
+            : engine.storages().stream()
+                .filter(
+                    table ->
+                        table instanceof ViewTable view
+                            && hasInnerTable(view)
+                            && view.target().equals(Optional.of(name)))
+                .map(Storage::name)
+                .findFirst()
+                .orElse(name);
+    return List.of(owner.database().orElseThrow(), owner.table());
+  }
+
+  /** Whether a table is a materialized view without TO. */
+  public static boolean hasInnerTable(Storage table) {
+    return table.create().view().filter(CreateTable.Source.View::hasInnerTable).isPresent();
+  }
+
+  /** The names that a table has on its shards, whose replicas may have databases of their own. */
+  public static List<TableName> onShards(Cluster cluster, TableName remote) {
+    return cluster.shards().stream()
+        .flatMap(shard -> shard.replicas().stream())
+        .map(
+            replica ->
+                remote.in(
+                    replica.defaultDatabase().isEmpty() ? "default" : replica.defaultDatabase()))
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * The tables that an insert needs INSERT on: its own, and those to which a Distributed table, a
+   * Buffer or a view passes the rows unchanged.
+   */
+  public static List<List<String>> written(Engine engine, TableName name) {
+    List<TableName> tables = new ArrayList<>(List.of(name));
+    for (int i = 0; i < tables.size(); i++) {
+      TableName one = tables.get(i);
+      Storage table =
+          engine.databases().contains(one.database().orElseThrow())
+              ? engine.findStorage(one).orElse(null)
+              : null;
+      List<TableName> next =
+          table instanceof DistributedTable shards
+              ? onShards(shards.cluster(), shards.remoteTable())
+              : table instanceof ViewTable view ? view.target().stream().toList() : List.of();
+      next.stream().filter(other -> !tables.contains(other)).forEach(tables::add);
+    }
+    return tables.stream().map(table -> of(engine, table)).toList();
+  }
+}

@@ -1,0 +1,217 @@
+package io.coppice.engine.access;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Duty;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.EntityName;
+import io.coppice.language.statement.AccessStatement;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/** The users, roles, row policies, profiles and quotas of an engine. Thread-safe. */
+public final class AccessControl {
+  private static final System.Logger LOG = System.getLogger(AccessControl.class.getName());
+  private static final int MOST_LOGGED_CHARS = 100;
+
+  private final TimeSource time;
+  private final Supplier<UUID> ids;
+  private final RandomGenerator random = () -> Salts.RANDOM.nextLong();
+  private final DiskStore directory;
+  private final Quotas quotas;
+  private volatile AccessStore store;
+  private volatile Map<UUID, Entity> configured = Map.of();
+  private volatile AccessState state = new AccessState(configured, Stored.NOTHING, "");
+
+  /** Made with the first password, since that takes a while. */
+  private static final class Salts {
+    static final SecureRandom RANDOM = new SecureRandom();
+  }
+
+  /** Changes files of the data directory, one change at a time. */
+  public interface Writer {
+    void locked(String what, Change change);
+
+    /** What is done under the lock. */
+    interface Change {
+      void run(Files files) throws IOException;
+    }
+
+    /** Writes files, and deletes those without a text: all or none, and durably. */
+    interface Files {
+      void change(Map<String, Optional<String>> texts) throws IOException;
+    }
+  }
+
+  /** Reads nothing yet. */
+  public AccessControl(TimeSource time, Supplier<UUID> ids, Disk disk, Writer writer) {
+    this.time = time;
+    this.ids = ids;
+    this.directory = new DiskStore(disk, writer, random);
+    this.store = directory;
+    this.quotas = new Quotas(time);
+  }
+
+  /** Keeps the entities of SQL below a znode from now on. If ZooKeeper is away, they come later. */
+  public void replicate(Ensemble ensemble, String root, Function<Runnable, Duty> duties) {
+    directory.mark();
+    ReplicatedStore replicated = new ReplicatedStore(ensemble, root, random, duties);
+    replicated.refresh();
+    store = replicated;
+  }
+
+  /**
+   * Prepares the entities of a server's configuration.
+   *
+   * @return the step that puts them in the place of the former ones at once; it cannot fail
+   */
+  public Runnable prepare(List<Entity> entities) {
+    Map<UUID, Entity> next = AccessState.byId(entities);
+    AccessState trial = new AccessState(next, store.current(), store.name());
+    if (trial.all(EntityKind.USER).stream()
+        .anyMatch(
+            user ->
+                !trial
+                    .access(user.id(), Optional.empty())
+                    .orElseThrow()
+                    .permissions()
+                    .readsAll())) {
+      directory.mark();
+    }
+    return () -> configured = next;
+  }
+
+  /** Whether anybody is, or ever was, meant to have fewer than all rights here. */
+  public boolean inUse() {
+    return directory.marked();
+  }
+
+  /** The entities of this moment. */
+  public AccessState state() {
+    AccessState known = state;
+    Map<UUID, Entity> ofConfiguration = configured;
+    AccessStore from = store;
+    Stored stored = from.current();
+    if (!known.isOf(ofConfiguration, stored)) {
+      known = new AccessState(ofConfiguration, stored, from.name());
+      state = known;
+    }
+    return known;
+  }
+
+  public Quotas quotas() {
+    return quotas;
+  }
+
+  /** The name of the storage that statements write to. */
+  public String storage() {
+    return store.name();
+  }
+
+  /** The directory or znode of {@link #storage}. */
+  public String path() {
+    return store.path();
+  }
+
+  /** Whether all servers with the same znode share the entities of SQL. */
+  public boolean replicated() {
+    return store instanceof ReplicatedStore;
+  }
+
+  /**
+   * Logs a user in. The log says why that failed; the client is not told.
+   *
+   * @throws EngineException AUTHENTICATION_FAILED; QUOTA_EXCEEDED after too many failures
+   */
+  public Login login(String name, String password, InetAddress from) {
+    AccessState now = state();
+    Entity user =
+        now.find(EntityKind.USER, EntityName.of(name))
+            .orElseThrow(() -> failed(name, from, "no such user"));
+    Login login = new Login(user.id(), Optional.empty(), from.getHostAddress(), "");
+    Optional<String> refusal =
+        Logins.refusal(user, password, from, Instant.ofEpochMilli(time.wallMillis()));
+    UserAccess access = now.access(user.id(), Optional.empty()).orElseThrow();
+    if (!access.quotas().isEmpty()) {
+      quotas.login(access, login, refusal.isPresent());
+    }
+    if (refusal.isPresent()) {
+      throw failed(name, from, refusal.get());
+    }
+    return login;
+  }
+
+  /** Logs why a login has failed, and returns the error for the client. */
+  public static EngineException failed(String name, InetAddress from, String why) {
+    String shown = name.substring(0, Math.min(name.length(), MOST_LOGGED_CHARS));
+    LOG.log(
+        System.Logger.Level.WARNING,
+        "failed login of user '%s' from %s: %s"
+            .formatted(shown.replaceAll("\\p{C}", "?"), from.getHostAddress(), why));
+    return EngineException.of(
+        ErrorCode.AUTHENTICATION_FAILED,
+        "%s: no such user, a wrong password, or not allowed from this address",
+        name);
+  }
+
+  /**
+   * What applies to a session now.
+   *
+   * @throws EngineException ACCESS_DENIED if its user is gone, or if a stored text that may
+   *     restrict the user is not understood
+   */
+  public UserAccess of(Login login) {
+    AccessState now = state();
+    UserAccess access =
+        now.access(login.user(), login.roles())
+            .orElseThrow(
+                () ->
+                    new EngineException(
+                        ErrorCode.ACCESS_DENIED, "the user of this session has been dropped"));
+    if (!now.unreadable().isEmpty() && !now.isConfigured(access.user())) {
+      throw EngineException.of(
+          ErrorCode.ACCESS_DENIED,
+          "%s is not understood and may hold a restriction, so only the users of the configuration can work; the log says why",
+          now.unreadable().get(0));
+    }
+    return access;
+  }
+
+  /** A statement with its passwords salted and hashed. */
+  public AccessStatement.Define hashed(AccessStatement.Define define) {
+    return new AccessStatement.Define(
+        define.mode(),
+        define.kind(),
+        define.names(),
+        define.clauses().stream().map(one -> AccessChanges.hashed(one, random)).toList());
+  }
+
+  /**
+   * Carries out a CREATE, ALTER, DROP, GRANT or REVOKE that {@link AccessRules} has let through.
+   *
+   * @param by whose statement it is; empty for all rights
+   */
+  public void change(AccessStatement given, Optional<UserAccess> by) {
+    AccessStatement statement =
+        given instanceof AccessStatement.Define define ? hashed(define) : given;
+    AccessStore to = store;
+    to.change(
+        "change users or grants",
+        stored ->
+            new AccessChanges(
+                    new AccessState(configured, stored, to.name()), to.name(), ids, random)
+                .of(statement, by.map(UserAccess::rights)));
+  }
+}

@@ -1,0 +1,193 @@
+package io.coppice.engine.access;
+
+import io.coppice.language.access.Privilege;
+import io.coppice.language.access.Right;
+import io.coppice.language.statement.AccessStatement;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Privileges on everything, on databases, tables and columns, as a tree. A name without a node has
+ * what its parent has, so a node with less than its parent is a partial revoke. Immutable.
+ */
+public final class Rights {
+  public static final Rights NONE = new Rights(new BitSet(), new BitSet(), new TreeMap<>());
+
+  private final BitSet granted;
+  private final BitSet grantable;
+  private final SortedMap<String, Rights> children;
+
+  /** One line of SHOW GRANTS; for a revoke, {@code option} means that only the option is taken. */
+  public record Entry(boolean revoke, boolean option, Right right) {}
+
+  private Rights(BitSet granted, BitSet grantable, SortedMap<String, Rights> children) {
+    this.granted = granted;
+    this.grantable = grantable;
+    this.children = children;
+    children
+        .values()
+        .removeIf(
+            child ->
+                child.children.isEmpty()
+                    && child.granted.equals(granted)
+                    && child.grantable.equals(grantable));
+  }
+
+  public static Rights of(List<Right> rights, boolean option) {
+    Rights all = NONE;
+    for (Right right : rights) {
+      BitSet bits = right.privilege().bits(right.path().size());
+      Rights one = new Rights(bits, option ? bits : NONE.grantable, new TreeMap<>());
+      for (int i = right.path().size() - 1; i >= 0; i--) {
+        one =
+            new Rights(
+                NONE.granted, NONE.grantable, new TreeMap<>(Map.of(right.path().get(i), one)));
+      }
+      all = all.plus(one);
+    }
+    return all;
+  }
+
+  /** The rights after a GRANT or REVOKE of privileges. */
+  public Rights after(AccessStatement.Grant grant) {
+    if (!grant.revoke()) {
+      return (grant.replace() ? NONE : this).plus(of(grant.rights(), grant.option()));
+    }
+    Rights taken = of(grant.rights(), true);
+    return combine(taken, grant.option() ? (own, other) -> {} : BitSet::andNot, BitSet::andNot);
+  }
+
+  public Rights plus(Rights other) {
+    return combine(other, BitSet::or, BitSet::or);
+  }
+
+  /** What both have. */
+  Rights common(Rights other) {
+    return combine(other, BitSet::and, BitSet::and);
+  }
+
+  Rights minus(Rights other) {
+    return combine(other, BitSet::andNot, BitSet::andNot);
+  }
+
+  /** What may be passed on, with or without the option. */
+  Rights grantable(boolean option) {
+    SortedMap<String, Rights> below = new TreeMap<>();
+    children.forEach((name, child) -> below.put(name, child.grantable(option)));
+    return new Rights(grantable, option ? grantable : NONE.grantable, below);
+  }
+
+  private Rights combine(
+      Rights other, BiConsumer<BitSet, BitSet> ofGrants, BiConsumer<BitSet, BitSet> ofOptions) {
+    SortedMap<String, Rights> below = new TreeMap<>();
+    for (Rights side : List.of(this, other)) {
+      for (String name : side.children.keySet()) {
+        below.computeIfAbsent(
+            name, any -> child(name).combine(other.child(name), ofGrants, ofOptions));
+      }
+    }
+    BitSet grants = (BitSet) granted.clone();
+    BitSet options = (BitSet) grantable.clone();
+    ofGrants.accept(grants, other.granted);
+    ofOptions.accept(options, other.grantable);
+    return new Rights(grants, options, below);
+  }
+
+  private Rights child(String name) {
+    Rights own = children.get(name);
+    return own != null
+        ? own
+        : children.isEmpty() ? this : new Rights(granted, grantable, NONE.children);
+  }
+
+  private Rights at(List<String> path) {
+    Rights node = this;
+    for (String name : path) {
+      node = node.child(name);
+    }
+    return node;
+  }
+
+  /** Whether a privilege is granted on something and on all that is in it. */
+  public boolean has(Privilege privilege, List<String> path) {
+    return at(path).everywhere(privilege);
+  }
+
+  private boolean everywhere(Privilege privilege) {
+    if (!privilege.isIn(granted)) {
+      return false;
+    }
+    for (Rights child : children.values()) {
+      if (!child.everywhere(privilege)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether a privilege is granted on something, whatever is revoked within it. */
+  boolean begins(Privilege privilege, List<String> path) {
+    return privilege.isIn(at(path).granted);
+  }
+
+  /** Whether one of some bits is granted on something, or on anything in it. */
+  boolean hasAny(BitSet bits, List<String> path) {
+    Rights node = at(path);
+    return node.granted.intersects(bits)
+        || node.children.values().stream().anyMatch(child -> child.hasAny(bits, List.of()));
+  }
+
+  /** Whether one of some bits is granted on each thing in something. */
+  boolean hasAnyOnEach(BitSet bits, List<String> path) {
+    Rights node = at(path);
+    return node.granted.intersects(bits)
+        && node.children.values().stream().allMatch(child -> child.hasAnyOnEach(bits, List.of()));
+  }
+
+  /** The grants and revokes that give these rights when they are applied in order. */
+  public List<Entry> entries() {
+    List<Entry> entries = new ArrayList<>();
+    collect(NONE, List.of(), entries);
+    return entries;
+  }
+
+  private void collect(Rights parent, List<String> path, List<Entry> to) {
+    BitSet revoked = without(parent.granted, granted);
+    BitSet withOption = without(grantable, parent.grantable);
+    add(true, false, revoked, path, to);
+    add(true, true, without(without(parent.grantable, grantable), revoked), path, to);
+    add(false, false, without(without(granted, parent.granted), withOption), path, to);
+    add(false, true, withOption, path, to);
+    int first = to.size();
+    children.forEach(
+        (name, child) ->
+            child.collect(this, Stream.concat(path.stream(), Stream.of(name)).toList(), to));
+    if (path.size() == 2) { // the columns of one privilege are written together
+      to.subList(first, to.size())
+          .sort(
+              Comparator.comparing((Entry one) -> !one.revoke())
+                  .thenComparing(Entry::option)
+                  .thenComparing(one -> Privilege.all().indexOf(one.right().privilege())));
+    }
+  }
+
+  private static void add(
+      boolean revoke, boolean option, BitSet bits, List<String> path, List<Entry> to) {
+    Privilege.covering(bits).stream()
+        .sorted(Comparator.comparing(Privilege::parameterized))
+        .forEach(one -> to.add(new Entry(revoke, option, new Right(one, path))));
+  }
+
+  private static BitSet without(BitSet some, BitSet others) {
+    BitSet rest = (BitSet) some.clone();
+    rest.andNot(others);
+    return rest;
+  }
+}

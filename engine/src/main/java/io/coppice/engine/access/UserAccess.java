@@ -1,0 +1,201 @@
+package io.coppice.engine.access;
+
+import io.coppice.language.access.Clause;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.EntityName;
+import io.coppice.language.access.ProfileElement;
+import io.coppice.language.access.Ref;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** All that applies to a user who has some roles on, worked out once. Immutable. */
+public final class UserAccess {
+  private final AccessState state;
+  private final Entity user;
+  private final List<Entity> currentRoles;
+  private final Map<UUID, Entity> enabledRoles = new LinkedHashMap<>();
+  private final Set<UUID> adminOf = new HashSet<>();
+  private final Rights rights;
+  private final Map<List<String>, List<Entity>> policies = new HashMap<>();
+  private final Map<String, ProfileElement.Setting> settings = new LinkedHashMap<>();
+  private final Map<UUID, Entity> profiles = new LinkedHashMap<>();
+  private final List<ProfileElement.Setting> constraints;
+  private final List<Entity> quotas;
+  private final Permissions permissions;
+
+  UserAccess(AccessState state, Entity user, Optional<Set<UUID>> chosen) {
+    this.state = state;
+    this.user = user;
+    currentRoles =
+        granted(user)
+            .filter(
+                role -> chosen.map(ids -> ids.contains(role.id())).orElseGet(() -> isDefault(role)))
+            .toList();
+    Deque<Entity> waiting = new ArrayDeque<>(currentRoles);
+    while (!waiting.isEmpty()) {
+      Entity role = waiting.removeFirst();
+      if (enabledRoles.putIfAbsent(role.id(), role) == null) {
+        granted(role).forEach(waiting::add);
+      }
+    }
+    List<Entity> holders = Stream.concat(enabledRoles.values().stream(), Stream.of(user)).toList();
+    Set<UUID> ids = holders.stream().map(Entity::id).collect(Collectors.toSet());
+    rights = holders.stream().map(Entity::rights).reduce(Rights.NONE, Rights::plus);
+    for (Entity holder : holders) {
+      holder.roles().keySet().stream().filter(holder.roles()::get).forEach(adminOf::add);
+    }
+    applying(EntityKind.ROW_POLICY, ids)
+        .filter(policy -> policy.condition().isPresent())
+        .forEach(
+            policy ->
+                policies.computeIfAbsent(policy.name().on(), on -> new ArrayList<>()).add(policy));
+    quotas =
+        applying(EntityKind.QUOTA, ids)
+            .filter(quota -> quota.clause(Clause.Limits.class).isPresent())
+            .toList();
+    state.find(EntityKind.SETTINGS_PROFILE, EntityName.of("default")).ifPresent(this::apply);
+    applying(EntityKind.SETTINGS_PROFILE, ids).forEach(this::apply);
+    holders.forEach(this::apply);
+    constraints = settings.values().stream().filter(ProfileElement.Setting::constrains).toList();
+    permissions = Permissions.of(this, rights, hasPolicyIn(List.of()));
+  }
+
+  private Stream<Entity> granted(Entity holder) {
+    return holder.roles().keySet().stream()
+        .flatMap(id -> state.find(id).stream())
+        .sorted(Comparator.comparing(role -> role.name().name()));
+  }
+
+  private Stream<Entity> applying(EntityKind kind, Set<UUID> ids) {
+    return state.all(kind).stream().filter(one -> one.appliesTo().holds(ids));
+  }
+
+  /** A profile counts where it is named first, which also ends a cycle. */
+  private void apply(Entity holder) {
+    if (holder.kind() == EntityKind.SETTINGS_PROFILE
+        && profiles.putIfAbsent(holder.id(), holder) != null) {
+      return;
+    }
+    for (ProfileElement element : holder.settings()) {
+      if (element instanceof ProfileElement.Setting setting) {
+        settings.merge(setting.name(), setting, (earlier, later) -> later.over(earlier));
+      } else if (((ProfileElement.Parent) element).profile() instanceof Ref.Id parent) {
+        state.find(parent.id()).ifPresent(this::apply);
+      }
+    }
+  }
+
+  /** The moment that it is of. */
+  public AccessState state() {
+    return state;
+  }
+
+  public Entity user() {
+    return user;
+  }
+
+  public String name() {
+    return user.name().name();
+  }
+
+  /** The roles that are granted to the user directly. */
+  public List<Entity> grantedRoles() {
+    return granted(user).toList();
+  }
+
+  public List<Entity> currentRoles() {
+    return currentRoles;
+  }
+
+  /** The current roles, and the roles that those have. */
+  public List<Entity> enabledRoles() {
+    return List.copyOf(enabledRoles.values());
+  }
+
+  public boolean isDefault(Entity role) {
+    return user.roles().containsKey(role.id()) && user.defaultRoles().holds(Set.of(role.id()));
+  }
+
+  /** Whether the user has a role with the admin option. */
+  public boolean isAdminOf(Entity role) {
+    return adminOf.contains(role.id());
+  }
+
+  public Rights rights() {
+    return rights;
+  }
+
+  /** The settings of the user's profiles, roles and own definition, of which the last wins. */
+  public List<ProfileElement.Setting> settings() {
+    return List.copyOf(settings.values());
+  }
+
+  public List<ProfileElement.Setting> constraints() {
+    return constraints;
+  }
+
+  public List<Entity> quotas() {
+    return quotas;
+  }
+
+  public Permissions permissions() {
+    return permissions;
+  }
+
+  /**
+   * The condition on the rows of a table: one of the permissive policies, if there are any, and all
+   * restrictive ones. Empty if no policy applies.
+   */
+  Optional<Expression> rowFilter(List<String> path) {
+    Map<Boolean, List<Expression>> conditions =
+        Stream.of(path.subList(0, 1), path)
+            .distinct()
+            .flatMap(on -> policies.getOrDefault(on, List.of()).stream())
+            .collect(
+                Collectors.partitioningBy(
+                    Entity::restrictive,
+                    Collectors.mapping(
+                        policy -> policy.condition().orElseThrow(), Collectors.toList())));
+    List<Expression> permissive = conditions.get(false);
+    Optional<Expression> any =
+        permissive.stream().anyMatch(UserAccess::isTrue)
+            ? Optional.empty()
+            : chain("or", permissive);
+    return chain(
+        "and",
+        Stream.concat(any.stream(), conditions.get(true).stream().filter(one -> !isTrue(one)))
+            .toList());
+  }
+
+  private static boolean isTrue(Expression condition) {
+    return condition.bare() instanceof Literal value && value.text().matches("1|true");
+  }
+
+  /** Whether a policy restricts a table, or any table of a database, or any at all. */
+  boolean hasPolicyIn(List<String> path) {
+    return path.size() == 2
+        ? rowFilter(path).isPresent()
+        : policies.keySet().stream()
+            .anyMatch(on -> on.subList(0, path.size()).equals(path) && rowFilter(on).isPresent());
+  }
+
+  static Optional<Expression> chain(String function, List<Expression> operands) {
+    return operands.size() < 2
+        ? operands.stream().findFirst()
+        : Optional.of(Expression.FunctionCall.of(function, operands.toArray(Expression[]::new)));
+  }
+}
