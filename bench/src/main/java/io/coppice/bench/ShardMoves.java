@@ -19,12 +19,14 @@ import java.util.stream.Stream;
  * <pre>bench/run ShardMoves [ROWS]</pre>
  */
 public final class ShardMoves {
-  private static final int MOVES = 6;
+  private static final String OURS = "/coppice";
+  private static final int WARM_UP = 4;
+  private static final int MOVES = 5;
 
   private ShardMoves() {}
 
   public static void main(String[] arguments) throws IOException {
-    long rows = arguments.length == 0 ? 10_000_000 : Long.parseLong(arguments[0]);
+    long rows = arguments.length == 0 ? 3_000_000 : Long.parseLong(arguments[0]);
     Path directory = BenchData.directory().resolve("shard-moves");
     BenchData.deleteRecursively(directory);
     Figures figures = new Figures();
@@ -37,43 +39,49 @@ public final class ShardMoves {
               .map(host -> URI.create("http://127.0.0.1:" + peer.httpPort(host)))
               .toList();
       for (List<URI> shards : List.of(ours, theirs)) {
-        String path = shards.equals(ours) ? "/coppice" : "/peer";
+        String path = shards.equals(ours) ? OURS : "/peer";
         for (int shard = 0; shard < 2; shard++) {
           sql(
               shards.get(shard),
               "CREATE TABLE t (p UInt8, k UInt64, a UInt64, b UInt64) ENGINE = ReplicatedMergeTree('%s/%d', 'r') PARTITION BY p ORDER BY k"
                   .formatted(path, shard));
         }
-        sql(
-            shards.get(0),
-            "INSERT INTO t SELECT 1, number, intHash64(number), rand64() FROM numbers(%d)"
-                .formatted(rows));
-        sql(shards.get(0), "OPTIMIZE TABLE t PARTITION 1 FINAL");
-        long bytes =
-            Long.parseLong(
-                sql(shards.get(0), "SELECT sum(bytes_on_disk) FROM system.parts WHERE active"));
-        for (int move = 0; move < MOVES; move++) {
-          URI from = shards.get(move % 2);
-          URI to = shards.get(1 - move % 2);
-          long start = System.nanoTime();
-          if (shards.equals(ours)) {
-            sql(
-                from,
-                "ALTER TABLE t MOVE PARTITION 1 TO SHARD '%s/%d'".formatted(path, 1 - move % 2));
-          } else {
-            sql(to, "ALTER TABLE t FETCH PARTITION 1 FROM '%s/%d'".formatted(path, move % 2));
-            sql(to, "ALTER TABLE t ATTACH PARTITION 1");
-            sql(from, "ALTER TABLE t DROP PARTITION 1");
-          }
-          figures.note(shards.get(0), "a move, MB/s", bytes * 1e3 / (System.nanoTime() - start));
-          if (!sql(to, "SELECT count() FROM t").equals(Long.toString(rows))) {
-            throw new IOException(to + " lacks rows");
+        for (int move = 0; move < WARM_UP + MOVES; move++) {
+          double speed = move(shards.get(0), shards.get(1), path, move, rows);
+          if (move >= WARM_UP) {
+            figures.note(path, "a move, MB/s", speed);
           }
         }
       }
     }
     figures.print(System.out);
     BenchData.deleteRecursively(directory);
+  }
+
+  /** Fills a partition of one part, and returns the megabytes a second at which it moves. */
+  private static double move(URI from, URI to, String path, int partition, long rows)
+      throws IOException {
+    sql(
+        from,
+        "INSERT INTO t SELECT %d, number, intHash64(number), rand64() FROM numbers(%d)"
+            .formatted(partition, rows));
+    sql(from, "OPTIMIZE TABLE t PARTITION " + partition + " FINAL");
+    long bytes =
+        Long.parseLong(sql(from, "SELECT sum(bytes_on_disk) FROM system.parts WHERE active"));
+    long start = System.nanoTime();
+    if (path.equals(OURS)) {
+      sql(from, "ALTER TABLE t MOVE PARTITION %d TO SHARD '%s/1'".formatted(partition, path));
+    } else {
+      sql(to, "ALTER TABLE t FETCH PARTITION %d FROM '%s/0'".formatted(partition, path));
+      sql(to, "ALTER TABLE t ATTACH PARTITION " + partition);
+      sql(from, "ALTER TABLE t DROP PARTITION " + partition);
+    }
+    long nanos = System.nanoTime() - start;
+    String count = sql(to, "SELECT count() FROM t WHERE p = " + partition);
+    if (!count.equals(Long.toString(rows))) {
+      throw new IOException(to + " has " + count + " rows of partition " + partition);
+    }
+    return bytes * 1e3 / nanos;
   }
 
   /** It does not sync, as 18.16.1 does not. */
