@@ -2,11 +2,13 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.time.TimeSource;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -77,6 +79,7 @@ class RebalanceCommandTest {
               long next = ROWS;
               for (; going.get(); next += 4) {
                 sql(1, "INSERT INTO `my db`.t SELECT number, 0, '' FROM numbers(" + next + ", 4)");
+                TimeSource.system().pause(Duration.ofMillis(50));
               }
               return next;
             },
@@ -140,7 +143,15 @@ class RebalanceCommandTest {
     refused("the clusters are local", "--cluster", "other", "`my db`.t");
     sql(0, "CREATE TABLE keyed AS `my db`.t ENGINE = Distributed(local, `my db`, t, k)");
     refused("sharding key k", "--dry-run", "`my db`.t");
-    assertThat(rebalance("--ignore-sharding-key", "`my db`.t")).contains("made 8 moves");
+    sql(0, "CREATE USER mover ON CLUSTER local");
+    sql(
+        0,
+        "GRANT ON CLUSTER local SELECT, ALTER DELETE, SYSTEM SYNC REPLICA ON `my db`.t TO mover");
+    sql(0, "GRANT ON CLUSTER local SELECT ON system.* TO mover");
+    refused("BETWEEN SHARDS", "--user", "mover", "--dry-run", "`my db`.t");
+    sql(0, "GRANT ON CLUSTER local MOVE PARTITION BETWEEN SHARDS ON *.* TO mover");
+    assertThat(rebalance("--user", "mover", "--ignore-sharding-key", "`my db`.t"))
+        .contains("made 8 moves");
     assertThat(rebalance("`my db`.t")).contains("made 0 moves");
   }
 }

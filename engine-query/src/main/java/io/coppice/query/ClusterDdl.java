@@ -12,6 +12,7 @@ import io.coppice.language.statement.Statement;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Makes an engine a host for {@code ON CLUSTER} statements: its sessions can submit them, and it
@@ -40,9 +41,16 @@ public final class ClusterDdl {
   /** As {@link #start(Engine, DdlConfig)}; each statement runs in a copy of a session. */
   public static void start(Engine engine, DdlConfig config, Session template) {
     Session own = template.copy();
+    startFollowing(engine, config, () -> own);
+  }
+
+  /** The same with a session that may be replaced; it is asked for at each statement. Internal. */
+  public static void startFollowing(Engine engine, DdlConfig config, Supplier<Session> template) {
     engine
         .ddl()
-        .start(config, (statement, database, settings) -> run(own, statement, database, settings));
+        .start(
+            config,
+            (statement, database, settings) -> run(template.get(), statement, database, settings));
   }
 
   /** Stops the worker before the engine is closed. A later start resumes its entries. */

@@ -4,6 +4,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.keeper.Keeper;
+import io.coppice.query.ClusterDdl;
+import io.coppice.query.Session;
 import io.coppice.query.WarmUp;
 import io.coppice.query.system.MetricLog;
 import io.coppice.query.system.ProcessList;
@@ -35,7 +37,9 @@ public final class CoppiceServer implements AutoCloseable {
   private final Engine engine;
   private final HttpInterface http;
   private final TcpInterface tcp;
+  private final ServerState state;
   private volatile ServerSettings settings;
+  private volatile Session ddlSession;
 
   /**
    * Opens the directory and the ports.
@@ -66,13 +70,16 @@ public final class CoppiceServer implements AutoCloseable {
       UsersSection.start(engine, config);
       engine.backups().configure(settings.backups());
       engine.reconfiguration().readFrom(reloads);
-      ServerState state =
+      state =
           new ServerState(
               new ProcessList(engine.config().time(), settings.loggedQueries()),
               List.of(),
               () -> settings.remoteHosts(),
               new MetricLog(settings.loggedSamples()));
-      settings.ddl().ifPresent(worker -> DdlSection.start(engine, state, config, worker));
+      ddlSession = DdlSection.session(engine, state, config);
+      settings
+          .ddl()
+          .ifPresent(worker -> ClusterDdl.startFollowing(engine, worker, () -> ddlSession));
       Admission admission = new Admission(engine, state, List.of(), settings.http().mostQueries());
       tcp = new TcpInterface(admission, settings.tcp());
       shutdown.before("ending the statements of the native port", tcp::close);
@@ -144,8 +151,7 @@ public final class CoppiceServer implements AutoCloseable {
     public void apply(ServerConfig config) {
       ServerSettings next = ServerSettings.of(config, tls);
       List<Runnable> steps =
-          new ArrayList<>(
-              List.of(certificates.prepare(config), UsersSection.prepare(engine, config)));
+          new ArrayList<>(List.of(certificates.prepare(config), prepareUsers(config)));
       links.ifPresent(open -> steps.add(open.prepare(withOwnKeeper(config))));
       if (!config.below(STORAGE).equals(storage)) {
         // The last step that can fail, and the first that changes anything.
@@ -165,7 +171,16 @@ public final class CoppiceServer implements AutoCloseable {
 
     @Override
     public void applyUsers(ServerConfig config) {
-      UsersSection.prepare(engine, config).run();
+      prepareUsers(config).run();
+    }
+
+    private Runnable prepareUsers(ServerConfig config) {
+      Runnable users = UsersSection.prepare(engine, config);
+      Session worker = DdlSection.session(engine, state, config);
+      return () -> {
+        users.run();
+        ddlSession = worker;
+      };
     }
   }
 

@@ -5,7 +5,6 @@ import io.coppice.engine.Engine;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.query.Caller;
-import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import io.coppice.query.system.ServerState;
 import java.io.IOException;
@@ -16,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads the configuration's {@code distributed_ddl} and starts the worker. Stateless. */
+/** Reads the configuration's {@code distributed_ddl} and makes the worker's session. Stateless. */
 final class DdlSection {
   private static final String KEY = "distributed_ddl";
 
@@ -65,8 +64,10 @@ final class DdlSection {
     return Duration.ofSeconds(config.count(KEY + "/" + name, (int) otherwise.toSeconds()));
   }
 
-  /** Starts the worker. Like a client, it has no access to the server's files. */
-  static void start(Engine engine, ServerState server, ServerConfig config, DdlConfig ddl) {
+  /**
+   * What the worker's statements begin as. Like a client, it has no access to the server's files.
+   */
+  static Session session(Engine engine, ServerState server, ServerConfig config) {
     Session session =
         new Session(engine).copyFor(new Caller(server, "default", false, "", () -> {}));
     Optional<String> profile = config.text(KEY + "/profile");
@@ -93,6 +94,6 @@ final class DdlSection {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    ClusterDdl.start(engine, ddl, session);
+    return session;
   }
 }

@@ -134,6 +134,21 @@ class ReloadTest {
   }
 
   @Test
+  void theDdlWorkerFollowsItsProfile() throws IOException {
+    Node a = new Node("a");
+    String yaml =
+        zookeeper()
+            + "distributed_ddl: {host_name: 127.0.0.1, profile: ddl}\n"
+            + "remote_servers: {c: {shard: %s}}\n".formatted(a.replica())
+            + "profiles: {ddl: {readonly: %d}}";
+    a.start(yaml.formatted(0)).reload(yaml.formatted(1));
+    String create = "CREATE TABLE t ON CLUSTER c (k UInt8) ENGINE = Memory";
+    refused(ErrorCode.READONLY, () -> a.sql(create));
+    a.write(yaml.formatted(0)).sql("SYSTEM RELOAD USERS");
+    a.sql(create);
+  }
+
+  @Test
   void aBadFileChangesNothingAndSaysWhy() throws IOException {
     Node a = new Node("a").start("");
     Files.writeString(directory.resolve("file"), "");
@@ -241,7 +256,7 @@ class ReloadTest {
     a.sql("ALTER TABLE u MOVE PARTITION 1 TO VOLUME 'old'");
     a.sql("ALTER TABLE u FREEZE WITH NAME 'f'");
     assertThat(directory.resolve("cold/shadow/f")).exists();
-    a.sql("ALTER TABLE u UNFREEZE WITH NAME 'f'");
+    a.sql("SYSTEM UNFREEZE WITH NAME 'f'");
     assertThat(directory.resolve("cold/shadow/f")).doesNotExist();
     a.sql("ALTER TABLE u DETACH PARTITION 1");
     a.sql("ALTER TABLE u ATTACH PARTITION 1");
