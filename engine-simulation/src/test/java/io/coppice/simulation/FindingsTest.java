@@ -49,6 +49,25 @@ class FindingsTest {
   }
 
   @Test
+  void aReplicaThatLostPowerInADropAndWasGivenUpComesBack() {
+    create("t", ", min_replicated_logs_to_keep = 1, max_replicated_logs_to_keep = 2");
+    a.sql("INSERT INTO t VALUES (1, 0)");
+    a.sql("INSERT INTO t VALUES (2, 0)");
+    a.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 2");
+    world.check();
+    a.ensemble().afterNext(SimEnsemble.touching("/a/parts/all_0_1_1"), a.disk()::crash);
+    b.sql("TRUNCATE TABLE t");
+    for (int id = 3; id < 7; id++) {
+      b.sql("INSERT INTO t VALUES (" + id + ", 0)");
+    }
+    world.run(Duration.ofMinutes(2));
+    assertThat(world.hits(Probe.REPLICA_MARKED_LOST)).isPositive();
+    a.start();
+    world.settle();
+    assertThat(a.sql("SELECT sum(id) FROM t")).containsExactly("18");
+  }
+
+  @Test
   void twoReplacementsOfAPartitionDoNotMixTheirParts() {
     create("t", "");
     create("u", "");

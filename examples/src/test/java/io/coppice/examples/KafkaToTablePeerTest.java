@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -120,14 +121,14 @@ class KafkaToTablePeerTest {
       producer.initTransactions();
       for (int batch = 0; producing; batch++) {
         boolean aborted = batch % 5 == 4;
+        List<Future<?>> sends = new ArrayList<>();
         producer.beginTransaction();
         for (int i = 0; i < RECORDS_EACH; i++) {
           String value = (aborted ? "aborted" : "kept") + "\t" + batch + "\\\n" + i;
-          producer
-              .send(new ProducerRecord<>("events", value, value), (done, failure) -> {})
-              .isDone();
+          sends.add(producer.send(new ProducerRecord<>("events", value, value)));
         }
         producer.flush();
+        assertThat(sends).allMatch(Future::isDone);
         if (aborted) {
           producer.abortTransaction();
         } else {

@@ -1,5 +1,6 @@
 package io.coppice.replicated.health;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -17,6 +18,7 @@ import io.coppice.parts.set.PartState;
 import io.coppice.replicated.execute.Downloads;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
@@ -89,6 +91,9 @@ public final class Recovery {
   public void run(Set<PartName> broken) throws IOException {
     registry.load(tenure);
     boolean lost = tenure.require(Read.data(replica.own().lost())).text().equals("1");
+    if (lost) {
+      markDropped();
+    }
     List<Peer> others = lost ? tenure.others() : List.of();
     Optional<Peer> model = lost ? imitate(others) : Optional.empty();
     tenure.log().load();
@@ -154,6 +159,20 @@ public final class Recovery {
     }
   }
 
+  /** Notes which parts a drop had begun to delete, before cloning replaces its entry. */
+  private void markDropped() throws IOException {
+    List<PartName> ranges =
+        Znodes.data(tenure.session(), replica.own().queue()).values().stream()
+            .flatMap(node -> new QueueEntry("", node.text()).drops().stream())
+            .toList();
+    for (PartName part : unexpected()) {
+      if (ranges.stream().anyMatch(range -> VirtualParts.holds(range, part))) {
+        AtomicFile.write(
+            replica.local().directory(), part + "/" + PartRegistry.DROPPED_MARK, new byte[0]);
+      }
+    }
+  }
+
   private void ask(PartName part) {
     tenure.log().enqueue(List.of(tenure.log().wish(part)), List.of());
   }
@@ -209,7 +228,10 @@ public final class Recovery {
     VirtualParts awaited = awaited();
     long strange = 0;
     for (PartName part : unexpected) {
-      if (VirtualParts.blocks(part) > 1 && awaited.holding(part).isEmpty() && !dropped(part)) {
+      if (VirtualParts.blocks(part) > 1
+          && awaited.holding(part).isEmpty()
+          && !dropped(part)
+          && !hasSources(part)) {
         strange += rows(parts.part(part).orElseThrow());
       }
     }
@@ -225,6 +247,12 @@ public final class Recovery {
           unexpected.get(0),
           flag);
     }
+  }
+
+  /** Whether it was made of parts that are still here. A lost replica has no entry to tell. */
+  private boolean hasSources(PartName result) {
+    List<PartName> sources = registry.registered().stream().filter(result::covers).toList();
+    return !sources.isEmpty() && sources.stream().allMatch(one -> parts.part(one).isPresent());
   }
 
   private static long rows(Part part) {

@@ -143,7 +143,10 @@ final class Cast {
     } catch (EngineException e) {
       boolean damage =
           plot.theme() == Plot.Theme.DAMAGE && e.code().kind() == ErrorCode.Kind.CORRUPTION;
-      boolean full = plot.has(Feature.FULL_DISK) && e.getMessage().contains("No space left");
+      boolean full =
+          plot.has(Feature.FULL_DISK)
+              && (e.code() == ErrorCode.NOT_ENOUGH_SPACE
+                  || e.getMessage().contains("No space left"));
       // Parts do not leave the table while a mutation has yet to change them.
       boolean unmutated =
           plot.has(Feature.MUTATIONS)

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -30,6 +31,8 @@ final class Clients {
   private final SplittableRandom random;
   private final List<Batch> batches = new ArrayList<>();
   private final Set<Row> withQuorum = new LinkedHashSet<>();
+
+  private Optional<SimReplica> writer = Optional.empty();
 
   /** Whether inserts ask for both kinds of ids. Only then is a part of a batch known again. */
   private final boolean doubleIds;
@@ -100,7 +103,7 @@ final class Clients {
     boolean acknowledged =
         carryOut(
             ledger.begin(Kind.SEND, batch.rows()::contains),
-            cast.any(),
+            writer(),
             "INSERT INTO t SETTINGS "
                 + settings
                 + " VALUES "
@@ -109,6 +112,13 @@ final class Clients {
       batch.rows().stream().filter(ledger::sentOnce).forEach(withQuorum::add);
     }
     return acknowledged;
+  }
+
+  /** Mostly the one of the last insert, so that it gets to reserve block numbers. */
+  private SimReplica writer() {
+    writer =
+        writer.filter(last -> last.up() && random.nextInt(3) > 0).or(() -> Optional.of(cast.any()));
+    return writer.orElseThrow();
   }
 
   private boolean carryOut(Deed deed, SimReplica replica, String statement, ErrorCode... refusals) {

@@ -91,9 +91,7 @@ enum Variant {
       case UNLINKS_BEFORE_COMMIT -> Hasty::new;
       case NO_FENCE -> Unfenced::new;
       case OVERLOOKS_SERVERS -> Overlooking::new;
-      case RESERVES_UNCHECKED ->
-          session ->
-              omitting(session, op -> op.kind() == Op.Kind.DELETE && op.path().contains("/next-"));
+      case RESERVES_UNCHECKED -> Insisting::new;
       case POINTER_WITHOUT_QUEUE -> Unqueued::new;
       case RESTORES_UNCLAIMED -> Usurping::new;
       case RESTORES_WITHOUT_IDS ->
@@ -262,6 +260,26 @@ enum Variant {
         return session.pipeline(transactions.stream().map(ops -> without(ops, which)).toList());
       }
     };
+  }
+
+  private static final class Insisting extends ForwardingCoordinator {
+    Insisting(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return transactions.stream().map(this::send).toList();
+    }
+
+    private MultiResult send(List<Op> ops) {
+      Predicate<Op> reserving = op -> op.path().contains("/next-");
+      MultiResult result = session.multi(ops);
+      return result instanceof MultiResult.Refused refused
+              && reserving.test(ops.get(refused.index()))
+          ? session.multi(without(ops, reserving))
+          : result;
+    }
   }
 
   /** The entries of inserts are stored as entries that have nothing to do. */

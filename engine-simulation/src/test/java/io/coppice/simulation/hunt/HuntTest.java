@@ -113,7 +113,8 @@ class HuntTest {
       case DECIDES_BY_CACHE -> plot.theme() == Plot.Theme.DROPS;
       case UNKNOWN_IS_FAILED, NO_FENCE -> plot.weather().faults() > 0.01;
       case UNLINKS_BEFORE_COMMIT -> plot.partitions() == 1 && plot.has(Plot.Feature.MUTATIONS);
-      case RESERVES_UNCHECKED -> plot.partitions() == 1 && plot.theme() == Plot.Theme.DROPS;
+      case RESERVES_UNCHECKED ->
+          plot.partitions() == 1 && plot.replicas() > 1 && plot.pace().toMillis() >= 1000;
       case POINTER_WITHOUT_QUEUE -> plot.has(Plot.Feature.CRASHES) && plot.replicas() > 1;
       case COMMITS_BEFORE_SYNC, PROJECTIONS_NOT_SYNCED -> plot.has(Plot.Feature.CRASHES);
     };
