@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
+import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.scan.TableScan;
 import io.coppice.engine.storage.MoveInfo;
@@ -78,7 +79,8 @@ public final class Table {
 
   /** The directory that holds the parts; to be looked at only. */
   public Disk directory() {
-    return storage.state().directory();
+    TableDisks disks = storage.state().disks();
+    return disks.spread() ? disks.directory() : disks.home();
   }
 
   /** The volumes and disks that hold the parts. */
