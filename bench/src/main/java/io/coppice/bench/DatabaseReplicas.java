@@ -10,6 +10,7 @@ import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /**
  * The time until a new replica of a Replicated database has its empty tables and can write to each.
@@ -43,6 +44,7 @@ public final class DatabaseReplicas {
       System.out.printf(
           "CREATE TABLE on one replica: %.1f ms%n", (System.nanoTime() - start) / 1e6 / tables);
 
+      Duration before = cpu();
       start = System.nanoTime();
       new Session(second).update(CREATE.formatted("second"));
       double seconds = (System.nanoTime() - start) / 1e9;
@@ -53,9 +55,15 @@ public final class DatabaseReplicas {
       if (writable != tables) {
         throw new IOException(writable + " of " + tables + " tables are writable");
       }
-      System.out.printf("a new replica of %d tables is ready after %.1f s%n", tables, seconds);
+      System.out.printf(
+          "a new replica of %d tables is ready after %.1f s, with %.1f s of CPU for the whole process%n",
+          tables, seconds, cpu().minus(before).toMillis() / 1e3);
     }
     BenchData.deleteRecursively(directory);
+  }
+
+  private static Duration cpu() {
+    return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
   }
 
   private static Engine open(Path directory, String name, int port, Ensemble zookeeper) {

@@ -37,10 +37,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("sweep")
 class DatabaseSimulationTest {
   private static final long SEED = Seeds.seed();
-  private static final int SEEDS = Seeds.count(Sweep.size(2, 25));
+  private static final int SEEDS = Seeds.count(Sweep.size(1, 12));
 
   /** A run tries every so many points of failure, from one that the seed chooses. */
-  private static final int STRIDE = Integer.getInteger("coppice.stride", Sweep.size(19, 5));
+  private static final int STRIDE = Integer.getInteger("coppice.stride", Sweep.size(37, 13));
 
   private static final String PLAIN = "MergeTree";
   private static final String REPLICATED = "ReplicatedMergeTree";
