@@ -41,6 +41,9 @@ class ExactlyOnceTest {
         "MergeTree",
         "ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8, UPDATE v = v + 1 WHERE 1",
         "2"),
+    /** A power cut left a directory, for which the second run was refused. */
+    CREATE(
+        "MergeTree", "CREATE TABLE x ON CLUSTER grid (k UInt8) ENGINE = MergeTree ORDER BY k", "1"),
     TRUNCATE("MergeTree", "TRUNCATE TABLE t ON CLUSTER grid", ""),
     REPLACE(
         "MergeTree",
