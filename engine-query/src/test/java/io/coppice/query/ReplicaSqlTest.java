@@ -275,7 +275,7 @@ class ReplicaSqlTest {
     a.run("INSERT INTO t VALUES (1, 1)", "INSERT INTO t VALUES (1, 1)");
     assertThat(
             a.tsv(
-                "SELECT op_num FROM system.zookeeper_log WHERE error = 'ZNODEEXISTS' AND path LIKE '/t/blocks/%'"))
+                "SELECT op_num FROM system.zookeeper_log WHERE error = 'ZNODEEXISTS' AND path LIKE '/t/deduplication_hashes/%'"))
         .isEqualTo("CheckNotExists");
   }
 

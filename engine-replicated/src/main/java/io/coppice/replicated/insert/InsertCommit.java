@@ -406,6 +406,7 @@ public final class InsertCommit {
         givenUp.forEach(part -> tenure.multi(DedupIds.forgetting(tenure, part)));
         slice.known.values().removeIf(failed::contains);
       }
+      slice.known.forEach(quorum::foundBy);
       for (PartName part : Replica.partNames(List.copyOf(slice.known.values()))) {
         replica.hit(Probe.INSERT_DUPLICATE);
         quorum.expect(part, waiting.contains(part.text()) ? 1 : 0);

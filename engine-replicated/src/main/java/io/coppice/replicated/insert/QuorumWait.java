@@ -36,6 +36,7 @@ final class QuorumWait {
   private final ReplicatedInsert asked;
   private final long startedNanos;
   private final Map<PartName, Integer> expected = new TreeMap<>();
+  private final Map<String, String> idsOfParts = new TreeMap<>();
   private int required;
   private boolean abandonable = true;
 
@@ -132,6 +133,20 @@ final class QuorumWait {
     }
   }
 
+  /** Notes the id that has named an earlier insert's part. */
+  void foundBy(String id, String part) {
+    idsOfParts.put(part, id);
+  }
+
+  /** A drop or a loss removes the ids. A move to another shard and a DELETE do not. */
+  private boolean staysDuplicate(Tenure tenure, PartName part) {
+    return !tenure.queue().awaits(part)
+        && Optional.ofNullable(idsOfParts.get(part.text()))
+            .flatMap(id -> tenure.session().get(replica.paths().of(id)))
+            .filter(id -> id.text().equals(part.text()))
+            .isPresent();
+  }
+
   /** Waits for the parts that were noted. */
   void await() {
     expected.forEach(
@@ -175,7 +190,7 @@ final class QuorumWait {
                     Replica.partNames(Znodes.names(node)).stream()
                         .anyMatch(there -> there.covers(part)))
             .count();
-    if (holders == 0 && !abandonable) {
+    if (holders == 0 && (!abandonable || staysDuplicate(tenure, part))) {
       return true; // dropped, and no retry would store it again
     } else if (holders == 0) {
       throw unknown(part, "was dropped meanwhile");

@@ -107,9 +107,8 @@ final class MoveRun {
 
   /** Retries within the shard. Some clients send a row again much later, when it may have moved. */
   private void insert(long key, List<String> shard) {
-    // A retry with a quorum keeps failing once its rows have moved, as the manual says.
     int quorum = key >= FIRST_ROWS && key % 5 == 0 ? 2 : 0;
-    for (int times = 1 + random.nextInt(2); times > 0; quorum = 0) {
+    for (int times = 1 + random.nextInt(2); times > 0; ) {
       String statement =
           "INSERT INTO t SETTINGS insert_quorum = %d VALUES (%d, %d, 0)"
               .formatted(quorum, key, key % PARTITIONS);

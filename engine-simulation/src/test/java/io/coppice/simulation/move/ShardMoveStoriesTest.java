@@ -77,6 +77,8 @@ class ShardMoveStoriesTest {
     a.sql(MOVE);
     a.sql(MOVE);
     assertThat(b.insert("INSERT INTO t VALUES (3, 0, 0)").duplicateRows()).isEqualTo(1);
+    world.settle();
+    b.sql("INSERT INTO t SETTINGS insert_quorum = 2 VALUES (3, 0, 0)");
     assertThat(rows()).containsExactly("1: 2 0", "3: 1 0", "3: 3 0");
     assertThat(e.sql("SELECT k FROM seen")).isEmpty();
     assertThat(a.sql("SELECT name FROM system.detached_parts")).isEmpty();
