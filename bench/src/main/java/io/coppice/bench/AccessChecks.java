@@ -1,6 +1,7 @@
 package io.coppice.bench;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.access.Login;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -17,23 +18,25 @@ import java.util.stream.IntStream;
 
 /**
  * What access checks add to a point query in one process, where no network hides them. Each query
- * has a new session, as over HTTP, and those of a user log in first. There are 1,000 other users.
- * The time is the thread's CPU time, in the median of rounds in which the kinds take turns.
+ * has a new session, as over HTTP, and one kind also checks the password for each. There are 1,000
+ * other users. The time is the thread's CPU time, in the median of rounds in which the kinds take
+ * turns.
  *
  * <pre>bench/run AccessChecks [ROUNDS]</pre>
  */
 public final class AccessChecks {
   private static final int ROWS = 1_000_000;
-  private static final int QUERIES = 200;
+  private static final int QUERIES = 50;
   private static final String NO_USER = "no user";
+  private static final String LOGIN = "database, with a login";
   private static final String BY_HAND = "no user, with the policy's condition";
   private static final List<String> KINDS =
-      List.of(NO_USER, "database", "columns", BY_HAND, "policy");
+      List.of(NO_USER, "database", LOGIN, "columns", BY_HAND, "policy");
 
   private AccessChecks() {}
 
   public static void main(String[] arguments) throws IOException {
-    int rounds = arguments.length == 0 ? 100 : Integer.parseInt(arguments[0]);
+    int rounds = arguments.length == 0 ? 200 : Integer.parseInt(arguments[0]);
     Path directory = BenchData.directory().resolve("access-checks");
     BenchData.deleteRecursively(directory);
     try (Engine engine = Engine.open(directory)) {
@@ -80,13 +83,13 @@ public final class AccessChecks {
       throws IOException {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     SplittableRandom keys = new SplittableRandom(round * 31L + kind.hashCode());
+    Login login = kind.startsWith(NO_USER) ? null : login(engine, kind.split(",", -1)[0]);
     long start = threads.getCurrentThreadCpuTime();
     for (int i = 0; i < QUERIES; i++) {
       Session session =
-          kind.startsWith(NO_USER)
+          login == null
               ? template.copy()
-              : template.copyFor(
-                  engine.access().login(kind, "secret", InetAddress.getLoopbackAddress()));
+              : template.copyFor(kind.equals(LOGIN) ? login(engine, "database") : login);
       int key = keys.nextInt(ROWS);
       String sql =
           "SELECT s FROM t WHERE " + (kind.equals(BY_HAND) ? "g < 7 AND " : "") + "k = " + key;
@@ -95,6 +98,10 @@ public final class AccessChecks {
       }
     }
     return (threads.getCurrentThreadCpuTime() - start) / 1e3 / QUERIES;
+  }
+
+  private static Login login(Engine engine, String user) {
+    return engine.access().login(user, "secret", InetAddress.getLoopbackAddress());
   }
 
   private static double median(List<Double> values) {

@@ -734,4 +734,11 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
   public final boolean generatedKeyAlwaysReturned() {
     return false;
   }
+
+  @Override
+  public final String getUserName() {
+    return userName();
+  }
+
+  abstract String userName();
 }

@@ -128,7 +128,7 @@ final class CoppiceDatabaseMetaData extends Capabilities {
   }
 
   @Override
-  public String getUserName() {
+  String userName() {
     return connection.session().permissions().user().map(UserAccess::name).orElse("default");
   }
 

@@ -26,6 +26,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.shard.Trees;
 import io.coppice.query.system.SystemAccess;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -205,13 +206,6 @@ final class DefinitionRules {
         || create.view().flatMap(CreateTable.Source.View::innerUuid).isPresent()) {
       access.requireReadsAll("ATTACH with a definition, or a given UUID,");
     }
-    if (create.engine().filter(engine -> engine.name().equals("Distributed")).isPresent()) {
-      access.require("REMOTE");
-    }
-    create
-        .engine()
-        .filter(engine -> engine.name().startsWith("Replicated"))
-        .ifPresent(engine -> requirePath(engine, name));
     create.view().ifPresent(view -> queries.check(view, view.body()));
     if (create.dictionary().isPresent()) {
       queries.requireNoSecurity();
@@ -238,11 +232,49 @@ final class DefinitionRules {
       if (create.engine().isEmpty()) {
         find(like.table())
             .flatMap(table -> table.create().engine())
-            .filter(engine -> engine.name().startsWith("Replicated"))
-            .ifPresent(engine -> requirePath(engine, create.name().in(context.database())));
+            .ifPresent(engine -> requireEngine(engine, create));
       }
     }
+    create.engine().ifPresent(engine -> requireEngine(engine, create));
     requireLookups(create);
+  }
+
+  /** As a shard, a server reads such a table with all rights, for a user whom it does not know. */
+  private void requireEngine(Definition engine, CreateTable create) {
+    TableName name = create.name().in(context.database());
+    if (engine.name().startsWith("Replicated")) {
+      requirePath(engine, name);
+    } else if (engine.name().equals("Distributed")) {
+      access.require("REMOTE");
+      requireSource(engine, 1, 2, name);
+    } else if (engine.name().equals("Buffer")) {
+      requireSource(engine, 0, 2, name);
+    } else if (engine.name().equals("Merge")) {
+      requireSource(engine, 0, engine.arguments().size() < 2 ? 0 : 1, name);
+    }
+  }
+
+  /** Some arguments name a database, or a table of it. Any other form may mean any database. */
+  private void requireSource(Definition engine, int first, int count, TableName name) {
+    List<String> path = new ArrayList<>();
+    for (Expression argument : engine.arguments().stream().skip(first).limit(count).toList()) {
+      String text =
+          argument instanceof Literal.StringLiteral string
+              ? string.value()
+              : argument instanceof Expression.Identifier word
+                  ? word.name()
+                  : argument.text().equals("currentDatabase()")
+                          && name.database().equals(Optional.of(context.database()))
+                      ? context.database()
+                      : "";
+      if (text.isEmpty() || text.contains("{")) {
+        break;
+      }
+      path.add(text);
+    }
+    access.requireWhole(
+        path.size() == 2 ? path(TableName.of(path.get(0), path.get(1))) : path,
+        "a table of engine " + engine.name());
   }
 
   /** The engine computes the expressions of a table with all rights. */

@@ -92,6 +92,9 @@ final class ObjectRelations {
     List<String> path = ReadGuard.path(context, view.name());
     context.access().require(Privilege.SELECT, path);
     context.access().unfiltered("a view with parameters can't apply it").rowFilter(path);
+    if (context.access().isUnfiltered()) {
+      throw context.access().deniedAll("a view with parameters in a stored or forwarded query");
+    }
     Map<String, Expression> values = new HashMap<>();
     for (Expression argument : call.arguments()) {
       if (!(argument.bare() instanceof FunctionCall pair

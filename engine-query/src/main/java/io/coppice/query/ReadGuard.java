@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * What a user may read of one table: which columns, and the condition of the row policies. Every
@@ -155,6 +156,9 @@ final class ReadGuard {
                   relation,
                   analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))))
               .resolve(condition);
+      if (isComparison(condition)) {
+        return policy;
+      }
       String type = Conditions.compile(neutral, policy, relation.types()).type().text();
       return type.matches("(\\w+\\()*(UInt8|Bool)\\)*")
           ? policy
@@ -170,6 +174,17 @@ final class ReadGuard {
                       Right.of(Privilege.SELECT, path.get(0), path.get(1)).target(), e.code()),
               e);
     }
+  }
+
+  /** Whether a condition only compares columns with literals, so that it needs no trial. */
+  private static boolean isComparison(Expression condition) {
+    return condition.bare() instanceof Expression.FunctionCall call
+        && (LOGICAL.contains(call.name())
+            ? call.arguments().stream().allMatch(ReadGuard::isComparison)
+            : TESTS.matcher(call.name()).matches()
+                && call.arguments().size() == 2
+                && call.arguments().get(0) instanceof Expression.Identifier
+                && call.arguments().get(1) instanceof Literal);
   }
 
   boolean allColumns() {
@@ -257,7 +272,8 @@ final class ReadGuard {
           && call.arguments().size() == 1
           && typeOf(call.arguments().get(0)).matches("Date|DateTime(\\(.*\\))?");
     }
-    return !typeOf(value).matches("|.*(Dynamic|Variant|JSON).*");
+    String type = typeOf(value);
+    return !type.isEmpty() && Stream.of("Dynamic", "Variant", "JSON").noneMatch(type::contains);
   }
 
   private String typeOf(Expression value) {

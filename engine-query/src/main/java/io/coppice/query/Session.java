@@ -12,7 +12,6 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
-import io.coppice.language.access.ProfileElement;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
 import io.coppice.language.setting.ServerKeys;
@@ -35,7 +34,6 @@ import io.coppice.language.statement.UseDatabase;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
-import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.protocol.Revision;
@@ -150,16 +148,8 @@ public final class Session {
   /** A {@link #copy} for a user who has logged in, with the settings of that user. Internal. */
   public Session copyFor(Login user) {
     UserAccess access = engine.access().of(user);
-    Map<String, Literal> given = new LinkedHashMap<>();
-    for (ProfileElement.Setting element : access.settings()) {
-      RegisteredSetting known = SettingsRegistry.ofQueries().get(element.name());
-      element
-          .value()
-          .filter(value -> known != null && !(known.toleratedInProfile() && known.refuses(value)))
-          .ifPresent(value -> given.put(element.name(), value));
-    }
     Session copy = copy();
-    copy.settings = SettingChanges.apply(Map.of(), given, SettingConstraints.of(Permissions.ALL));
+    copy.settings = access.values(SettingChanges::ofProfile);
     copy.database = access.user().defaultDatabase().orElse(database);
     copy.login = Optional.of(user);
     return copy;

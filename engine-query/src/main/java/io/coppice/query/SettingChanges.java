@@ -2,6 +2,8 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.access.Permissions;
+import io.coppice.language.access.ProfileElement;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
@@ -46,6 +48,19 @@ final class SettingChanges {
               all.put(name, value);
             });
     return all;
+  }
+
+  /** The settings that a user's sessions begin with. Those of other programs are left out. */
+  static Map<String, Literal> ofProfile(List<ProfileElement.Setting> elements) {
+    Map<String, Literal> given = new LinkedHashMap<>();
+    for (ProfileElement.Setting element : elements) {
+      RegisteredSetting known = SettingsRegistry.ofQueries().get(element.name());
+      element
+          .value()
+          .filter(value -> known != null && !(known.toleratedInProfile() && known.refuses(value)))
+          .ifPresent(value -> given.put(element.name(), value));
+    }
+    return apply(Map.of(), given, SettingConstraints.of(Permissions.ALL));
   }
 
   /** As {@link #apply}, for the SETTINGS clause of a subquery. */

@@ -182,6 +182,9 @@ final class StatementRules {
    * @return the statement to run, in which a view has its definer
    */
   static Statement check(Context context, Statement given) {
+    if (given instanceof Query) {
+      return given; // the most frequent statement has no rule but its guards
+    }
     Statement statement = given;
     if (statement instanceof CreateTable create) {
       statement = new StoredQueries(context).withDefiner(create);

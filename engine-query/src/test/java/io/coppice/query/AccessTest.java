@@ -20,6 +20,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -293,12 +295,42 @@ class AccessTest {
               + admin("SELECT uuid FROM system.tables WHERE database = 'd'")
               + "' (k UInt8) ENGINE = MergeTree ORDER BY k",
           "CREATE POLICY p ON own.t USING s IN (SELECT s FROM d.t) TO u",
+          "CREATE TABLE own.x AS own.t ENGINE = Merge(d, 't')",
+          "CREATE TABLE own.x AS own.t ENGINE = Merge(REGEXP('.'), 't')",
+          "CREATE TABLE own.x AS own.t ENGINE = Distributed(c, d, t)",
+          "CREATE OR REPLACE TABLE own.y (k UInt8, x String ALIAS (SELECT max(s) FROM d.t)) ENGINE = Distributed(c, own, t); SELECT x FROM own.y",
+          "CREATE OR REPLACE TABLE own.y (k UInt8, `d.t` Array(UInt8), x UInt8 ALIAS k IN d.t) ENGINE = Distributed(c, own, t); SELECT x FROM own.y",
+          "SELECT k FROM cluster(c, own.t) WHERE s IN (SELECT name FROM system.columns)",
+          "SELECT k FROM cluster(c, own.t) WHERE s IN (SELECT s FROM d.t)",
           "SELECT * FROM cluster(c, view(SELECT s FROM d.t))",
           "SELECT * FROM cluster(c, system.parts)",
           "SELECT * FROM system.errors");
       assertThat(user("SELECT count() FROM system.parts WHERE database = 'd'")).isEqualTo("0");
     }
     assertThat(user("SELECT total_rows FROM system.tables WHERE database = 'd'")).isEqualTo("\\N");
+  }
+
+  @Test
+  void explainTellsNothingOfHiddenRows() {
+    admin("GRANT SELECT ON d.t TO u; CREATE POLICY p ON d.t USING s = 'a' TO u");
+    for (String kind : List.of("indexes = 1", "ESTIMATE")) {
+      assertThat(user("EXPLAIN " + kind + " SELECT s FROM d.t WHERE k = 2"))
+          .isEqualTo(user("EXPLAIN " + kind + " SELECT s FROM d.t WHERE k = 3").replace("3", "2"))
+          .doesNotContain("'a'");
+    }
+  }
+
+  @Test
+  void aUserMayHaveThousandsOfGrants() {
+    admin(
+        "GRANT "
+            + IntStream.range(0, 2000)
+                .mapToObj(i -> "SELECT ON d.t" + i)
+                .collect(Collectors.joining(", "))
+            + ", SELECT ON d.t TO u");
+    restart();
+    assertThat(user("SELECT count() FROM d.t")).isEqualTo("2");
+    assertThat(admin("SELECT count() FROM system.grants WHERE database = 'd'")).isEqualTo("2001");
   }
 
   @Test

@@ -126,7 +126,7 @@ class SystemTablesPeerTest {
         .filter(
             name ->
                 !name.matches(
-                    "(part|query|.*metric)_log|asynchronous_metrics|zookeeper.*|processes|coppice_status|orphaned_objects"))
+                    "(part|query|.*metric)_log|asynchronous_metrics|zookeeper.*|processes|coppice_.*|orphaned_objects"))
         .toList();
   }
 

@@ -48,18 +48,15 @@ final class PlannerFunctions {
         "toTypeName(authenticatedUser()) => 'String'",
         PLANNED);
     server.add(
-        "currentRoles()",
-        "An empty array, because there are no roles.",
-        "currentRoles() => []",
-        PLANNED);
+        "currentRoles()", "The roles that are on in the session.", "currentRoles() => []", PLANNED);
     server.add(
         "enabledRoles()",
-        "An empty array, because there are no roles.",
+        "The current roles, and the roles that those have.",
         "enabledRoles() => []",
         PLANNED);
     server.add(
         "defaultRoles()",
-        "An empty array, because there are no roles.",
+        "The roles that are on when the user logs in.",
         "defaultRoles() => []",
         PLANNED);
     server.add(

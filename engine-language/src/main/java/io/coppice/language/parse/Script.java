@@ -56,10 +56,11 @@ public final class Script {
             .orElseThrow(
                 () -> EngineException.of(ErrorCode.SYNTAX_ERROR, "an empty text, no statement"));
     if (script.next().isPresent()) {
+      String first = item.text().replaceFirst("(?is)\\bIDENTIFIED\\b.*", "…"); // passwords follow
       throw EngineException.of(
           ErrorCode.SYNTAX_ERROR,
           "more than one statement where one was expected; the second follows '%s'",
-          item.text().length() <= 80 ? item.text() : item.text().substring(0, 80) + "…");
+          first.length() <= 80 ? first : first.substring(0, 80) + "…");
     }
     return item;
   }

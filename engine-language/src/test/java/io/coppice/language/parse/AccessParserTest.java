@@ -104,7 +104,8 @@ class AccessParserTest {
             "IDENTIFIED BY 'a' 'hunter2'",
             "IDENTIFIED WITH sha256_hash BY 'hunter2'",
             "IDENTIFIED WITH bcrypt_password BY 'hunter2'",
-            "IDENTIFIED BY 'hunter2")) {
+            "IDENTIFIED BY 'hunter2",
+            "IDENTIFIED BY 'hunter2'; SELECT 1")) {
       assertThatThrownBy(() -> Parser.statement("CREATE USER u " + rest))
           .isInstanceOf(EngineException.class)
           .hasMessageNotContaining("hunter2");

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.DistributedTable;
+import io.coppice.engine.EngineObjects;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -19,6 +20,8 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -123,9 +126,24 @@ public final class ShippedSets implements AutoCloseable {
         join.using());
   }
 
+  /** What a shard could take for a query or a table, beside the sets that are prepared here. */
+  private void requireShippable(Expression part) {
+    if (part instanceof Subquery subquery) {
+      environment.requireShippable((Query.Body) subquery.body());
+    } else if (part instanceof FunctionCall call
+        && Functions.has(call.name(), FunctionDeclaration.Trait.TAKES_SET)
+        && call.arguments().size() == 2
+        && call.arguments().get(1).bare() instanceof Identifier set
+        && !tables.containsKey(set.name())) {
+      environment.requireShippable(
+          Trees.all(EngineObjects.name(set.name(), environment.database())));
+    }
+  }
+
   private Optional<Expression> shipped(Expression part) {
     if (!(part instanceof FunctionCall call && PLAIN.containsKey(call.name()))
         || !(call.arguments().get(1) instanceof Subquery subquery)) {
+      requireShippable(part);
       return Optional.empty();
     }
     Query.Body body = (Query.Body) subquery.body();

@@ -113,6 +113,9 @@ public final class SystemAccess {
     if (rule == null && access.user().isPresent()) {
       throw access.denied("no rule says who may read system." + table);
     }
+    if (access.isUnfiltered()) {
+      requireUnfiltered(access, TableName.of(SystemTables.DATABASE, table));
+    }
     if (!isFree(access, table)) {
       access.requireAny(Privilege.SELECT, path(table));
     }
@@ -134,7 +137,7 @@ public final class SystemAccess {
     if (rule == Rule.GRANTED) {
       access.require(Privilege.SELECT, path(name.table()));
     } else if (rule != Rule.OPEN) {
-      access.requireReadsAll(name.text() + " of other servers");
+      access.requireReadsAll(name.text() + ", which other servers do not filter,");
     }
   }
 

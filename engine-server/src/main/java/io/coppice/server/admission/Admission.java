@@ -79,7 +79,9 @@ public final class Admission {
   private final Map<String, Map.Entry<Account, Session>> given = new HashMap<>();
 
   /** One of the engine's users, from the configuration or from SQL, who has logged in. */
-  private record LoggedIn(UserAccess access, Login login, TimeSource time) implements Account {
+  private record LoggedIn(
+      UserAccess access, Login login, Map<String, String> settings, TimeSource time)
+      implements Account {
     @Override
     public String name() {
       return access.name();
@@ -88,11 +90,6 @@ public final class Admission {
     @Override
     public boolean local() {
       return access.user().hosts().equals(List.of(HostPattern.LOCAL));
-    }
-
-    @Override
-    public Map<String, String> settings() {
-      return texts(access.settings());
     }
 
     @Override
@@ -181,7 +178,8 @@ public final class Admission {
   public Account login(String name, String password, InetAddress from) {
     if (!given.containsKey(name)) {
       Login login = engine.access().login(name, password, from);
-      return new LoggedIn(engine.access().of(login), login, engine.config().time());
+      UserAccess access = engine.access().of(login);
+      return new LoggedIn(access, login, texts(access.settings()), engine.config().time());
     }
     Account known = given.get(name).getKey();
     if (!known.admits(password, from)) {

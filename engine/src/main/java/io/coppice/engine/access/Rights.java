@@ -61,20 +61,21 @@ public final class Rights {
       return (grant.replace() ? NONE : this).plus(of(grant.rights(), grant.option()));
     }
     Rights taken = of(grant.rights(), true);
-    return combine(taken, grant.option() ? (own, other) -> {} : BitSet::andNot, BitSet::andNot);
+    return combine(
+        taken, grant.option() ? (own, other) -> {} : BitSet::andNot, BitSet::andNot, true);
   }
 
   public Rights plus(Rights other) {
-    return combine(other, BitSet::or, BitSet::or);
+    return combine(other, BitSet::or, BitSet::or, true);
   }
 
   /** What both have. */
   Rights common(Rights other) {
-    return combine(other, BitSet::and, BitSet::and);
+    return combine(other, BitSet::and, BitSet::and, false);
   }
 
   Rights minus(Rights other) {
-    return combine(other, BitSet::andNot, BitSet::andNot);
+    return combine(other, BitSet::andNot, BitSet::andNot, true);
   }
 
   /** What may be passed on, with or without the option. */
@@ -84,13 +85,23 @@ public final class Rights {
     return new Rights(grantable, option ? grantable : NONE.grantable, below);
   }
 
+  /** With {@code keepsOwn}, the operations change nothing where the other side has no bits. */
   private Rights combine(
-      Rights other, BiConsumer<BitSet, BitSet> ofGrants, BiConsumer<BitSet, BitSet> ofOptions) {
+      Rights other,
+      BiConsumer<BitSet, BitSet> ofGrants,
+      BiConsumer<BitSet, BitSet> ofOptions,
+      boolean keepsOwn) {
     SortedMap<String, Rights> below = new TreeMap<>();
-    for (Rights side : List.of(this, other)) {
+    // A grant deep in the tree leaves the other branches as they are, however many there are.
+    boolean sparse = other.granted.isEmpty() && keepsOwn;
+    if (sparse) {
+      below.putAll(children);
+      other.children.keySet().forEach(below::remove);
+    }
+    for (Rights side : sparse ? List.of(other) : List.of(this, other)) {
       for (String name : side.children.keySet()) {
         below.computeIfAbsent(
-            name, any -> child(name).combine(other.child(name), ofGrants, ofOptions));
+            name, any -> child(name).combine(other.child(name), ofGrants, ofOptions, keepsOwn));
       }
     }
     BitSet grants = (BitSet) granted.clone();

@@ -9,6 +9,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -19,10 +20,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** All that applies to a user who has some roles on, worked out once. Immutable. */
+/** All that applies to a user who has some roles on, worked out once. Thread-safe. */
 public final class UserAccess {
   private final AccessState state;
   private final Entity user;
@@ -36,6 +38,7 @@ public final class UserAccess {
   private final List<ProfileElement.Setting> constraints;
   private final List<Entity> quotas;
   private final Permissions permissions;
+  private volatile Map<String, Literal> values;
 
   UserAccess(AccessState state, Entity user, Optional<Set<UUID>> chosen) {
     this.state = state;
@@ -142,6 +145,15 @@ public final class UserAccess {
   /** The settings of the user's profiles, roles and own definition, of which the last wins. */
   public List<ProfileElement.Setting> settings() {
     return List.copyOf(settings.values());
+  }
+
+  /** What the settings are for a session. They are parsed once, when they are first asked for. */
+  public Map<String, Literal> values(
+      Function<List<ProfileElement.Setting>, Map<String, Literal>> parser) {
+    if (values == null) {
+      values = Collections.unmodifiableMap(parser.apply(settings()));
+    }
+    return values;
   }
 
   public List<ProfileElement.Setting> constraints() {
