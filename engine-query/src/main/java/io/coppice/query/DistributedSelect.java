@@ -60,10 +60,7 @@ final class DistributedSelect {
 
   /** The plan of a query, whose items have these names. Only EXPLAIN connects to no shard. */
   PlanNode plan(ResolvedSelect query, List<String> names, Analysis analysis) throws IOException {
-    first
-        .guards()
-        .forEach(
-            guard -> guard.require(Needed.columns(query.expressions(), first), Optional.empty()));
+    first.requireReadable(query.expressions());
     List<Integer> numbers =
         ShardPruning.shards(
             table,

@@ -17,6 +17,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.ShardRows;
@@ -29,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -68,7 +70,7 @@ final class DistributedSource implements Relation {
   /** The ALIAS columns of a Distributed table, which the shards need not have. */
   private final Map<String, Expression> aliases = new HashMap<>();
 
-  private final List<ReadGuard> guards = new ArrayList<>();
+  private final Map<ReadGuard, Boolean> guards = new LinkedHashMap<>();
 
   private DistributedSource(
       ShardedTable table, List<ColumnDefinition> columns, List<List<String>> qualifiers) {
@@ -143,14 +145,31 @@ final class DistributedSource implements Relation {
         cells.get(0), Parser.type(cells.get(1)), Optional.empty(), kind, Optional.empty());
   }
 
-  /** Adds a guard, which {@link DistributedSelect} applies. */
-  DistributedSource guardedBy(ReadGuard guard) {
-    guards.add(guard);
+  /**
+   * Adds a guard, which {@link DistributedSelect} applies.
+   *
+   * @param ofShards whether it is that of the table on the shards
+   */
+  DistributedSource guardedBy(ReadGuard guard, boolean ofShards) {
+    guards.put(guard, ofShards);
     return this;
   }
 
-  List<ReadGuard> guards() {
-    return guards;
+  Set<ReadGuard> guards() {
+    return guards.keySet();
+  }
+
+  /** Refuses resolved expressions with a column that may not be read, here or on the shards. */
+  void requireReadable(List<Expression> expressions) {
+    guards.forEach(
+        (guard, ofShards) ->
+            guard.require(
+                Needed.columns(
+                    ofShards
+                        ? expressions.stream().map(this::withoutAliases).toList()
+                        : expressions,
+                    this),
+                Optional.empty()));
   }
 
   ShardedTable table() {

@@ -11,7 +11,6 @@ import io.coppice.engine.access.Permissions;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.plan.Relation;
-import io.coppice.query.system.AccessPaths;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -76,14 +75,7 @@ final class PartlessRelations {
     if (!(table instanceof ViewTable view)) {
       return inMemory(context, table, alias);
     }
-    // The rows of a materialized view are those of its target, whose policies apply to the reader.
-    Permissions rights = ViewSecurity.rightsOf(context.engine(), view, context.access());
-    Permissions reader =
-        view.target().isEmpty() || view.create().view().isEmpty()
-            ? rights
-            : context
-                .access()
-                .withGrantsOf(AccessPaths.hasInnerTable(view) ? Permissions.ALL : rights);
+    Permissions reader = ViewSecurity.ofReader(context, view);
     Context inside = context.inside(view.name()).as(reader);
     if (view.columns().isEmpty()) {
       throw EngineException.of(

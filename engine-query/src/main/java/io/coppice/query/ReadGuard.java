@@ -129,17 +129,32 @@ final class ReadGuard {
       boolean allColumns,
       Relation relation,
       Analysis analysis) {
-    Optional<Expression> written = context.access().rowFilter(path);
-    if (allColumns && written.isEmpty()) {
-      return relation;
-    }
+    return of(context, path, columns, allColumns, relation, analysis)
+        .<Relation>map(
+            guard ->
+                relation instanceof DistributedSource shards
+                    ? shards.guardedBy(guard, false)
+                    : new GuardedSource((Source) relation, guard))
+        .orElse(relation);
+  }
+
+  /** The guard for a relation; empty if it needs none. */
+  static Optional<ReadGuard> of(
+      Context context,
+      List<String> path,
+      List<ColumnDefinition> columns,
+      boolean allColumns,
+      Relation relation,
+      Analysis analysis) {
     Optional<Expression> policy =
-        written.map(condition -> resolved(context, path, condition, relation, analysis));
-    ReadGuard guard =
-        new ReadGuard(context.access(), path, columns, allColumns, policy, relation.types());
-    return relation instanceof DistributedSource shards
-        ? shards.guardedBy(guard)
-        : new GuardedSource((Source) relation, guard);
+        context
+            .access()
+            .rowFilter(path)
+            .map(condition -> resolved(context, path, condition, relation, analysis));
+    return allColumns && policy.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new ReadGuard(context.access(), path, columns, allColumns, policy, relation.types()));
   }
 
   /** A policy means the same whatever the reader's settings, rights and temporary tables are. */
@@ -210,8 +225,9 @@ final class ReadGuard {
     if (!done.add(name) || column == null && HARMLESS.contains(name)) {
       return;
     }
-    boolean ofParts = column == null && name.startsWith("_");
-    access.require(Privilege.SELECT, ofParts ? path : List.of(path.get(0), path.get(1), name));
+    // A hidden column, or one that a view's target has beyond the view, may come from any other.
+    boolean ofAll = column == null && (name.startsWith("_") || !columns.isEmpty());
+    access.require(Privilege.SELECT, ofAll ? path : List.of(path.get(0), path.get(1), name));
     if (column != null
         && column.defaultKind() == DefaultKind.ALIAS
         && access.begins(Privilege.SELECT, path)) {

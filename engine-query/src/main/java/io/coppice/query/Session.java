@@ -506,6 +506,7 @@ public final class Session {
     Map<String, Literal> all =
         SettingChanges.apply(settings, SettingsClauses.of(given), SettingConstraints.of(access));
     Settings.timeLimit(all)
+        .filter(any -> !changesSession(given)) // a server runs these before the client's statement
         .ifPresent(limit -> read.cancellation().limit(engine.config().time(), limit));
     boolean sendsRows =
         given instanceof Insert insert && !(insert.source() instanceof Insert.Source.Rows);

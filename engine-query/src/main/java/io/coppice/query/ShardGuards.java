@@ -67,7 +67,6 @@ final class ShardGuards {
   /** Shards with the guards of the tables that they read. */
   static Relation around(Context context, DistributedSource shards, Analysis analysis)
       throws IOException {
-    Relation guarded = shards;
     for (TableName name : requireSome(context, shards.table())) {
       Optional<Storage> local = new ViewStatements(context).find(name);
       if (local.filter(ShardGuards::readsOthers).isPresent()) {
@@ -85,16 +84,11 @@ final class ShardGuards {
       List<String> path = ReadGuard.path(context, name);
       boolean whole =
           path.get(0).equals(SystemTables.DATABASE) || context.access().has(Privilege.SELECT, path);
-      guarded =
-          ReadGuard.around(
-              context,
-              path,
-              local.map(Storage::columns).orElse(List.of()),
-              whole,
-              guarded,
-              analysis);
+      ReadGuard.of(
+              context, path, local.map(Storage::columns).orElse(List.of()), whole, shards, analysis)
+          .ifPresent(guard -> shards.guardedBy(guard, true));
     }
-    return guarded;
+    return shards;
   }
 
   private static boolean readsOthers(Storage table) {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A table on shards as one side of a join on this server. Its rows come here. */
 final class ShardTableSource implements Source {
@@ -52,7 +53,8 @@ final class ShardTableSource implements Source {
 
   @Override
   public void requireReadable(List<String> columns, Optional<Expression> filter) {
-    table.guards().forEach(guard -> guard.require(columns, filter));
+    table.requireReadable(
+        Stream.concat(columns.stream().<Expression>map(Identifier::of), filter.stream()).toList());
   }
 
   /** Shards get the conditions, but for those with a set that is held here. */

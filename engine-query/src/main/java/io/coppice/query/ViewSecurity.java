@@ -4,14 +4,18 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
+import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.Entity;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.text.Quoted;
+import io.coppice.query.system.AccessPaths;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -85,6 +89,24 @@ record ViewSecurity(String kind, Optional<String> definer) {
           table.name().text());
     }
     return view.materialized() ? Permissions.ALL : invoker;
+  }
+
+  /**
+   * The rights with which a view is read. The rows of a materialized view are those of its target,
+   * so the reader's policies on that apply, and so do the columns that are revoked there.
+   */
+  static Permissions ofReader(Context context, ViewTable view) {
+    Permissions reader = context.access();
+    if (view.target().isEmpty() || view.create().view().isEmpty()) {
+      return rightsOf(context.engine(), view, reader);
+    }
+    if (AccessPaths.hasInnerTable(view)) {
+      return reader.withGrantsOf(Permissions.ALL);
+    }
+    List<String> target = ReadGuard.path(context, view.target().get());
+    return reader.begins(Privilege.SELECT, target) && !reader.has(Privilege.SELECT, target)
+        ? reader
+        : reader.withGrantsOf(rightsOf(context.engine(), view, reader));
   }
 
   /** The clauses for a definer. */

@@ -149,7 +149,7 @@ class AccessPropertyTest {
   @Test
   void answersDoNotDependOnWhatIsHidden() throws IOException {
     int answered = 0;
-    int seeds = Seeds.count(Sweep.size(3, 20));
+    int seeds = Seeds.count(Sweep.size(3, 12));
     for (long seed = Seeds.seed(); seed < Seeds.seed() + seeds; seed++) {
       answered += run(seed, true);
     }

@@ -262,6 +262,18 @@ class AccessTest {
     assertThat(user("SELECT max(big) FROM d.t")).isEqualTo("B");
   }
 
+  /** A view's target and a Distributed table have ALIAS columns that the other table lacks. */
+  @Test
+  void theAliasOfAnotherTableShowsNoRevokedColumn() {
+    admin(
+        "CREATE TABLE d.every (k UInt8, s String, same String ALIAS s) ENGINE = Distributed(c, d, t); CREATE TABLE d.source AS d.t;"
+            + " CREATE MATERIALIZED VIEW d.w TO d.t AS SELECT k, s FROM d.source; GRANT SELECT ON d.* TO u; REVOKE SELECT(s) ON d.w FROM u");
+    denied("SELECT big FROM d.w");
+    admin("GRANT SELECT ON d.* TO u; REVOKE SELECT(s) ON d.t FROM u");
+    denied("SELECT same FROM d.every", "SELECT s FROM d.w");
+    assertThat(user("SELECT count() FROM d.every GLOBAL JOIN d.w USING k")).isEqualTo("2");
+  }
+
   @Test
   void noStatementCopiesWhatMayNotBeRead() {
     for (String restriction :

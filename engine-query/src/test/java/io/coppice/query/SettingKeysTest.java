@@ -35,6 +35,7 @@ class SettingKeysTest {
   private static final Map<String, String> NAMING =
       Map.ofEntries(
           Map.entry("Settings", "public constants"),
+          Map.entry("UsersSection", "a kind of constraint"),
           Map.entry("ReadProgress", "a public constant"),
           Map.entry("RemoteSettings", "public constants"),
           Map.entry("BlockIds", "a public constant"),

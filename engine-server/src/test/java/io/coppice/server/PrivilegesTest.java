@@ -109,7 +109,7 @@ class PrivilegesTest {
     }
   }
 
-  /** The quick tests take each line by one protocol, which changes with the seed. */
+  /** The quick tests take a third of the lines, each by one protocol; the seed chooses. */
   @TestFactory
   Stream<DynamicTest> aStatementNeedsItsGrantsAndNoOthers() throws IOException {
     List<String> lines;
@@ -122,6 +122,7 @@ class PrivilegesTest {
     }
     long seed = Seeds.seed();
     return lines.stream()
+        .filter(line -> Math.floorMod(line.hashCode() + seed, Sweep.size(3, 1)) == 0)
         .map(
             line ->
                 DynamicTest.dynamicTest(
