@@ -136,9 +136,13 @@ public sealed interface Clause {
 
     @Override
     public String text(EntityKind of) {
-      String parent = of == EntityKind.SETTINGS_PROFILE ? "INHERIT " : "PROFILE ";
+      boolean profiles =
+          edit != Edit.REPLACE
+              && !elements.isEmpty()
+              && elements.stream().allMatch(ProfileElement.Parent.class::isInstance);
+      String parent = profiles ? "" : of == EntityKind.SETTINGS_PROFILE ? "INHERIT " : "PROFILE ";
       return edit.prefix()
-          + "SETTINGS "
+          + (profiles ? "PROFILES " : "SETTINGS ")
           + joined(
               elements,
               one ->

@@ -44,6 +44,7 @@ class ExactlyOnceTest {
     /** A power cut left a directory, for which the second run was refused. */
     CREATE(
         "MergeTree", "CREATE TABLE x ON CLUSTER grid (k UInt8) ENGINE = MergeTree ORDER BY k", "1"),
+    CREATE_ROLE("MergeTree", "CREATE ROLE a, b ON CLUSTER grid", "1"),
     TRUNCATE("MergeTree", "TRUNCATE TABLE t ON CLUSTER grid", ""),
     REPLACE(
         "MergeTree",
