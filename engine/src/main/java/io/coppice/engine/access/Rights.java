@@ -8,7 +8,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -22,12 +22,12 @@ public final class Rights {
 
   private final BitSet granted;
   private final BitSet grantable;
-  private final SortedMap<String, Rights> children;
+  private final NavigableMap<String, Rights> children;
 
   /** One line of SHOW GRANTS; for a revoke, {@code option} means that only the option is taken. */
   public record Entry(boolean revoke, boolean option, Right right) {}
 
-  private Rights(BitSet granted, BitSet grantable, SortedMap<String, Rights> children) {
+  private Rights(BitSet granted, BitSet grantable, NavigableMap<String, Rights> children) {
     this.granted = granted;
     this.grantable = grantable;
     this.children = children;
@@ -80,7 +80,7 @@ public final class Rights {
 
   /** What may be passed on, with or without the option. */
   Rights grantable(boolean option) {
-    SortedMap<String, Rights> below = new TreeMap<>();
+    NavigableMap<String, Rights> below = new TreeMap<>();
     children.forEach((name, child) -> below.put(name, child.grantable(option)));
     return new Rights(grantable, option ? grantable : NONE.grantable, below);
   }
@@ -91,7 +91,7 @@ public final class Rights {
       BiConsumer<BitSet, BitSet> ofGrants,
       BiConsumer<BitSet, BitSet> ofOptions,
       boolean keepsOwn) {
-    SortedMap<String, Rights> below = new TreeMap<>();
+    NavigableMap<String, Rights> below = new TreeMap<>();
     // A grant deep in the tree leaves the other branches as they are, however many there are.
     boolean sparse = other.granted.isEmpty() && keepsOwn;
     if (sparse) {
