@@ -12,6 +12,7 @@ import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Insert;
@@ -191,6 +192,14 @@ final class Inserts {
           "the insert of a producer needs both %s and %s",
           InsertKeys.COPPICE_PRODUCER,
           InsertKeys.COPPICE_PRODUCER_SEQUENCE);
+    }
+    if (column.isEmpty()
+        && (FormatKeys.INPUT_FORMAT_ALLOW_ERRORS_NUM.in(settings) > 0
+            || FormatKeys.INPUT_FORMAT_ALLOW_ERRORS_RATIO.in(settings) > 0)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "a row that is skipped for an error would shift the producer's numbers; name a column in %s",
+          InsertKeys.COPPICE_PRODUCER_SEQUENCE_COLUMN);
     }
     return Optional.of(new ProducerSequence(producer, epoch, first.get(), column));
   }

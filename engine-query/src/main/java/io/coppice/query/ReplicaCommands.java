@@ -38,7 +38,7 @@ final class ReplicaCommands {
       if (!engine.storage(name).dropProducer(drop.producer())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "table %s has no producer '%s'; see system.producers",
+            "table %s has no producer '%s'; see system.coppice_producers",
             name.text(),
             drop.producer());
       }

@@ -99,6 +99,9 @@ public final class Session {
   private final Engine engine;
   private Map<String, Literal> settings = Map.of(); // replaced, never changed
 
+  /** The client's session, if this one is a copy for a single request. */
+  private Optional<Session> lasting = Optional.empty();
+
   private Map<String, String> parameters = Map.of(); // of SET param_NAME; replaced too
   private final Map<String, InputTable> inputs = new LinkedHashMap<>();
   private volatile ReadProgress read = new ReadProgress(new Cancellation(), () -> {});
@@ -131,6 +134,7 @@ public final class Session {
   public Session copyFor(Caller caller) {
     Session copy = copyAs(Optional.of(caller));
     copy.temporary = temporary;
+    copy.lasting = Optional.of(this);
     return copy;
   }
 
@@ -662,6 +666,7 @@ public final class Session {
     if (statement instanceof Insert insert) {
       InsertResult inserted = new Inserts(context).insert(insert, data);
       settings = Inserts.settingsAfter(settings);
+      lasting.ifPresent(session -> session.settings = Inserts.settingsAfter(session.settings));
       return QueryResult.inserted(inserted);
     }
     if (new ReplicaCommands(context).run(statement)

@@ -12,6 +12,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.ProducerMark;
 import io.coppice.engine.Table;
+import io.coppice.language.statement.TableName;
 import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -123,6 +124,7 @@ class ProducersTest {
             "SETTINGS coppice_producer = 'p'",
             "SETTINGS coppice_producer_sequence = 20",
             as(2, 20) + ", insert_deduplication_token = 'x'",
+            as(2, 20) + ", input_format_allow_errors_num = 1",
             as(2, 20) + ", coppice_producer_sequence_column = 'missing'",
             as(2, 20) + ", coppice_producer_sequence_column = 'n'",
             as(2, 20).replace("'p'", "'" + "x".repeat(201) + "'"),
@@ -185,6 +187,49 @@ class ProducersTest {
     create("t", "(n Int64) ENGINE = %s ORDER BY n");
     a.run(insert("t", 0, 0, 4));
     hasEachOnce("late", 0, 4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestoreIntoAnEmptyTableSetsBackAProducerThatItsBackupLacks(boolean withReplicas)
+      throws IOException {
+    open(withReplicas);
+    String file = "File('" + directory + "/old')";
+    a.run("INSERT INTO t VALUES (0)", "BACKUP TABLE t TO " + file, insert("t", 3, 1, 5));
+    a.run("TRUNCATE TABLE t", "RESTORE TABLE t FROM " + file);
+    assertThat(a.tsv(MARKS.formatted("t"))).isEqualTo("p\t3\t0\t0");
+    a.run(insert("t", 3, 1, 5));
+    hasEachOnce("t", 0, 5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theTargetsOfANullTableKeepTheirMarksWhenViewsGetOtherNames(boolean withReplicas)
+      throws IOException {
+    open(withReplicas);
+    a.run("CREATE DATABASE d", "CREATE TABLE d.front (n Int64) ENGINE = Null");
+    create("d.t", "(n Int64) ENGINE = %s ORDER BY n");
+    String file = "File('" + directory + "/d')";
+    a.run(
+        "CREATE MATERIALIZED VIEW d.even TO d.t AS SELECT n FROM d.front WHERE n % 2 = 0",
+        "CREATE MATERIALIZED VIEW d.odd TO d.t AS SELECT n FROM d.front WHERE n % 2 = 1",
+        insert("d.front", 0, 0, 4),
+        "RENAME TABLE d.odd TO d.uneven",
+        insert("d.front", 0, 1, 6),
+        "BACKUP DATABASE d TO " + file,
+        "RESTORE DATABASE d AS e FROM " + file);
+    assertThat(a.tsv(MARKS.formatted("front"))).isEqualTo("p\t0\t0\t6\np\t0\t0\t6");
+    a.run(insert("e.front", 0, 2, 9), insert("e.front", 0, 8, 10));
+    hasEachOnce("d.t", 0, 6);
+    hasEachOnce("e.t", 0, 10);
+
+    a.run(
+        "CREATE TABLE other (n Int64) ENGINE = Null",
+        "CREATE MATERIALIZED VIEW more TO d.t AS SELECT n + 6 AS n FROM other",
+        insert("other", 0, 0, 2),
+        "SYSTEM DROP PRODUCER 'p' FROM TABLE e.front");
+    hasEachOnce("d.t", 0, 8);
+    assertThat(a.engine.storage(TableName.of("e", "front")).producers()).isEmpty();
   }
 
   @ParameterizedTest

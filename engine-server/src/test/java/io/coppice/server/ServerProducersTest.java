@@ -45,6 +45,11 @@ class ServerProducersTest {
           .containsExactly("0", "1", "2", "3", "4");
       assertThat(http.sql("SELECT epoch, next_sequence FROM system.coppice_producers").lines())
           .containsExactly("1\t5");
+
+      http.sql("SET coppice_producer = 'q', coppice_producer_sequence = 0", "session_id=s");
+      http.sql("INSERT INTO t VALUES (5)", "session_id=s");
+      NativeSql.refused(
+          ErrorCode.BAD_ARGUMENTS, () -> http.sql("INSERT INTO t VALUES (6)", "session_id=s"));
     }
   }
 }

@@ -256,7 +256,8 @@ public final class PartImport implements AutoCloseable {
   }
 
   private ProducerPosition position(ProducerSequence sequence) {
-    ProducerPosition position = new ProducerPosition(ProducerTree.alone(storage), sequence, true);
+    ProducerPosition position =
+        new ProducerPosition(storage.route(), ProducerTree.alone(storage), sequence, true);
     position.requireInOrder();
     position.requireNotBeforeFirst(sequence.first());
     return position;

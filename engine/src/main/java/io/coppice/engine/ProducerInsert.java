@@ -63,9 +63,15 @@ final class ProducerInsert implements StorageInsert {
     this.settings = settings;
     this.sequence = sequence;
     this.tree = ProducerTree.of(route);
-    this.numbers = new SequenceNumbers(sequence);
+    this.numbers = new SequenceNumbers(sequence, route.definition());
     this.allocator = route.context().resources().allocator();
     tree.requireSupported();
+    if (settings.withoutViews() && tree.marks().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "a producer of %s cannot ignore the errors of its views: only their targets have marks",
+          tree.table().name().text());
+    }
     tree.tops().forEach(top -> TableRegistry.mergeTree(top.table()).inserts().admit(settings));
   }
 
@@ -75,7 +81,7 @@ final class ProducerInsert implements StorageInsert {
     tree.requireSupported();
     for (int attempt = 1; ; attempt++) {
       ProducerPosition position =
-          new ProducerPosition(tree, ProducerSequence.of(producer, 0, 0), true);
+          new ProducerPosition(route, tree, ProducerSequence.of(producer, 0, 0), true);
       if (position.epoch() == Long.MAX_VALUE) {
         throw EngineException.of(
             ErrorCode.LIMIT_EXCEEDED, "producer '%s' has the highest epoch already", producer);
@@ -154,7 +160,7 @@ final class ProducerInsert implements StorageInsert {
 
   private ProducerPosition position() throws IOException {
     while (position.isEmpty()) {
-      ProducerPosition read = new ProducerPosition(tree, sequence, fresh);
+      ProducerPosition read = new ProducerPosition(route, tree, sequence, fresh);
       read.requireInOrder();
       if (read.needsStart()) {
         read.store(sequence.epoch());

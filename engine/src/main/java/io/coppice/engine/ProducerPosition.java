@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.replicated.producer.Mark;
 import io.coppice.replicated.producer.MarkChange;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.Optional;
 final class ProducerPosition {
   private final ProducerTree tree;
   private final ProducerSequence sequence;
+  private final Map<ProducerTree, String> keys;
   private final Map<ProducerTree, Optional<Mark>> marks = new HashMap<>();
 
   /** Empty for a new producer. Marks in the targets are then those of an earlier source. */
@@ -27,13 +29,14 @@ final class ProducerPosition {
    *
    * @param fresh false to trust remembered marks at which the insert continues
    */
-  ProducerPosition(ProducerTree tree, ProducerSequence sequence, boolean fresh) {
+  ProducerPosition(InsertRoute route, ProducerTree tree, ProducerSequence sequence, boolean fresh) {
+    this.keys = ProducerKeys.of(route, tree, sequence.producer());
     this.tree = tree;
     this.sequence = sequence;
     // Targets first: a mark that is read later is then not behind them by mistake.
     for (ProducerTree node : tree.storing()) {
       MarkStore store = node.marks().orElseThrow();
-      String key = node.key(sequence.producer());
+      String key = keys.get(node);
       marks.put(
           node,
           store
@@ -106,9 +109,15 @@ final class ProducerPosition {
     if (sequence.first() > from()) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "the insert continues at %d, and the table lacks the rows from %d on; send those first"
-              .formatted(sequence.first(), from()));
+          "the insert continues at %d, and %s lacks the rows from %d on; send those first"
+              .formatted(sequence.first(), last().table().name().text(), from()));
     }
+  }
+
+  private ProducerTree last() {
+    return tree.tops().stream()
+        .min(Comparator.comparingLong(top -> valid(top).map(Mark::next).orElse(Long.MAX_VALUE)))
+        .orElseThrow();
   }
 
   /** Refuses a row that would count as stored, and never was. */
@@ -130,7 +139,7 @@ final class ProducerPosition {
   void awaitRepeated(InsertSettings settings) {
     for (ProducerTree node : tree.storing()) {
       if (valid(node).filter(mark -> mark.next() > sequence.first()).isPresent()) {
-        node.marks().orElseThrow().awaitQuorum(node.key(sequence.producer()), settings);
+        node.marks().orElseThrow().awaitQuorum(keys.get(node), settings);
       }
     }
   }
@@ -139,9 +148,7 @@ final class ProducerPosition {
   MarkChange change(ProducerTree node, long epoch, long next) {
     long own = valid(node).map(Mark::next).orElse(0L);
     return new MarkChange(
-        node.key(sequence.producer()),
-        marks.get(node),
-        new Mark(epoch, first(), Math.max(own, next)));
+        keys.get(node), marks.get(node), new Mark(epoch, first(), Math.max(own, next)));
   }
 
   /**

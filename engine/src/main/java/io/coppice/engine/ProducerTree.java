@@ -7,11 +7,13 @@ import io.coppice.replicated.producer.Mark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -129,22 +131,32 @@ record ProducerTree(
   /** The marks of the producers that insert into a table, by name. */
   static List<ProducerMark> producers(InsertRoute route) {
     ManagedStorage storage = route.version().storage();
-    List<ProducerTree> tops =
-        storage.table().isPresent() ? List.of(alone(storage)) : of(route).tops();
-    SortedMap<String, List<Mark>> byName = new TreeMap<>();
-    for (ProducerTree top : tops) {
-      for (Map.Entry<String, Mark> mark : top.marks().orElseThrow().all().entrySet()) {
-        String name = mark.getKey().split("@", 2)[0];
-        if (mark.getKey().equals(name + top.path)) {
-          byName
-              .computeIfAbsent(FileNames.unescape(name), any -> new ArrayList<>())
-              .add(mark.getValue());
-        }
+    if (storage.table().isPresent()) {
+      return TableRegistry.mergeTree(storage).marks().all().entrySet().stream()
+          .filter(mark -> !mark.getKey().contains("@"))
+          .map(mark -> published(FileNames.unescape(mark.getKey()), mark.getValue()))
+          .sorted(Comparator.comparing(ProducerMark::producer))
+          .toList();
+    }
+    ProducerTree tree = of(route);
+    Map<ProducerTree, SortedMap<String, Mark>> stored = new LinkedHashMap<>();
+    tree.tops().forEach(top -> stored.put(top, top.marks().orElseThrow().all()));
+    SortedSet<String> names = new TreeSet<>();
+    stored.values().stream()
+        .flatMap(marks -> marks.keySet().stream())
+        .forEach(key -> names.add(FileNames.unescape(key.split("@", 2)[0])));
+    List<ProducerMark> all = new ArrayList<>();
+    for (String name : names) {
+      Map<ProducerTree, String> keys = ProducerKeys.of(route, tree, name);
+      List<Mark> marks =
+          tree.tops().stream()
+              .flatMap(top -> Stream.ofNullable(stored.get(top).get(keys.get(top))))
+              .toList();
+      if (!marks.isEmpty()) {
+        all.add(published(name, common(marks)));
       }
     }
-    return byName.entrySet().stream()
-        .map(one -> published(one.getKey(), common(one.getValue())))
-        .toList();
+    return all;
   }
 
   static ProducerMark published(String producer, Mark mark) {
@@ -152,12 +164,14 @@ record ProducerTree(
   }
 
   /** Forgets a producer; false if it is not known. Once the tops have, it counts as new. */
-  boolean drop(String producer) throws IOException {
-    List<ProducerTree> tops = tops();
+  static boolean drop(InsertRoute route, String producer) throws IOException {
+    ProducerTree tree = of(route);
+    Map<ProducerTree, String> keys = ProducerKeys.of(route, tree, producer);
+    List<ProducerTree> tops = tree.tops();
     boolean known = false;
     for (ProducerTree node :
-        storing().stream().sorted(Comparator.comparing(one -> !tops.contains(one))).toList()) {
-      known |= node.marks().orElseThrow().drop(node.key(producer));
+        tree.storing().stream().sorted(Comparator.comparing(one -> !tops.contains(one))).toList()) {
+      known |= node.marks().orElseThrow().drop(keys.get(node));
     }
     return known;
   }

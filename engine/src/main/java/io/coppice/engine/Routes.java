@@ -25,6 +25,7 @@ final class Routes {
   private final IdentityHashMap<ManagedStorage, TableVersion> byStorage = new IdentityHashMap<>();
   private final Map<TableName, List<TableVersion>> bySource = new HashMap<>();
   private final Set<ManagedStorage> passed = ConcurrentHashMap.newKeySet();
+  private final Map<List<Object>, String> formerKeys = new ConcurrentHashMap<>();
 
   /**
    * @param staged views that are being populated, each with its inner table. They get the new rows
@@ -62,6 +63,16 @@ final class Routes {
   TableVersion of(ManagedStorage storage) {
     TableVersion known = byStorage.get(storage);
     return known == null ? storage.version() : known;
+  }
+
+  /** What {@link ProducerKeys} has found out; it holds as long as these routes do. */
+  Map<List<Object>, String> formerKeys() {
+    return formerKeys;
+  }
+
+  /** The tables that feed materialized views. */
+  List<TableVersion> sources() {
+    return bySource.keySet().stream().flatMap(name -> find(name).stream()).toList();
   }
 
   /** The materialized views whose source has a name. */

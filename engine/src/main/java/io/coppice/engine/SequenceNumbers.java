@@ -2,9 +2,11 @@ package io.coppice.engine;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.table.TableDefinition;
 import java.util.Arrays;
 import org.apache.arrow.vector.BaseIntVector;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.UInt8Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Gives the rows of a producer's insert their numbers, batch by batch. Confined to one thread. */
@@ -41,9 +43,14 @@ final class SequenceNumbers {
     }
   }
 
-  SequenceNumbers(ProducerSequence sequence) {
+  SequenceNumbers(ProducerSequence sequence, TableDefinition table) {
     this.sequence = sequence;
     this.next = sequence.first();
+    for (String name : sequence.column().stream().toList()) {
+      if (table.column(name).filter(column -> column.type().bare().isNativeInteger()).isEmpty()) {
+        throw wrong("the table has no column " + name + " of integers up to 64 bits");
+      }
+    }
   }
 
   /** The number after the last row. */
@@ -64,7 +71,7 @@ final class SequenceNumbers {
     String column = sequence.column().get();
     FieldVector vector = batch.getVector(column);
     if (!(vector instanceof BaseIntVector integers)) {
-      throw wrong("the insert has no integer column " + column + " for its sequence numbers");
+      throw wrong("the insert must give each row an integer in the column " + column);
     }
     long[] listed = new long[rows];
     for (int row = 0; row < rows; row++) {
@@ -72,11 +79,18 @@ final class SequenceNumbers {
       if (listed[row] < next || listed[row] == Long.MAX_VALUE) {
         throw wrong(
             "column %s has %s, expected a rising number from %d to 2^63 - 2"
-                .formatted(column, vector.isNull(row) ? "NULL" : listed[row], next));
+                .formatted(column, text(vector, row, listed[row]), next));
       }
       next = listed[row] + 1;
     }
     return new OfBatch(listed[0], listed, rows);
+  }
+
+  private static String text(FieldVector vector, int row, long value) {
+    if (vector.isNull(row)) {
+      return "NULL";
+    }
+    return vector instanceof UInt8Vector ? Long.toUnsignedString(value) : Long.toString(value);
   }
 
   private EngineException wrong(String what) {

@@ -61,6 +61,6 @@ public interface Storage {
 
   /** Forgets a producer, so that its numbers can begin anew. Returns false if there is none. */
   default boolean dropProducer(String producer) throws IOException {
-    return ProducerTree.of(((ManagedStorage) this).route()).drop(producer);
+    return ProducerTree.drop(((ManagedStorage) this).route(), producer);
   }
 }

@@ -31,6 +31,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -388,23 +390,33 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
 
   @Override
   public void checkProducers(String text) {
-    MarkFile.parse(text, "the backup's producers.txt");
+    marks(text);
   }
 
-  /** A table that was empty has just the backup's rows, so later marks of its own are void. */
+  private static SortedMap<String, Mark> marks(String text) {
+    return text.isEmpty() ? new TreeMap<>() : MarkFile.parse(text, "the backup's producers.txt");
+  }
+
+  /** A table that was empty has just the backup's rows, so only the epochs of its marks stay. */
   @Override
   public void restoreProducers(Wanted wanted, String text) throws IOException {
+    SortedMap<String, Mark> saved = marks(text);
+    if (saved.isEmpty() && !wanted.mustBeEmpty()) {
+      return;
+    }
     MarkStore marks = existing(wanted).orElseThrow().storage().marks();
-    for (Map.Entry<String, Mark> one : MarkFile.parse(text, "producers.txt").entrySet()) {
-      Mark saved = one.getValue();
+    Mark none = new Mark(0, 0, 0);
+    if (wanted.mustBeEmpty()) {
+      marks.all().keySet().forEach(key -> saved.putIfAbsent(key, none));
+    }
+    for (Map.Entry<String, Mark> one : saved.entrySet()) {
       marks.update(
           one.getKey(),
-          own ->
-              own.map(
-                      mark ->
-                          saved.raisedTo(
-                              wanted.mustBeEmpty() ? new Mark(mark.epoch(), 0, 0) : mark))
-                  .orElse(saved));
+          own -> {
+            Mark mark = own.orElse(none);
+            return one.getValue()
+                .raisedTo(wanted.mustBeEmpty() ? new Mark(mark.epoch(), 0, 0) : mark);
+          });
     }
   }
 

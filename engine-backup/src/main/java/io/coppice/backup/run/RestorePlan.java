@@ -197,7 +197,7 @@ final class RestorePlan {
             create, backup.key(source), !parts.isEmpty() && !settings.allowNonEmpty());
     Optional<String> producers =
         settings.withData() && item.partitions().isEmpty()
-            ? backup.producers(source)
+            ? Optional.of(backup.producers(source).orElse(""))
             : Optional.empty();
     producers.ifPresent(target::checkProducers);
     tables.add(new TablePlan(source, table, target.check(table), parts, producers));

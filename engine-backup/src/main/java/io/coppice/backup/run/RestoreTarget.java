@@ -107,7 +107,9 @@ public interface RestoreTarget {
 
   /** Throws unless the text of {@link BackupSource.TableCopy#producers} can be restored. */
   default void checkProducers(String text) {
-    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "producers cannot be restored here");
+    if (!text.isEmpty()) {
+      throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "producers cannot be restored here");
+    }
   }
 
   /** Gives a table that has been filled the marks of its producers. It may be repeated. */

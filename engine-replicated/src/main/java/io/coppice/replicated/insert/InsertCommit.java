@@ -307,6 +307,15 @@ public final class InsertCommit {
     List<Op> ops = new ArrayList<>(step.ops(names));
     int first = ops.size();
     transactions.forEach(ops::addAll);
+    if (ops.stream().mapToLong(Op::sizeBytes).sum() + tenure.fence().sizeBytes()
+        > tenure.session().requestLimitBytes()) {
+      throw tenure
+          .replica()
+          .error(
+              ErrorCode.LIMIT_EXCEEDED,
+              "the %d parts of a producer's insert do not fit into one ZooKeeper transaction; send fewer partitions at once",
+              names.size());
+    }
     MultiResult result = tenure.pipeline(List.of(ops)).get(0);
     if (!(result instanceof Refused refused)) {
       if (result instanceof Committed) {

@@ -236,6 +236,22 @@ class InsertCostStoriesTest extends TwoReplicas {
     assertThat(world.keeper().children("/t/deduplication_hashes")).isEmpty();
   }
 
+  @Test
+  void aProducerOfANullTableKeepsItsMarkOnBothReplicasWhileTheViewIsRenamed() {
+    create();
+    world.everywhere("CREATE TABLE front " + COLUMNS + " ENGINE = Null");
+    world.everywhere("CREATE MATERIALIZED VIEW v TO t AS SELECT * FROM front");
+    String insert =
+        "INSERT INTO front SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 SELECT 0, number, 0 FROM numbers(%d)";
+    a.sql(insert.formatted(2));
+    a.sql("RENAME TABLE v TO w");
+    a.sql(insert.formatted(3));
+    b.sql(insert.formatted(4));
+    b.sql("RENAME TABLE v TO w");
+    b.sql(insert.formatted(5));
+    endsWith(upTo(5));
+  }
+
   /** The stored log pointers never reach the end of the log while this runs. */
   private SimWorld.Task<Integer> keepInserting(int count) {
     return world.begin(
