@@ -146,7 +146,7 @@ class RebalanceCommandTest {
     sql(0, "CREATE USER mover ON CLUSTER local");
     sql(
         0,
-        "GRANT ON CLUSTER local SELECT, ALTER DELETE, SYSTEM SYNC REPLICA ON `my db`.t TO mover");
+        "GRANT ON CLUSTER local SELECT, ALTER MOVE PARTITION, SYSTEM SYNC REPLICA ON `my db`.t TO mover");
     sql(0, "GRANT ON CLUSTER local SELECT ON system.* TO mover");
     refused("BETWEEN SHARDS", "--user", "mover", "--dry-run", "`my db`.t");
     sql(0, "GRANT ON CLUSTER local MOVE PARTITION BETWEEN SHARDS ON *.* TO mover");

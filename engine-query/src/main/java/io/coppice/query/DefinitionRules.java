@@ -111,16 +111,19 @@ final class DefinitionRules {
             Alter.ApplyDeletedMask.class,
             Alter.DropPartition.class,
             Alter.DetachPartition.class,
-            Alter.ForgetPartition.class,
-            Alter.MovePartitionToTable.class));
+            Alter.ForgetPartition.class));
     need(
         new Need("INSERT", List.of(), false),
         List.of(Alter.AttachPartition.class, Alter.ReplacePartition.class));
-    need(Need.of("MOVE PARTITION", false), List.of(Alter.MovePartitionToDisk.class));
+    need(
+        Need.of("MOVE PARTITION", false),
+        List.of(
+            Alter.MovePartitionToDisk.class,
+            Alter.MovePartitionToTable.class,
+            Alter.MovePartitionToShard.class));
     need(
         Need.of("FREEZE PARTITION", false),
         List.of(Alter.FreezePartition.class, Alter.UnfreezePartition.class));
-    need(Need.of("DELETE", false), List.of(Alter.MovePartitionToShard.class));
     need(Need.of("FETCH PARTITION", false), List.of(Alter.FetchPartition.class));
   }
 
@@ -185,7 +188,9 @@ final class DefinitionRules {
 
   void create(CreateTemporaryTable create) {
     if (!access.hasAny(Privilege.named("CREATE TABLE"), List.of())) {
-      access.require("CREATE TEMPORARY TABLE");
+      boolean inMemory =
+          create.table().engine().stream().allMatch(engine -> engine.name().equals("Memory"));
+      access.require(inMemory ? "CREATE TEMPORARY TABLE" : "CREATE ARBITRARY TEMPORARY TABLE");
     }
     contents(create.table());
   }
@@ -327,24 +332,30 @@ final class DefinitionRules {
   void alter(Alter alter) {
     List<String> path = path(alter.table());
     for (Alter.Command command : alter.commands()) {
-      if (!COMMANDS.containsKey(command.getClass())) {
-        throw access.denied("no rule says who may run " + command.getClass().getSimpleName());
-      }
-      Need need = COMMANDS.get(command.getClass()).apply(command);
-      if (need.columns().isEmpty()) {
-        access.require(Privilege.named(need.privilege()), path);
-      }
-      need.columns()
-          .forEach(column -> access.require(need.privilege(), path.get(0), path.get(1), column));
+      requirePrivilege(access, path, command);
       if (!access.reachesAll()) {
         access.requireNoPolicy(path, "a change of the table");
-        if (need.computes() && access.readsPartOf(path)) {
+        if (COMMANDS.get(command.getClass()).apply(command).computes()
+            && access.readsPartOf(path)) {
           requireNamedColumns(alter.table(), command.text());
         }
       }
       requireReads(alter.table(), command);
     }
     requireLookups(alter);
+  }
+
+  /** Refuses unless the privilege of a command is granted on a table or the command's columns. */
+  static void requirePrivilege(Permissions access, List<String> path, Alter.Command command) {
+    if (!COMMANDS.containsKey(command.getClass())) {
+      throw access.denied("no rule says who may run " + command.getClass().getSimpleName());
+    }
+    Need need = COMMANDS.get(command.getClass()).apply(command);
+    if (need.columns().isEmpty()) {
+      access.require(Privilege.named(need.privilege()), path);
+    }
+    need.columns()
+        .forEach(column -> access.require(need.privilege(), path.get(0), path.get(1), column));
   }
 
   /** Any word of a text that is the name of a column counts as reading it. */

@@ -3,10 +3,14 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Table;
+import io.coppice.engine.access.Permissions;
 import io.coppice.language.access.Privilege;
+import io.coppice.language.access.Right;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
 import io.coppice.query.exec.FixedRows;
@@ -67,12 +71,25 @@ final class Kills {
 
   /** A mutation is killed by who could have begun it. */
   private void requireKillable(List<String> table, String command) {
-    String kind = command.replaceFirst("^\\(", "");
-    String privilege =
-        kind.startsWith("DELETE") || kind.startsWith("UPDATE _row_exists")
-            ? "ALTER DELETE"
-            : kind.startsWith("UPDATE") ? "ALTER UPDATE" : "ALTER TABLE";
-    context.access().require(Privilege.named(privilege), table);
+    Permissions access = context.access();
+    Privilege any = Privilege.named("ALTER TABLE");
+    if (access.has(any, table)) {
+      return;
+    }
+    if (command.matches("(?s)\\(?UPDATE _row_exists .*")) {
+      access.require(Privilege.named("ALTER DELETE"), table);
+      return;
+    }
+    Statement statement;
+    try {
+      statement = Parser.statement("ALTER TABLE t " + command);
+    } catch (EngineException e) { // a command that only ClickHouse has
+      throw access.denied(new Right(any, table));
+    }
+    if (!(statement instanceof Alter alter)) {
+      throw access.denied(new Right(any, table));
+    }
+    alter.commands().forEach(one -> DefinitionRules.requirePrivilege(access, table, one));
   }
 
   private Rows killQueries(Kill kill) throws IOException {

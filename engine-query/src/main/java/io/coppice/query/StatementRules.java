@@ -291,8 +291,13 @@ final class StatementRules {
   /** The lists come from system tables, or leave out what is not shown. */
   private void show(Show show) {
     switch (show.kind()) {
-      case CREATE_TABLE, CREATE_VIEW, CREATE_DICTIONARY ->
-          requireColumnsShown(show.name().orElseThrow());
+      case CREATE_TABLE, CREATE_VIEW -> requireColumnsShown(show.name().orElseThrow());
+      case CREATE_DICTIONARY -> {
+        TableName name = show.name().orElseThrow();
+        if (!access.has(Privilege.named("SHOW DICTIONARIES"), path(name))) {
+          requireColumnsShown(name);
+        }
+      }
       case CREATE_DATABASE -> requireShown(List.of(show.name().orElseThrow().table()));
       case TABLES, DICTIONARIES ->
           show.name().ifPresent(name -> requireShown(List.of(name.table())));

@@ -178,6 +178,61 @@ class AccessTest {
   }
 
   @Test
+  void storedGrantsOfSourcesGiveNoMoreThanInClickHouse() throws IOException {
+    writeFile(
+        1,
+        """
+        ATTACH ROLE r;
+        ATTACH GRANT SELECT ON d.* TO r;
+        ATTACH GRANT READ, WRITE ON d TO r WITH GRANT OPTION;
+        ATTACH GRANT READ, WRITE ON REMOTE TO r;
+        ATTACH GRANT READ, WRITE ON S3('a.*') TO r;
+        ATTACH GRANT READ ON FILE TO r;
+        ATTACH GRANT READ, WRITE ON URL TO r;
+        ATTACH REVOKE WRITE ON URL FROM r;
+        ATTACH REVOKE READ, WRITE ON e FROM r;
+        ATTACH REVOKE SELECT(s) ON d.t FROM r;
+        ATTACH REVOKE SOURCES(s) ON d.t FROM r;
+        ATTACH REVOKE TABLE ENGINE(s) ON * FROM r;
+        """);
+    writeFile(2, "ATTACH ROLE s;\nATTACH GRANT READ, WRITE ON * TO s;\n");
+    restart();
+    assertThat(admin("SHOW GRANTS FOR r").lines())
+        .containsExactly(
+            "GRANT REMOTE ON *.* TO r",
+            "GRANT SELECT ON d.* TO r",
+            "REVOKE SELECT(s) ON d.t FROM r");
+    assertThat(admin("SHOW GRANTS FOR s")).isEqualTo("GRANT SOURCES ON *.* TO s");
+    assertThat(user("SELECT 1")).isEqualTo("1");
+  }
+
+  @Test
+  void theEndOfAPasswordIsStoredInSeconds() throws IOException {
+    admin("ALTER USER u VALID UNTIL '2030-01-01 01:00:00+01'");
+    admin("CREATE USER old IDENTIFIED BY 'x' VALID UNTIL '1970-01-01'");
+    assertThat(String.join("", files()))
+        .contains("VALID UNTIL '1893456000'", "VALID UNTIL '0000000001'");
+    restart();
+    assertThat(user("SHOW CREATE USER")).contains("VALID UNTIL '2030-01-01 00:00:00'");
+    fails(ErrorCode.AUTHENTICATION_FAILED, () -> Session.of(engine, "old", "x"));
+  }
+
+  @Test
+  void aTemporaryTableOfAnotherEngineThanMemoryHasItsOwnPrivilege() {
+    admin("GRANT CREATE TEMPORARY TABLE ON *.* TO u WITH REPLACE OPTION");
+    assertThat(user("CREATE TEMPORARY TABLE n (k UInt8) ENGINE = Memory; SELECT count() FROM n"))
+        .isEqualTo("0");
+    denied("CREATE TEMPORARY TABLE n (k UInt8) ENGINE = MergeTree ORDER BY k");
+  }
+
+  @Test
+  void showDictionariesShowsNoTable() {
+    admin("GRANT SHOW DICTIONARIES ON d.* TO u");
+    denied("SHOW CREATE TABLE d.t");
+    fails(ErrorCode.BAD_ARGUMENTS, () -> user("SHOW CREATE DICTIONARY d.t"));
+  }
+
+  @Test
   void passwordsAreAddedAndEndedWithoutAGap() {
     admin("ALTER USER u ADD IDENTIFIED BY 'new'");
     assertThat(user("SELECT currentUser()"))

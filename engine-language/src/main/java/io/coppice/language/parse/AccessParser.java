@@ -40,6 +40,7 @@ final class AccessParser {
 
   private final AccessWords words;
   private Optional<String> cluster = Optional.empty();
+  private boolean stored;
 
   private AccessParser(AccessWords words) {
     this.words = words;
@@ -78,6 +79,7 @@ final class AccessParser {
   }
 
   private AccessStatement statement() {
+    stored = words.at("ATTACH");
     if (words.take("GRANT", "ATTACH GRANT")) {
       return grant(false);
     }
@@ -191,16 +193,20 @@ final class AccessParser {
     boolean current = !revoke && words.take("CURRENT GRANTS");
     List<Right> rights = List.of();
     Members roles = Members.NONE;
+    String optionWords = "GRANT OPTION";
     if (current && words.take("(")) {
       rights = rights();
       words.expect(")");
     } else if (current) {
       words.expect("ON");
       rights = List.of(new Right(Privilege.ALL, words.target()));
+    } else if (stored && (words.at("READ") || words.at("WRITE"))) {
+      rights = sources(revoke);
     } else if (hasTarget(revoke ? "FROM" : "TO")) {
       rights = rights();
     } else {
       roles = words.members();
+      optionWords = "ADMIN OPTION";
     }
     onCluster();
     words.expect(revoke ? "FROM" : "TO");
@@ -214,7 +220,7 @@ final class AccessParser {
       if (words.take("REPLACE OPTION")) {
         replace = true;
       } else {
-        words.expect(rights.isEmpty() ? "ADMIN OPTION" : "GRANT OPTION");
+        words.expect(optionWords);
         option = true;
       }
     }
@@ -236,6 +242,37 @@ final class AccessParser {
     return false;
   }
 
+  /**
+   * ClickHouse's stored {@code READ, WRITE ON source}. A source is one privilege here, so a part of
+   * it is not granted, and a revoke of a part takes all. ClickHouse also stores this for {@code ALL
+   * ON database.*}, with the database in the place of the source, where it means nothing.
+   */
+  private List<Right> sources(boolean revoke) {
+    boolean whole = words.take("READ , WRITE");
+    if (!whole) {
+      words.next();
+    }
+    words.expect("ON");
+    boolean any = words.take("* . *", "*");
+    String name = any ? "" : words.name();
+    if (words.take("(")) {
+      whole = false;
+      words.string();
+      words.expect(")");
+    }
+    Privilege all = Privilege.named("SOURCES");
+    if (!whole && !revoke) {
+      return List.of();
+    }
+    return any
+        ? List.of(Right.of(all))
+        : Privilege.all().stream()
+            .filter(one -> one.group().equals(Optional.of(all.name())))
+            .filter(one -> one.name().replace(' ', '_').equals(name))
+            .map(one -> Right.of(one))
+            .toList();
+  }
+
   private List<Right> rights() {
     List<Right> rights = new ArrayList<>();
     do {
@@ -251,6 +288,9 @@ final class AccessParser {
         if (!one.getValue().isEmpty() && path.size() < 2
             || privilege.parameterized() && !bare && !path.isEmpty()
             || privilege.bits(depth).isEmpty() && !privilege.bits(0).isEmpty()) {
+          if (stored && !one.getValue().isEmpty() && privilege.bits(depth).isEmpty()) {
+            continue; // ClickHouse stores ALL(column) with privileges that no column has
+          }
           throw EngineException.of(
               ErrorCode.INVALID_GRANT,
               "%s can't be granted on %s%s; system.privileges has the level of each privilege",

@@ -6,11 +6,16 @@ import io.coppice.language.access.Clause;
 import io.coppice.language.access.Ref;
 import io.coppice.language.parse.Script;
 import io.coppice.language.statement.AccessStatement;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
@@ -28,6 +33,10 @@ final class EntityText {
   /** Within what a file may have, also where a character takes three bytes. */
   static final int MOST_CHARS = 4 << 20;
 
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
+  private static final long LAST_SECOND = Instant.parse("9999-12-31T23:59:59Z").getEpochSecond();
+
   private EntityText() {}
 
   static String of(Entity entity) {
@@ -37,7 +46,9 @@ final class EntityText {
                     AccessStatement.Mode.ATTACH,
                     entity.kind(),
                     List.of(entity.name()),
-                    entity.clauses())
+                    entity.clauses().stream()
+                        .map(one -> withTimes(one, EntityText::storedTime))
+                        .toList())
                 .text());
     entity
         .grants(role -> Optional.of(new Ref.Id(role)))
@@ -61,7 +72,8 @@ final class EntityText {
     for (Clause clause : define.clauses()) {
       entity =
           entity.with(
-              AccessChanges.hashed(clause, random).map((ref, kinds) -> Optional.of(id(ref))));
+              AccessChanges.hashed(withTimes(clause, EntityText::readTime), random)
+                  .map((ref, kinds) -> Optional.of(id(ref))));
     }
     for (Optional<Script.Item> item = script.next(); item.isPresent(); item = script.next()) {
       if (!(item.get().statement() instanceof AccessStatement.Grant grant)) {
@@ -72,6 +84,29 @@ final class EntityText {
       entity = entity.withGrants(entity.rights().after(grant), roles);
     }
     return entity;
+  }
+
+  private static Clause withTimes(Clause clause, UnaryOperator<String> to) {
+    return clause instanceof Clause.Identified given
+        ? Clause.Identified.of(
+            given.methods().stream().map(one -> one.until(one.validUntil().map(to))).toList())
+        : clause;
+  }
+
+  /** Seconds since 1970, since ClickHouse reads a date in its own time zone. 0 would mean never. */
+  private static String storedTime(String time) {
+    return Logins.expiry(time)
+        .map(
+            end ->
+                String.format(
+                    Locale.ROOT, "%010d", Math.max(Math.min(end.getEpochSecond(), LAST_SECOND), 1)))
+        .orElse(time);
+  }
+
+  private static String readTime(String time) {
+    return time.matches("[0-9]{1,12}")
+        ? TIME.format(Instant.ofEpochSecond(Math.min(Long.parseLong(time), LAST_SECOND)))
+        : time;
   }
 
   private static Ref.Id id(Ref ref) {
