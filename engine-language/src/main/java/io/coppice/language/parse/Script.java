@@ -146,6 +146,9 @@ public final class Script {
   }
 
   private int codePoint(int index) {
+    if (text.length() == chars.size()) {
+      return text.charAt(index); // no character takes two, and this is much faster
+    }
     chars.seek(index);
     return chars.LA(1);
   }

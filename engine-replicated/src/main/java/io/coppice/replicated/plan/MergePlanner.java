@@ -46,6 +46,9 @@ public final class MergePlanner {
 
   private static final int RESTS = 8;
 
+  /** Merges of a busy table then take more parts each, and rewrite its rows less often. */
+  private static final Duration BUSY_REST = Duration.ofMillis(500);
+
   private final Tenure tenure;
   private final Replica replica;
   private final Duty planning;
@@ -66,11 +69,13 @@ public final class MergePlanner {
   }
 
   private void wake() {
-    if (tenure.log().unfinished().isEmpty()) {
-      tenure.log().wakeRested(planning, RESTS);
-    } else {
+    if (!tenure.log().unfinished().isEmpty()) {
       planning.wake();
       finishing.wake();
+    } else if (tenure.log().isBusy()) {
+      planning.wakeIn(BUSY_REST);
+    } else {
+      tenure.log().wakeRested(planning, RESTS);
     }
   }
 

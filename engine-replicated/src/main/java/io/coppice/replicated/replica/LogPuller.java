@@ -46,10 +46,13 @@ public final class LogPuller {
   private static final int SHORT_LOG = 200;
   private static final int LONGEST_REST_MILLIS = 200;
 
+  private static final Duration BUSY_REST = Duration.ofMillis(50);
+
   private final Tenure tenure;
   private final Replica replica;
   private final Turn turn;
   private final QueueZnodes znodes;
+  private final LogPace pace;
   private final Duty pulling;
   private final Duty settling;
   private final Runnable watch = this::noticed;
@@ -66,6 +69,7 @@ public final class LogPuller {
     this.replica = tenure.replica();
     this.turn = new Turn(replica.services().scheduler(), "pull the log");
     this.znodes = new QueueZnodes(tenure);
+    this.pace = new LogPace(replica.time());
     this.pulling = tenure.duty("pull the log", Lane.COORDINATION, this::pullUnlessStopped);
     this.settling = tenure.duty("store the queue", Lane.COORDINATION, this::store);
   }
@@ -139,7 +143,9 @@ public final class LogPuller {
   }
 
   private void noticed() {
-    if (started) {
+    if (isBusy() && !pace.hasQuorums()) {
+      pulling.wakeIn(BUSY_REST);
+    } else if (started) {
       wakeRested(pulling, 1);
     }
   }
@@ -156,6 +162,11 @@ public final class LogPuller {
           Duration.ofMillis(
               Math.min(LONGEST_REST_MILLIS, (long) rests * length / ENTRIES_PER_MILLISECOND)));
     }
+  }
+
+  /** Whether inserts come so fast that work on them is better done for several at once. */
+  public boolean isBusy() {
+    return delaysStoring() && pace.isBusy() && !tenure.ended();
   }
 
   /** Looks at the log soon. */
@@ -258,6 +269,7 @@ public final class LogPuller {
       tenure.end("the log was trimmed beyond its pointer");
       tenure.requireGoing();
     }
+    pace.note(read);
     List<QueueEntry> entries = Backlog.shortened(tenure, read);
     long next = SequentialName.number(names.get(names.size() - 1)) + 1;
     if (!delaysStoring() || !entries.stream().allMatch(QueueEntry::ofOnePart)) {

@@ -79,10 +79,12 @@ public record ClientStatement(Script.Item item, InputStream data) {
       }
       return new ClientStatement(item, InputStream.nullInputStream());
     }
-    byte[] rows = ByteText.bytes(script.behindInsert());
+    InputStream rows = new ByteArrayInputStream(ByteText.bytes(script.behindInsert()));
     return new ClientStatement(
         new Script.Item(item.statement(), item.text(), Optional.of("")),
-        new SequenceInputStream(new ByteArrayInputStream(rows), body));
+        onlyRows || cut
+            ? new SequenceInputStream(rows, body)
+            : rows); // a known size needs no large buffer
   }
 
   private static byte[] head(InputStream body, int mostBytes) throws IOException {
