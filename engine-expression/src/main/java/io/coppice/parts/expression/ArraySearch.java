@@ -20,6 +20,9 @@ import java.util.Optional;
  * Stateless.
  */
 final class ArraySearch {
+  /** The significant bits of a Float64. */
+  private static final int DOUBLE_BITS = 53;
+
   private ArraySearch() {}
 
   private enum Question {
@@ -60,11 +63,35 @@ final class ArraySearch {
         call.type(0).isMap()
             ? ((Values.Tuples) lists.elements).elements.get(0).full(lists.elements.size())
             : lists.elements;
+    DataType element = call.type(0).children().get(0);
+    Values converted = common.ofLeft(raw, element, call);
     return new Values.Lists(
         lists.offsets,
-        common.ofLeft(raw, call.type(0).children().get(0), call),
+        values.constant() ? unrounded(raw, element, converted) : converted,
         values.constant(),
         null);
+  }
+
+  /**
+   * Integers as floats, with NaN for each that was rounded, so that it equals no float. ClickHouse
+   * is exact with a constant array too.
+   */
+  private static Values unrounded(Values raw, DataType type, Values converted) {
+    if (!(raw instanceof Values.Longs integers && converted instanceof Values.Doubles floats)
+        || !type.bare().isNativeInteger()) {
+      return converted;
+    }
+    boolean unsigned = type.bare() == PlainType.UINT64;
+    long[] wanted = integers.values();
+    double[] exact = Arrays.copyOf(floats.values(), floats.size());
+    for (int i = 0; i < exact.length; i++) {
+      long value = wanted[integers.constant() ? 0 : i];
+      long magnitude = unsigned ? value : Math.abs(value);
+      int bits =
+          Long.SIZE - Long.numberOfLeadingZeros(magnitude) - Long.numberOfTrailingZeros(magnitude);
+      exact[i] = bits > DOUBLE_BITS ? Double.NaN : exact[i];
+    }
+    return new Values.Doubles(exact, floats.constant(), floats.nulls());
   }
 
   private static Resolved search(Call call, Question question) {
@@ -82,7 +109,9 @@ final class ArraySearch {
     return new Resolved(
         question == Question.ANY ? PlainType.UINT8 : PlainType.UINT64,
         (args, rows) -> {
-          Values wanted = common.ofRight(args[1], call.type(1), call);
+          Values converted = common.ofRight(args[1], call.type(1), call);
+          Values wanted =
+              args[0].constant() ? unrounded(args[1], call.type(1), converted) : converted;
           Values answer =
               answer(
                   question,
@@ -359,7 +388,7 @@ final class ArraySearch {
         && !element.bare().isDecimal()
         && !value.bare().isDecimal()) {
       return CommonType.of(
-          element, value, (x, y) -> PlainType.FLOAT64); // as ClickHouse, though it rounds
+          element, value, (x, y) -> PlainType.FLOAT64); // as in ClickHouse; see unrounded
     }
     try {
       return ComparisonFunctions.common(call, element, value);

@@ -103,6 +103,23 @@ class NumberComparisonTest {
     return new BigDecimal(Types.bigAt(Values.Longs.constant(stored), type, 0), type.scale());
   }
 
+  /** has() rounded 2^53 + 1 to a float, and found it. */
+  @Test
+  void aConstantArrayOfFloatsHasOnlyTheIntegersThatEqualThem() {
+    DataType type = Parser.type("Int64");
+    long[] values = {1L << 53, (1L << 53) + 1, Long.MAX_VALUE, Long.MIN_VALUE};
+    String floats = "[9007199254740992., 9223372036854775808., -9223372036854775808.]";
+    try (BufferAllocator allocator = new RootAllocator();
+        VectorSchemaRoot batch = batch(type, values, allocator)) {
+      assertThat(selected(compile(type, "has(" + floats + ", x)"), batch, allocator))
+          .isEqualTo(
+              selected(
+                  compile(type, "x = 9007199254740992 OR x = -9223372036854775808"),
+                  batch,
+                  allocator));
+    }
+  }
+
   @Test
   void aValueThatOverflowsWhenItIsScaledIsAnError() {
     DataType type = Parser.type("Decimal(18, 0)");

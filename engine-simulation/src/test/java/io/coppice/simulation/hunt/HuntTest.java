@@ -149,7 +149,7 @@ class HuntTest {
       System.out.println(variant + " is caught by seed " + seed + ": " + finding.getMessage());
       assertThat(finding)
           .hasMessageFindingMatch(
-              "lost|stale read|no rest|differ|back from the dead|doubled|not updated|overlaps|harmed");
+              "lost|stale read|no rest|differ|back from the dead|doubled|not updated|updated too often|overlaps|harmed");
       assertThat(new Hunt(Variant.SOUND).tell(seed, Optional.empty())).isEmpty();
     }
   }
