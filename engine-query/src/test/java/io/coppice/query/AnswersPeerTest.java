@@ -142,13 +142,20 @@ class AnswersPeerTest {
           // answer
         }
         String ours = ours(session, engine, statement);
-        if (!ours.equals(theirs)) {
+        if (!ours.equals(theirs) && !(failsOnFixedString(answer) && !ours.startsWith("error "))) {
           unlike.add(statement + "\n  theirs: " + theirs + "\n  ours:   " + ours);
         }
       }
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }
     assertThat(unlike).as("of %d statements", statements.size()).isEmpty();
+  }
+
+  /** In 26.7 accurateCastOrNull fails on a FixedString that is no number, where NULL is right. */
+  private static boolean failsOnFixedString(ChdbPeer.Answer answer) {
+    return !answer.ok()
+        && answer.error().contains("Cannot parse string 'ab\\0'")
+        && answer.error().contains("FUNCTION accurateCastOrNull");
   }
 
   private static String ours(Session session, Engine engine, String statement) throws IOException {
