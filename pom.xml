@@ -811,6 +811,21 @@
       </build>
     </profile>
     <profile>
+      <!-- A resumed .ci/run full leaves out the tests of the modules that it has marked as passed. -->
+      <id>resumed</id>
+      <activation>
+        <property>
+          <name>test.resume</name>
+        </property>
+        <file>
+          <exists>${basedir}/target/ci/tests-passed</exists>
+        </file>
+      </activation>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+    <profile>
       <!-- The class path of Error Prone, for the lint of changed files: mvn -N -Perror-prone dependency:build-classpath -->
       <id>error-prone</id>
       <dependencies>

@@ -59,3 +59,4 @@ jobs:
           path: |
             target/ci/durations.tsv
             .ci/baseline
+            .ci/full-progress.tsv

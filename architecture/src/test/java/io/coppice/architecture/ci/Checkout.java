@@ -50,9 +50,9 @@ record Checkout(Path root) {
     return path;
   }
 
-  /** The commit that last passed {@code .ci/run full}, if this checkout has it. */
+  /** The commit at which the last passed {@code .ci/run full} began, if this checkout has it. */
   Optional<String> baseline() {
-    String commit = text(root.resolve(".ci/baseline")).strip();
+    String commit = text(root.resolve(".ci/baseline")).lines().findFirst().orElseThrow();
     return git("cat-file", "-e", commit + "^{commit}").map(nothing -> commit);
   }
 

@@ -4,7 +4,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -19,11 +18,12 @@ final class Durations {
   /** A class that takes less runs in every round. */
   private static final double CHEAP_SECONDS = 5;
 
+  private static final double UNLISTED_SECONDS = 30;
   private static final String EVERY_ROUND = "all";
   private static final String HEADER =
       """
-      # Long test classes: name, seconds, share. A round runs the share of its number modulo 3, the
-      # share "all", the classes under 5 seconds, and those that are not listed. A run writes this
+      # Long test classes: name, seconds, share. The share of a round's number modulo 3 has its turn.
+      # The share "all", classes under 5 seconds and unlisted classes always run. A run writes this
       # file with its own times to target/ci/durations.tsv; copy that here to refresh it.
       """;
 
@@ -41,16 +41,20 @@ final class Durations {
     }
   }
 
-  Optional<Double> seconds(String name) {
-    return Optional.ofNullable(rows.get(name)).map(Row::seconds);
+  /** The expected time of a class. */
+  double seconds(String name) {
+    return rows.containsKey(name) ? rows.get(name).seconds() : UNLISTED_SECONDS;
   }
 
-  boolean runsIn(int round, String name) {
+  /** Whether every round runs the class, even when its time is used up. */
+  boolean runsAlways(String name) {
     Row row = rows.get(name);
-    return row == null
-        || row.seconds() < CHEAP_SECONDS
-        || row.share().equals(EVERY_ROUND)
-        || row.share().equals(String.valueOf(Math.floorMod(round, SHARES)));
+    return row == null || row.seconds() < CHEAP_SECONDS || row.share().equals(EVERY_ROUND);
+  }
+
+  boolean hasTurn(int round, String name) {
+    return rows.containsKey(name)
+        && rows.get(name).share().equals(String.valueOf(Math.floorMod(round, SHARES)));
   }
 
   /** Sets a class's time. A new class joins the share that takes the least time. */

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -17,13 +16,15 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Chooses and runs the long tests. The arguments are {@code round}, {@code full} or {@code explore
- * MINUTES}. The tests get the system properties {@code coppice.*}. The property {@code test}
- * selects classes by simple names with commas and asterisks, {@code forkCount} is the number of
- * JVMs, and {@code list} prints the choice without running it.
+ * Chooses and runs the long tests. The arguments are {@code round SECONDS}, {@code full
+ * PROGRESS_FILE COMMIT} or {@code explore MINUTES}. The tests get the system properties {@code
+ * coppice.*}. The property {@code test} selects classes by simple names with commas and asterisks,
+ * {@code forkCount} is the number of JVMs, and {@code list} prints the choice without running it.
  */
 final class LongTests {
   private static final Duration NO_TIMEOUT = Duration.ofDays(365);
@@ -49,8 +50,12 @@ final class LongTests {
   public static void main(String[] arguments) throws Exception {
     boolean passed =
         switch (arguments[0]) {
-          case "round" -> new LongTests().round();
-          case "full" -> new LongTests().full();
+          case "round" -> new LongTests().round(Duration.ofSeconds(Long.parseLong(arguments[1])));
+          case "full" ->
+              new LongTests()
+                  .full(
+                      new FullProgress(
+                          Path.of(arguments[1]), Runtime.version().feature(), arguments[2]));
           case "explore" ->
               new LongTests().explore(Duration.ofMinutes(Long.parseLong(arguments[1])));
           default -> throw new IllegalArgumentException("expected round, full or explore");
@@ -58,8 +63,10 @@ final class LongTests {
     System.exit(passed ? 0 : 1);
   }
 
-  private boolean round() throws IOException, InterruptedException, ExecutionException {
-    List<String> all = classes.stream().filter(TestClass::isLong).map(TestClass::name).toList();
+  /** Runs a round. After {@code budget}, only the tests that always run are started. */
+  private boolean round(Duration budget)
+      throws IOException, InterruptedException, ExecutionException {
+    long endNanos = System.nanoTime() + budget.toNanos();
     Optional<String> baseline = checkout.baseline();
     if (baseline.isEmpty()) {
       System.out.println("Note: git lacks the baseline commit, so no test class counts as changed");
@@ -68,32 +75,34 @@ final class LongTests {
         baseline.map(checkout::changedSince).orElse(List.of()).stream()
             .map(TestClass::nameOf)
             .toList();
-    Round round = Round.of(Seeds.round(), all, changed, durations);
+    List<String> all = classes.stream().filter(TestClass::isLong).map(TestClass::name).toList();
+    double changedSeconds = budget.toSeconds() * jvms / 2.0;
+    Round round = Round.of(Seeds.round(), all, changed, changedSeconds, durations);
     System.out.printf(
-        "Note: round %d, seed %d: of %d long classes %d are due, and %d more run because they changed%n",
-        Seeds.round(), Seeds.seed(), all.size(), round.due().size(), round.changed().size());
-    if (!round.deferred().isEmpty()) {
+        "Note: round %d: %d long classes, of which %d have changed, get %d s%n",
+        Seeds.round(),
+        all.size(),
+        all.stream().filter(changed::contains).count(),
+        budget.toSeconds());
+    List<String> deferred = new ArrayList<>();
+    TestRun run =
+        run(
+            batches(round, "long"),
+            batch -> System.nanoTime() - endNanos < 0 ? batch : withoutTime(batch, deferred),
+            job -> {});
+    if (!deferred.isEmpty()) {
       System.out.printf(
-          "Note: %d changed classes are deferred to the next two rounds: %s%n",
-          round.deferred().size(),
-          round.deferred().stream()
-              .map(n -> n.replaceAll(".*\\.", ""))
+          "Note: %d classes are deferred, of which those with * have changed: %s%n",
+          deferred.size(),
+          deferred.stream()
+              .map(name -> name.replaceAll(".*\\.", "") + (changed.contains(name) ? "*" : ""))
               .collect(Collectors.joining(" ")));
     }
-    List<String> properties = properties("long", Seeds.seed());
-    List<Job> jobs = new ArrayList<>();
-    for (TestClass test : selected()) {
-      if (round.runs(test.name())) {
-        jobs.add(new Job(test, test.longTests(), properties));
-      } else if (test.isLong() && test.tags().contains("kept")) {
-        jobs.add(new Job(test, TestClass.KEPT_TESTS, properties));
-      }
-    }
-    TestRun run = runLongestFirst(jobs);
     run.results()
         .forEach(
             (job, result) -> {
-              if (round.runs(job.test().name()) && result.failed() + result.skipped() == 0) {
+              if (!deferred.contains(job.test().name())
+                  && result.failed() + result.skipped() == 0) {
                 durations.record(job.test().name(), result.seconds());
               }
             });
@@ -102,47 +111,84 @@ final class LongTests {
     return Boolean.getBoolean("list") || run.report();
   }
 
-  private boolean full() throws InterruptedException, ExecutionException {
-    List<String> properties = properties("full", Seeds.seed());
+  /**
+   * The jobs of a batch that run although the time is used up. Adds the rest to {@code deferred}.
+   */
+  private List<Job> withoutTime(List<Job> batch, List<String> deferred) {
+    List<Job> jobs = new ArrayList<>();
+    for (Job job : batch) {
+      if (durations.runsAlways(job.test().name())) {
+        jobs.add(job);
+        continue;
+      }
+      deferred.add(job.test().name());
+      if (job.test().tags().contains("kept")) {
+        jobs.add(new Job(job.test(), TestClass.KEPT_TESTS, job.properties()));
+      }
+    }
+    return jobs;
+  }
+
+  private boolean full(FullProgress progress) throws InterruptedException, ExecutionException {
+    List<String> all = selected().stream().filter(TestClass::isLong).map(TestClass::name).toList();
+    List<String> open = all.stream().filter(name -> !progress.hasPassed(name)).toList();
+    System.out.printf(
+        "Note: %d of %d long classes have passed before%n", all.size() - open.size(), all.size());
+    if (open.isEmpty()) {
+      return !all.isEmpty();
+    }
     TestRun run =
-        runLongestFirst(
-            selected().stream()
-                .filter(TestClass::isLong)
-                .map(test -> new Job(test, test.longTests(), properties))
-                .toList());
+        run(
+            batches(Round.of(Seeds.round(), open, List.of(), 0, durations), "full"),
+            batch -> batch,
+            job -> progress.recordPass(job.test().name()));
     return Boolean.getBoolean("list") || run.report();
   }
 
-  private TestRun runLongestFirst(List<Job> jobs) throws InterruptedException, ExecutionException {
-    List<Job> sorted = new ArrayList<>(jobs);
-    sorted.sort(Comparator.comparingDouble(this::seconds).reversed());
-    Deque<List<Job>> batches = new ArrayDeque<>();
-    batches.add(sorted.stream().filter(job -> TestRun.hasOwnJvm(job.test().module())).toList());
-    sorted.stream()
-        .filter(job -> !TestRun.hasOwnJvm(job.test().module()))
-        .forEach(job -> batches.add(List.of(job)));
-    batches.removeIf(List::isEmpty);
-    System.out.printf(
-        "Note: %d classes in %d JVMs with %s; their recorded times add up to %.0f s%n",
-        jobs.size(),
-        jvms,
-        jobs.isEmpty() ? "" : String.join(" ", jobs.get(0).properties()),
-        jobs.stream().mapToDouble(this::seconds).sum());
-    TestRun run = new TestRun(checkout, NO_TIMEOUT);
-    if (Boolean.getBoolean("list")) {
-      sorted.forEach(
-          job -> System.out.printf("%6.1f %s %s%n", seconds(job), job.test().name(), job.tags()));
-    } else {
-      run.run(jvms, () -> batches.isEmpty() ? List.of() : batches.remove(), () -> false);
+  /** A batch for each selected class. The classes of a group that need their own JVM share one. */
+  private List<List<Job>> batches(Round round, String sweep) {
+    List<String> properties = properties(sweep, Seeds.seed());
+    System.out.printf("Note: %d JVMs with %s%n", jvms, String.join(" ", properties));
+    List<TestClass> selected = selected();
+    List<List<Job>> batches = new ArrayList<>();
+    for (List<String> group : round.groups()) {
+      Map<Boolean, List<Job>> byOwnJvm =
+          group.stream()
+              .flatMap(name -> selected.stream().filter(test -> test.name().equals(name)))
+              .map(test -> new Job(test, test.longTests(), properties))
+              .collect(Collectors.partitioningBy(job -> TestRun.hasOwnJvm(job.test().module())));
+      batches.add(byOwnJvm.get(true));
+      byOwnJvm.get(false).forEach(job -> batches.add(List.of(job)));
     }
-    return run;
+    return batches;
   }
 
-  /** The expected time. A class without a duration starts early, because it may be long. */
-  private double seconds(Job job) {
-    return job.tags().equals(TestClass.KEPT_TESTS)
-        ? 5
-        : durations.seconds(job.test().name()).orElse(30.0);
+  /**
+   * Runs the batches in order. {@code choose} reduces a batch at the moment when it would start.
+   */
+  private TestRun run(
+      List<List<Job>> batches, UnaryOperator<List<Job>> choose, Consumer<Job> onPass)
+      throws InterruptedException, ExecutionException {
+    TestRun run = new TestRun(checkout, NO_TIMEOUT, onPass);
+    if (Boolean.getBoolean("list")) {
+      batches.stream()
+          .flatMap(List::stream)
+          .map(job -> job.test().name())
+          .forEach(name -> System.out.printf("%6.1f %s%n", durations.seconds(name), name));
+      return run;
+    }
+    Deque<List<Job>> waiting = new ArrayDeque<>(batches);
+    run.run(
+        jvms,
+        () -> {
+          List<Job> batch = List.of();
+          while (batch.isEmpty() && !waiting.isEmpty()) {
+            batch = choose.apply(waiting.remove());
+          }
+          return batch;
+        },
+        () -> false);
+    return run;
   }
 
   /** Goes through the seeded classes in random order, again and again, with random seeds. */
@@ -154,7 +200,7 @@ final class LongTests {
     long endNanos = System.nanoTime() + time.toNanos();
     Random random = new Random();
     Deque<TestClass> waiting = new ArrayDeque<>();
-    TestRun run = new TestRun(checkout, EXPLORE_TIMEOUT);
+    TestRun run = new TestRun(checkout, EXPLORE_TIMEOUT, job -> {});
     run.run(
         jvms,
         () -> {

@@ -2,10 +2,12 @@ package io.coppice.architecture.ci;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RoundTest {
   private static final String FILE =
@@ -13,8 +15,14 @@ class RoundTest {
   private static final List<String> ALL =
       List.of("cheap", "pinned", "zero", "one", "two", "short", "unknown");
 
+  private static List<String> order(int number, List<String> changed, double changedSeconds) {
+    return Round.of(number, ALL, changed, changedSeconds, new Durations(FILE)).groups().stream()
+        .map(group -> String.join(" ", group))
+        .toList();
+  }
+
   @Test
-  void anyThreeConsecutiveRoundsRunEveryLongClassOfTheProject() {
+  void everyRoundOrdersEveryLongClassOfTheProjectOnce() {
     Checkout checkout = Checkout.current();
     Durations durations =
         new Durations(Checkout.text(checkout.root().resolve(".ci/durations.tsv")));
@@ -26,13 +34,10 @@ class RoundTest {
             .map(TestClass::nameOf)
             .toList();
     assertThat(all).hasSizeGreaterThan(100);
-    for (int first = 0; first < 6; first++) {
-      List<Round> rounds =
-          IntStream.range(first, first + 3)
-              .mapToObj(n -> Round.of(n, all, List.of(), durations))
-              .toList();
-      assertThat(all).allMatch(name -> rounds.stream().anyMatch(round -> round.runs(name)));
-      assertThat(rounds).allMatch(round -> round.due().size() < all.size());
+    for (int number = 0; number < Durations.SHARES; number++) {
+      Round round = Round.of(number, all, all.subList(0, 50), 200, durations);
+      assertThat(round.groups().stream().flatMap(List::stream))
+          .containsExactlyInAnyOrderElementsOf(all);
     }
   }
 
@@ -41,17 +46,31 @@ class RoundTest {
   }
 
   @Test
-  void cheapPinnedAndUnknownClassesRunInEveryRound() {
-    assertThat(Round.of(4, ALL, List.of(), new Durations(FILE)).due())
-        .containsExactly("cheap", "pinned", "one", "unknown");
+  void theShareThatHasWaitedLongestFollowsTheClassesOfEveryRound() {
+    assertThat(order(4, List.of(), 0))
+        .containsExactly("pinned unknown cheap", "one", "two short", "zero");
+    assertThat(order(5, List.of(), 0))
+        .containsExactly("pinned unknown cheap", "two short", "zero", "one");
   }
 
   @Test
-  void theLatestChangesRunAndTheRestIsDeferredWhenTheirTimeIsUsedUp() {
-    Round round =
-        Round.of(0, ALL, List.of("zero", "two", "Main", "one", "short"), new Durations(FILE));
-    assertThat(round.changed()).containsExactly("two", "short");
-    assertThat(round.deferred()).containsExactly("one");
+  void theLatestChangesRunFirstAndOlderOnesFollowTheShareWhoseTurnItIs() {
+    List<String> changed = List.of("short", "Main", "two", "zero");
+    assertThat(order(1, changed, 1000))
+        .containsExactly("short two zero", "pinned unknown cheap", "one");
+    assertThat(order(1, changed, 20))
+        .containsExactly("short", "pinned unknown cheap", "one", "two zero");
+  }
+
+  @Test
+  void aFullRunRemembersAPassForOneJavaVersionAlsoAtALaterCommit(@TempDir Path directory)
+      throws IOException {
+    Path file = Files.writeString(directory.resolve("progress"), "began\tabc\n");
+    new FullProgress(file, 17, "abc").recordPass("a.LongTest");
+    assertThat(new FullProgress(file, 17, "def").hasPassed("a.LongTest")).isTrue();
+    assertThat(new FullProgress(file, 17, "def").hasPassed("a.Long")).isFalse();
+    assertThat(new FullProgress(file, 25, "abc").hasPassed("a.LongTest")).isFalse();
+    assertThat(file).hasContent("began\tabc\njava17 a.LongTest\tabc\n");
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -38,11 +39,13 @@ final class TestRun {
 
   private final Checkout checkout;
   private final Duration timeout;
+  private final Consumer<Job> onPass;
   private final List<Path> sharedModules;
   private final Map<Job, TestJvm.Result> results = new LinkedHashMap<>();
 
-  /** A class that takes longer than {@code timeout} fails. */
-  TestRun(Checkout checkout, Duration timeout) {
+  /** A class that takes longer than {@code timeout} fails. {@code onPass} hears of each pass. */
+  TestRun(Checkout checkout, Duration timeout, Consumer<Job> onPass) {
+    this.onPass = onPass;
     this.checkout = checkout;
     this.timeout = timeout;
     sharedModules = checkout.modules().stream().filter(module -> !hasOwnJvm(module)).toList();
@@ -132,6 +135,9 @@ final class TestRun {
 
   private synchronized void record(Job job, TestJvm.Result result) {
     results.put(job, result);
+    if (result.failed() == 0) {
+      onPass.accept(job);
+    }
     System.out.printf(
         "%s%s %s: %d tests in %.1f s%n",
         result.output(),

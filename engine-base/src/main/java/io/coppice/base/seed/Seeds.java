@@ -1,21 +1,17 @@
 package io.coppice.base.seed;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 
 /**
- * The seed of a randomized test, and the number of cases that it tries. The number in {@code
- * .ci/round} chooses the seed, so a checkout always runs the same cases and the next round runs new
- * ones. A test must therefore hold for every seed. These system properties change the choice:
+ * The seed of a randomized test, and the number of cases that it tries. The round chooses the seed,
+ * and {@code .ci/run} derives the round from the commit. A test must therefore hold for every seed.
+ * Without these system properties a test always runs the same cases:
  *
  * <ul>
- *   <li>{@code coppice.round=N}: the seed of another round
+ *   <li>{@code coppice.round=N}: the seed of this round
  *   <li>{@code coppice.seed=N}: this seed
  *   <li>{@code coppice.factor=N}: N times as many cases
  *   <li>{@code coppice.count=N}: N cases
@@ -25,6 +21,8 @@ import java.util.stream.LongStream;
 public final class Seeds {
   /** Tests use consecutive seeds from the first one. Rounds are this far apart. */
   private static final long SEEDS_PER_ROUND = 10_000;
+
+  private static final int DEFAULT_ROUND = 5;
 
   private static final List<String> COUNT_AND_ITS_ALIASES =
       List.of(
@@ -47,7 +45,7 @@ public final class Seeds {
 
   /** The number of this round. */
   public static int round() {
-    return Integer.parseInt(property("round").orElseGet(Seeds::roundOfCheckout));
+    return property("round").map(Integer::parseInt).orElse(DEFAULT_ROUND);
   }
 
   /** The number of cases for a test that usually tries {@code usual}. */
@@ -79,21 +77,5 @@ public final class Seeds {
 
   private static Optional<String> property(String name) {
     return Optional.ofNullable(System.getProperty("coppice." + name)).filter(v -> !v.isEmpty());
-  }
-
-  private static String roundOfCheckout() {
-    Path start = Path.of(property("root").orElse("")).toAbsolutePath();
-    for (Path directory = start; directory != null; directory = directory.getParent()) {
-      Path file = directory.resolve(".ci/round");
-      if (Files.isRegularFile(file)) {
-        try {
-          return Files.readString(file).strip();
-        } catch (IOException e) {
-          throw new UncheckedIOException(e);
-        }
-      }
-    }
-    throw new IllegalStateException(
-        "no .ci/round in " + start + " or above; set -Dcoppice.root=PROJECT or -Dcoppice.round=N");
   }
 }

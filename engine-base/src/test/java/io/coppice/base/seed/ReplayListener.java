@@ -61,7 +61,8 @@ public final class ReplayListener implements TestExecutionListener {
     String options =
         properties.stringPropertyNames().stream()
             .filter(name -> name.startsWith("coppice."))
-            .filter(name -> !List.of("coppice.root", "coppice.seed").contains(name))
+            .filter(
+                name -> !List.of("coppice.root", "coppice.round", "coppice.seed").contains(name))
             .filter(name -> !properties.getProperty(name).isEmpty())
             .sorted()
             .map(name -> " " + quoted("-D" + name + "=" + properties.getProperty(name)))

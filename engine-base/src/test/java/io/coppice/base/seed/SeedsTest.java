@@ -4,18 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
@@ -23,10 +19,9 @@ class SeedsTest {
   private final Properties original = (Properties) System.getProperties().clone();
 
   @BeforeEach
-  void useACheckoutInRound7(@TempDir Path root) throws IOException {
+  void useRound7() {
     System.getProperties().keySet().removeIf(name -> name.toString().startsWith("coppice."));
-    Files.writeString(Files.createDirectory(root.resolve(".ci")).resolve("round"), "7\n");
-    System.setProperty("coppice.root", root.toString());
+    System.setProperty("coppice.round", "7");
   }
 
   @AfterEach
@@ -40,6 +35,8 @@ class SeedsTest {
     assertThat(Seeds.seed()).isEqualTo(70_000);
     System.setProperty("coppice.round", "8");
     assertThat(Seeds.seed()).isEqualTo(80_000);
+    System.clearProperty("coppice.round");
+    assertThat(Seeds.seed()).isEqualTo(50_000);
     System.setProperty("coppice.seed", "5");
     assertThat(Seeds.seed()).isEqualTo(5);
   }
