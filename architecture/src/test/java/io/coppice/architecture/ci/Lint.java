@@ -19,7 +19,7 @@ import javax.tools.ToolProvider;
  * Runs javac's warnings and Error Prone, with the options of the parent pom, on the files of {@link
  * LintScope} and against the compiled classes. The argument {@code all} takes every file. Error
  * Prone must be on the class path. The files are listed in {@code target/ci/lint-files}, for the
- * formatter.
+ * formatter. It also applies the rule of {@link ConstantNames}.
  */
 final class Lint {
   private Lint() {}
@@ -43,7 +43,9 @@ final class Lint {
     options.addAll(
         List.of("--release", Checkout.matches("<maven.compiler.release>(\\d+)", pom).get(0)));
     options.addAll(List.of("-proc:none", "-implicit:none", "-g", "-d", classes.toString()));
-    boolean clean = true;
+    List<String> misnamed = ConstantNames.findings(checkout, ConstantNames.EXEMPT_COMMIT, scope.files());
+    misnamed.forEach(finding -> System.out.println("[ERROR] " + finding));
+    boolean clean = misnamed.isEmpty();
     for (Path module : checkout.modules()) {
       List<Path> files = scope.files().stream().filter(file -> file.startsWith(module)).toList();
       clean &= files.isEmpty() || check(files, options, checkout.classPath(module));

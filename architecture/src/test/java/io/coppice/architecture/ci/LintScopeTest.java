@@ -79,6 +79,21 @@ class LintScopeTest {
   }
 
   @Test
+  void onlyANewConstantMustSayMaxOrMin() throws IOException {
+    String old = "  static final int MOST_ROWS = 1;\n";
+    source("Limits", "class Limits {\n" + old + "}");
+    source("Moved", "class Moved {\n  static final int MOST_PARTS = 1;\n}");
+    git("add -A");
+    git("-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -qm old");
+    git("mv m/src/main/java/Moved.java m/src/main/java/Renamed.java");
+    source(
+        "Limits",
+        "class Limits {\n" + old + "  private static final long LEAST_BYTES =\n MOST_ROWS;\n}");
+    assertThat(ConstantNames.findings(checkout, "HEAD", Checkout.sources(root.resolve("m"))))
+        .containsExactly("m/src/main/java/Limits.java: name the constant MIN_BYTES, not LEAST_BYTES");
+  }
+
+  @Test
   void otherRulesConcernAllFiles() throws IOException {
     write("pom.xml", "<arg>-Xlint:all</arg>");
     assertThat(scope()).hasSize(5);
