@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import javassist.bytecode.ClassFile;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +23,7 @@ class ApiCompatibilityTest {
   void everyPublicSignatureOfEveryReleaseIsKept() throws IOException {
     Path current =
         Signatures.write(
-            ProjectModule.built().stream().map(ProjectModule::classes).toList(),
+            Signatures.read(ProjectModule.built().stream().map(ProjectModule::classes).toList()),
             directory.resolve("current.jar"));
     List<Path> releases =
         ProjectModule.files(ProjectModule.ROOT.resolve("architecture/api"), ".jar");
@@ -73,13 +76,59 @@ class ApiCompatibilityTest {
     assertThat(Signatures.breaks(compiled(before), compiled(after))).isEmpty();
   }
 
+  @Test
+  void aReleasePromisesItsApiPackagesAndTheTypesThatTheirSignaturesName() throws IOException {
+    Path classes =
+        classes(
+            """
+            package api;
+            public class A {
+              public java.util.List<inside.B.Named> f() throws inside.B.Thrown { return null; }
+              inside.B.Unnamed g() { return null; }
+              public static class Nested {}
+            }
+            class Hidden { public static class Nested {} }
+            """,
+            """
+            package inside;
+            public class B {
+              public static class Base {}
+              public static class Named extends Base { public Unnamed further; }
+              public static class Thrown extends Exception {}
+              public static class Unnamed {}
+            }
+            """);
+    assertThat(PublicApi.among(Signatures.read(List.of(classes)), Set.of("api")))
+        .extracting(ClassFile::getName)
+        .containsExactlyInAnyOrder(
+            "api.A",
+            "api.A$Nested",
+            "inside.B",
+            "inside.B$Base",
+            "inside.B$Named",
+            "inside.B$Thrown");
+    assertThat(PublicApi.packages())
+        .contains("io.coppice.engine")
+        .doesNotContain("io.coppice.base.seed");
+  }
+
   private Path compiled(String type) throws IOException {
+    Path classes = classes("package sample; public " + type);
+    return Signatures.write(Signatures.read(List.of(classes)), classes.resolve("signatures.jar"));
+  }
+
+  /** Compiles the sources of the classes A, B and so on. */
+  private Path classes(String... sources) throws IOException {
     Path classes = Files.createTempDirectory(directory, "classes");
-    Path source = Files.writeString(classes.resolve("A.java"), "package sample; public " + type);
+    List<String> arguments = new ArrayList<>(List.of("-proc:none", "-cp", classes.toString()));
+    for (int i = 0; i < sources.length; i++) {
+      arguments.add(
+          Files.writeString(classes.resolve((char) ('A' + i) + ".java"), sources[i]).toString());
+    }
     assertThat(
             ToolProvider.getSystemJavaCompiler()
-                .run(null, null, null, "-proc:none", "-cp", classes.toString(), source.toString()))
+                .run(null, null, null, arguments.toArray(String[]::new)))
         .isZero();
-    return Signatures.write(List.of(classes), classes.resolve("signatures.jar"));
+    return classes;
   }
 }

@@ -42,28 +42,36 @@ public final class Signatures {
 
   private Signatures() {}
 
-  /** Records a release: the jar to write, then the release's directories of classes. */
+  /** Records the API of a release: the jar to write, then the release's directories of classes. */
   public static void main(String[] arguments) throws IOException {
-    write(Arrays.stream(arguments).skip(1).map(Path::of).toList(), Path.of(arguments[0]));
+    List<ClassFile> types = read(Arrays.stream(arguments).skip(1).map(Path::of).toList());
+    write(PublicApi.among(types, PublicApi.packages()), Path.of(arguments[0]));
   }
 
-  /** Writes the signatures of some directories of classes. The same classes give the same bytes. */
-  static Path write(List<Path> directories, Path jar) throws IOException {
-    try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(jar))) {
-      for (Path directory : directories) {
-        for (Path file : ProjectModule.files(directory, ".class")) {
-          ClassFile type =
-              new ClassFile(
-                  new DataInputStream(new ByteArrayInputStream(Files.readAllBytes(file))));
-          if (type.getName().matches(GENERATED) || type.getAttribute("EnclosingMethod") != null) {
-            continue;
-          }
+  /** The signatures in some directories of classes. */
+  static List<ClassFile> read(List<Path> directories) throws IOException {
+    List<ClassFile> types = new ArrayList<>();
+    for (Path directory : directories) {
+      for (Path file : ProjectModule.files(directory, ".class")) {
+        ClassFile type =
+            new ClassFile(new DataInputStream(new ByteArrayInputStream(Files.readAllBytes(file))));
+        if (!type.getName().matches(GENERATED) && type.getAttribute("EnclosingMethod") == null) {
           strip(type);
-          ZipEntry entry = new ZipEntry(type.getName().replace('.', '/') + ".class");
-          entry.setTimeLocal(LocalDateTime.of(2000, 1, 1, 0, 0));
-          zip.putNextEntry(entry);
-          type.write(new DataOutputStream(zip));
+          types.add(type);
         }
+      }
+    }
+    return types;
+  }
+
+  /** Writes signatures as a jar. The same classes give the same bytes. */
+  static Path write(List<ClassFile> types, Path jar) throws IOException {
+    try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(jar))) {
+      for (ClassFile type : types) {
+        ZipEntry entry = new ZipEntry(type.getName().replace('.', '/') + ".class");
+        entry.setTimeLocal(LocalDateTime.of(2000, 1, 1, 0, 0));
+        zip.putNextEntry(entry);
+        type.write(new DataOutputStream(zip));
       }
     }
     return jar;

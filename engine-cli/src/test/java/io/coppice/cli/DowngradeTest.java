@@ -33,19 +33,17 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(900)
 class DowngradeTest {
-  private static final String RECORDED = "src/test/resources/releases/" + Release.COMMIT;
-
   @TempDir static Path logs;
   @TempDir Path directory;
 
   @BeforeAll
   static void buildTheRelease() throws Exception {
-    Release.build();
+    Release.LAST.build();
   }
 
   /** The command {@code coppice} of the release. */
   private ProcessBuilder old(Object... arguments) {
-    return Release.of(current(arguments));
+    return Release.LAST.of(current(arguments));
   }
 
   private ProcessBuilder current(Object... arguments) {
@@ -64,18 +62,13 @@ class DowngradeTest {
 
   @Test
   void theReleaseReadsAndChangesADirectoryAndRestoresItsBackup() throws Exception {
-    Path recorded = Release.ROOT.resolve("engine-query").resolve(RECORDED);
-    output(current("local", "--path", "data", "--queries-file", recorded.resolve("make.sql")));
+    Path make = Release.LAST.recorded("engine-query", "make.sql");
+    output(current("local", "--path", "data", "--queries-file", make));
 
-    Path questions = recorded.resolve("questions.sql");
+    Path questions = make.resolveSibling("questions.sql");
     String answers = output(old("local", "--path", "data", "--queries-file", questions));
-    // The known exception: the release ignores block_origins.txt, so it gives the blocks of views
-    // other ids. A repeated INSERT counts once in shop.sales, but twice in shop.takings.
-    String salesAndTakings = "1\t12\n2\t10\n1\t12\n2\t10\n";
-    String expected = Files.readString(recorded.resolve("answers.tsv"));
-    assertThat(expected).contains(salesAndTakings);
     assertThat(withoutUuid(answers))
-        .isEqualTo(withoutUuid(expected).replace(salesAndTakings, "1\t12\n2\t10\n1\t24\n2\t19\n"));
+        .isEqualTo(withoutUuid(Files.readString(make.resolveSibling("answers.tsv"))));
     String restore =
         "RESTORE TABLE shop.versions AS shop.again FROM File('backup'); SELECT s FROM shop.again FINAL ORDER BY k";
     assertThat(output(old("local", "--path", "data", "-q", restore)))
@@ -85,11 +78,12 @@ class DowngradeTest {
         "SELECT (SELECT sum(cents) FROM shop.takings), (SELECT count() FROM shop.again FINAL)";
     assertThat(output(current("local", "--path", "data", "-q", again)))
         .as("after a second upgrade")
-        .isEqualTo("43\t2\n");
+        .isEqualTo("22\t2\n");
   }
 
   @Test
-  void theReleaseCannotJoinASharedTable() throws Exception {
+  void aReleaseWithoutSharedTablesCannotJoinOne() throws Exception {
+    Release.R60FA973E.build();
     String create = "CREATE TABLE t (k UInt32) ENGINE = ReplicatedMergeTree('/t', '%s') ORDER BY k";
     ObjectDisk objects =
         new ObjectDisk(
@@ -108,7 +102,14 @@ class DowngradeTest {
       }
       Map<String, Long> before = SharedReadPeerTest.znodes(zookeeper.session(), "/t");
       Process joining =
-          old("local", "--zookeeper", "127.0.0.1:" + keeper.port(), "-q", create.formatted("old"))
+          Release.R60FA973E
+              .of(
+                  current(
+                      "local",
+                      "--zookeeper",
+                      "127.0.0.1:" + keeper.port(),
+                      "-q",
+                      create.formatted("old")))
               .redirectErrorStream(true)
               .start();
       assertThat(new String(joining.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
@@ -127,9 +128,7 @@ class DowngradeTest {
     Path data = directory.resolve("cluster");
     try (LocalCluster cluster = new LocalCluster(data, 2, 2, 0, 0)) {
       RemoteServer first = new RemoteServer(cluster.servers().get(0).addresses().get(0), "default");
-      for (String sql :
-          Files.readAllLines(
-              Release.ROOT.resolve("engine-cli").resolve(RECORDED).resolve("make.sql"))) {
+      for (String sql : Files.readAllLines(Release.LAST.recorded("make.sql"))) {
         first.send("", sql);
       }
     }
@@ -146,7 +145,7 @@ class DowngradeTest {
               .findFirst()
               .orElseThrow()
               .replaceAll(".*HTTP at |,.*", "");
-      ReleasedClusterTest.requireThatItContinues(new RemoteServer(URI.create(address), "default"));
+      ReleasedClusterTest.requireThatItContinues(Release.LAST, URI.create(address));
     } finally {
       cluster.destroy();
       cluster.waitFor();

@@ -13,35 +13,58 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * The last recorded release, built from git's history. The build is kept in {@code
- * target/releases}, or where {@code -Dcoppice.releases} says.
+ * A recorded release, built from git's history. The build is kept in {@code target/releases}, or
+ * where {@code -Dcoppice.releases} says.
  */
-final class Release {
-  static final String COMMIT = "60fa973e";
-  static final Path ROOT = Path.of(System.getProperty("coppice.root", "..")).toAbsolutePath();
-  private static final Path HOME =
-      ROOT.resolve(System.getProperty("coppice.releases", "target/releases")).resolve(COMMIT);
+enum Release {
+  R60FA973E("60fa973e"),
+  BA281D02("ba281d02");
 
-  private Release() {}
+  static final Release LAST = BA281D02;
+  private static final Path ROOT =
+      Path.of(System.getProperty("coppice.root", "..")).toAbsolutePath();
+
+  private final String commit;
+
+  Release(String commit) {
+    this.commit = commit;
+  }
+
+  private Path home() {
+    return ROOT.resolve(System.getProperty("coppice.releases", "target/releases")).resolve(commit);
+  }
+
+  /** A file that was recorded with this release for the tests of this module. */
+  Path recorded(String file) {
+    return recorded("engine-cli", file);
+  }
+
+  Path recorded(String module, String file) {
+    return ROOT.resolve(module + "/src/test/resources/releases/" + commit).resolve(file);
+  }
+
+  void unpack(String archive, Path directory) throws IOException, InterruptedException {
+    run(directory, "tar", "-xzf", recorded(archive).toString());
+  }
 
   /** Builds it unless that is done; the other JVM of the tests waits meanwhile. */
-  static void build() throws IOException, InterruptedException {
-    Path done = Files.createDirectories(HOME).resolve("built");
+  void build() throws IOException, InterruptedException {
+    Path done = Files.createDirectories(home()).resolve("built");
     try (FileChannel file =
             FileChannel.open(
-                HOME.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                home().resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         FileLock lock = file.lock()) {
       if (Files.exists(done)) {
         return;
       }
       assumeTrue(
-          start(ROOT, "git", "cat-file", "-e", COMMIT + "^{commit}").waitFor() == 0,
+          start(ROOT, "git", "cat-file", "-e", commit + "^{commit}").waitFor() == 0,
           "the release is NOT tested: git lacks the commit "
-              + COMMIT
+              + commit
               + "; run git fetch --unshallow");
-      run(ROOT, "git", "archive", "-o", HOME.resolve("sources.tar").toString(), COMMIT);
-      run(HOME, "tar", "-xf", "sources.tar");
-      run(HOME, "mvn -B -ntp -q -Dmaven.test.skip=true -pl engine-cli -am package".split(" "));
+      run(ROOT, "git", "archive", "-o", home().resolve("sources.tar").toString(), commit);
+      run(home(), "tar", "-xf", "sources.tar");
+      run(home(), "mvn -B -ntp -q -Dmaven.test.skip=true -pl engine-cli -am package".split(" "));
       Files.createFile(done);
     }
   }
@@ -57,12 +80,14 @@ final class Release {
   }
 
   /** Makes a command of {@link Cli#process} run the release instead. */
-  static ProcessBuilder of(ProcessBuilder process) {
+  ProcessBuilder of(ProcessBuilder process) {
     List<String> command = process.command();
     command.set(
         command.indexOf("-cp") + 1,
-        "%1$s/*:%1$s/lib/*".formatted(HOME.resolve("engine-cli/target")));
-    command.remove("--no-warm-up"); // it has none
+        "%1$s/*:%1$s/lib/*".formatted(home().resolve("engine-cli/target")));
+    if (this == R60FA973E) {
+      command.remove("--no-warm-up"); // it has none
+    }
     return process;
   }
 }

@@ -3,10 +3,11 @@ package io.coppice.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.net.URI;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The keeper's files, znodes, spool and cluster backups of a release still open. That release ran
@@ -19,24 +20,18 @@ class ReleasedClusterTest {
 
   @TempDir Path directory;
 
-  @Test
-  void theClusterOf60fa973eContinues() throws Exception {
-    Path archive = Path.of(getClass().getResource("/releases/60fa973e/cluster.tar.gz").toURI());
-    Process tar =
-        new ProcessBuilder("tar", "-xzf", archive.toString(), "-C", directory.toString())
-            .redirectErrorStream(true)
-            .start();
-    String said = new String(tar.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(tar.waitFor()).as(said).isZero();
-
+  @ParameterizedTest
+  @EnumSource(Release.class)
+  void theClusterOfAReleaseContinues(Release release) throws Exception {
+    release.unpack("cluster.tar.gz", directory);
     try (LocalCluster cluster = new LocalCluster(directory, 2, 2, 0, 0)) {
-      requireThatItContinues(
-          new RemoteServer(cluster.servers().get(0).addresses().get(0), "default"));
+      requireThatItContinues(release, cluster.servers().get(0).addresses().get(0));
     }
   }
 
-  /** Checks a cluster on which {@code make.sql} ran before its last start. */
-  static void requireThatItContinues(RemoteServer first) throws IOException {
+  /** Checks a cluster on which the {@code make.sql} of a release ran before its last start. */
+  static void requireThatItContinues(Release release, URI address) throws IOException {
+    RemoteServer first = new RemoteServer(address, "default");
     sql(first, "SYSTEM FLUSH DISTRIBUTED d.every");
     sql(first, "INSERT INTO d.t (k) VALUES (6)");
     sql(first, "SYSTEM SYNC REPLICA ON CLUSTER local d.t");
@@ -47,6 +42,25 @@ class ReleasedClusterTest {
 
     sql(first, "RESTORE DATABASE d AS old ON CLUSTER local FROM File('more')");
     assertThat(sql(first, ROWS.formatted("old.t"))).isEqualTo("[1,2,3,4]");
+    if (release != Release.R60FA973E) {
+      requireThatTheReplicatedDatabaseContinues(first, new RemoteServer(address, "ann"));
+    }
+  }
+
+  /** Its table has a producer, an unfinished mutation and row policies. */
+  private static void requireThatTheReplicatedDatabaseContinues(
+      RemoteServer first, RemoteServer ann) throws IOException {
+    sql(
+        first,
+        "INSERT INTO r.meter (v) SETTINGS coppice_producer = 'meter-7', coppice_producer_epoch = 2, coppice_producer_sequence = 2 VALUES (12), (13)");
+    sql(first, "ALTER TABLE r.meter DELETE WHERE 0 SETTINGS mutations_sync = 2");
+    assertThat(sql(first, "SELECT * FROM r.total")).isEqualTo("46\t2");
+    assertThat(sql(first, "SELECT dictGet('r.known', 'w', 12)")).isEqualTo("1");
+    assertThat(sql(ann, "SELECT sum(v) FROM r.meter")).isEqualTo("21");
+
+    sql(first, "ALTER TABLE r.meter ADD COLUMN added UInt8 DEFAULT 1");
+    assertThat(sql(first, "SELECT sum(added) FROM clusterAllReplicas(local, r.meter)"))
+        .isEqualTo("8");
   }
 
   private static String sql(RemoteServer server, String statement) throws IOException {

@@ -28,14 +28,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Follows the runbook's upgrade from the last recorded release: three keepers, and the shards of
- * the servers a and b, and of c. The seed chooses the order of the six processes. Clients insert
- * all the time, and repeat some inserts on a server that may be of the other release.
+ * Follows the runbook's upgrade from each recorded release: three keepers, and the shards of the
+ * servers a and b, and of c. The seed chooses the order of the six processes. Clients insert all
+ * the time, and repeat some inserts on a server that may be of the other release.
  */
 @Tag("slow")
 @Timeout(1200)
@@ -131,8 +132,8 @@ class UpgradeTest {
   }
 
   /**
-   * Sends each insert until a server has acknowledged it. It sends all columns, because the two
-   * releases give an insert into a Distributed table different ids otherwise.
+   * Sends each insert until a server has acknowledged it. It sends all columns, because 60fa973e
+   * and later releases give an insert into a Distributed table different ids otherwise.
    */
   private final class Client {
     final AtomicLong acknowledged = new AtomicLong();
@@ -181,12 +182,14 @@ class UpgradeTest {
     }
   }
 
-  @Test
-  void eachAcknowledgedRowIsThereOnceAfterAllProcessesAreUpgraded() throws Exception {
-    Release.build();
+  @ParameterizedTest
+  @EnumSource(Release.class)
+  void eachAcknowledgedRowIsThereOnceAfterAllProcessesAreUpgraded(Release release)
+      throws Exception {
+    release.build();
     Stream.of("a", "b", "c").forEach(name -> servers.add(new ServerProcess(directory, name)));
     try {
-      upgrade();
+      upgrade(release);
     } catch (Exception | AssertionError e) {
       for (String name : List.of("k1", "k2", "k3", "a", "b", "c")) {
         Path log = directory.resolve(name + ".log");
@@ -199,13 +202,13 @@ class UpgradeTest {
     }
   }
 
-  private void upgrade() throws Exception {
+  private void upgrade(Release release) throws Exception {
     for (int id = 1; id <= KEEPERS; id++) {
-      startKeeper(id, Release::of);
+      startKeeper(id, release::of);
     }
     eventually(() -> requireServing(1));
     for (ServerProcess server : servers) {
-      server.start(yaml(server), Release::of);
+      server.start(yaml(server), release::of);
     }
     ServerProcess a = servers.get(0);
     String columns = "(client UInt8, k UInt64, v UInt8) ENGINE = ReplicatedMergeTree ORDER BY k";

@@ -1,8 +1,11 @@
 package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
@@ -25,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * questions.sql} to write {@code answers.tsv}. These files are never made again by later code.
  */
 @ParameterizedClass
-@ValueSource(strings = {"bb22a77", "60fa973e"})
+@ValueSource(strings = {"bb22a77", "60fa973e", "ba281d02"})
 class ReleasedDataTest {
   @Parameter String name;
   @TempDir Path directory;
@@ -66,8 +69,23 @@ class ReleasedDataTest {
             .as(table)
             .isEqualTo("1");
       }
+      if (Files.exists(directory.resolve("data/access"))) {
+        requireThatItsUsersKeepTheirRights(engine);
+      }
     }
     assertThat(answers).isEqualTo(Files.readAllLines(release.resolve("answers.tsv")));
+  }
+
+  private static void requireThatItsUsersKeepTheirRights(Engine engine) throws IOException {
+    Session ann = Session.of(engine, "ann", "secret");
+    assertThat(Texts.tsv(ann, engine.allocator(), "SELECT k FROM calls ORDER BY k"))
+        .isEqualTo("2\n4");
+    assertThat(Texts.tsv(ann, engine.allocator(), "SELECT net FROM turnover")).isEqualTo("1000");
+    assertThat(Texts.tsv(ann, engine.allocator(), "SELECT getSetting('max_threads')"))
+        .isEqualTo("1");
+    assertThatThrownBy(() -> ann.execute("SELECT total FROM calls"))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ACCESS_DENIED));
   }
 
   @Test

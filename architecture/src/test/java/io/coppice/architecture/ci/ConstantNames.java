@@ -22,7 +22,8 @@ final class ConstantNames {
   /** A message for each new constant with such a name. Empty if git lacks the commit. */
   static List<String> findings(Checkout checkout, String commit, List<Path> files) {
     if (checkout.git("cat-file", "-e", commit + "^{commit}").isEmpty()) {
-      System.out.println("Note: git lacks " + commit + ", so the names of constants are not checked");
+      System.out.println(
+          "Note: git lacks " + commit + ", so the names of constants are not checked");
       return List.of();
     }
     Set<String> moved = new HashSet<>();

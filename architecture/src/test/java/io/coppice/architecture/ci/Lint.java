@@ -43,7 +43,8 @@ final class Lint {
     options.addAll(
         List.of("--release", Checkout.matches("<maven.compiler.release>(\\d+)", pom).get(0)));
     options.addAll(List.of("-proc:none", "-implicit:none", "-g", "-d", classes.toString()));
-    List<String> misnamed = ConstantNames.findings(checkout, ConstantNames.EXEMPT_COMMIT, scope.files());
+    List<String> misnamed =
+        ConstantNames.findings(checkout, ConstantNames.EXEMPT_COMMIT, scope.files());
     misnamed.forEach(finding -> System.out.println("[ERROR] " + finding));
     boolean clean = misnamed.isEmpty();
     for (Path module : checkout.modules()) {

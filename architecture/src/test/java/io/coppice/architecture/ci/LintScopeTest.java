@@ -90,7 +90,8 @@ class LintScopeTest {
         "Limits",
         "class Limits {\n" + old + "  private static final long LEAST_BYTES =\n MOST_ROWS;\n}");
     assertThat(ConstantNames.findings(checkout, "HEAD", Checkout.sources(root.resolve("m"))))
-        .containsExactly("m/src/main/java/Limits.java: name the constant MIN_BYTES, not LEAST_BYTES");
+        .containsExactly(
+            "m/src/main/java/Limits.java: name the constant MIN_BYTES, not LEAST_BYTES");
   }
 
   @Test
