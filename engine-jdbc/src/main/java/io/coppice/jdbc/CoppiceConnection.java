@@ -2,6 +2,7 @@ package io.coppice.jdbc;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.access.UserLimits;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.UseDatabase;
@@ -28,6 +29,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -53,12 +55,23 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   private volatile boolean autoCommit = true;
   private volatile int isolation = TRANSACTION_NONE;
   private volatile int networkTimeoutMillis;
+  private volatile Optional<UserLimits.OpenSession> counted = Optional.empty();
 
   CoppiceConnection(String url, Engine engine, Session session, Closeable release) {
     this.url = url;
     this.engine = engine;
     this.release = release;
     this.session = session;
+  }
+
+  /** Counts the connection among its user's sessions; it is closed if there are too many. */
+  void admit() throws SQLException {
+    try {
+      counted = Optional.of(Errors.translated(session::open));
+    } catch (SQLException e) {
+      close();
+      throw e;
+    }
   }
 
   void configure(ConnectionUrl options) throws SQLException {
@@ -488,6 +501,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     Errors.translated(
         () -> {
           try (release) {
+            counted.ifPresent(UserLimits.OpenSession::close);
             SQLException failure = null;
             for (CoppiceStatement statement : statements) {
               try {

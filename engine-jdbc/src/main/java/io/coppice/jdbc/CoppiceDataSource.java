@@ -27,12 +27,16 @@ public final class CoppiceDataSource implements DataSource {
   }
 
   private Connection open(UserLogin login) throws SQLException {
-    return Errors.translated(
-        () -> {
-          engine.requireOpen();
-          Optional<String> url = engine.config().path().map(path -> ConnectionUrl.PREFIX + path);
-          return new CoppiceConnection(url.orElse(null), engine, login.open(engine), () -> {});
-        });
+    CoppiceConnection connection =
+        Errors.translated(
+            () -> {
+              engine.requireOpen();
+              Optional<String> url =
+                  engine.config().path().map(path -> ConnectionUrl.PREFIX + path);
+              return new CoppiceConnection(url.orElse(null), engine, login.open(engine), () -> {});
+            });
+    connection.admit();
+    return connection;
   }
 
   /** Both arguments are ignored unless CREATE USER has made users for the engine. */

@@ -56,6 +56,7 @@ public final class CoppiceDriver implements Driver {
     CoppiceConnection connection =
         new CoppiceConnection(
             ConnectionUrl.withoutPassword(url), shared.engine(), session, shared::release);
+    connection.admit();
     try {
       connection.configure(parsed);
       return connection;

@@ -25,18 +25,26 @@ import java.util.Set;
  *
  * @param values as text, in the order in which they are written
  * @param important names of those that the receiver may not skip
+ * @param custom names of those with flag 2, whose values are {@link CustomValues}
  */
-public record WireSettings(Map<String, String> values, Set<String> important) {
+public record WireSettings(Map<String, String> values, Set<String> important, Set<String> custom) {
   /** No setting. */
   public static final WireSettings NONE = of(Map.of());
 
   static final int IMPORTANT = 1;
+  private static final int CUSTOM = 2;
   private static final int MOST_SETTINGS = 4096;
   private static final int MOST_TEXT_BYTES = 1 << 24;
 
   public WireSettings {
     values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     important = Set.copyOf(important);
+    custom = Set.copyOf(custom);
+  }
+
+  /** Settings of which none is custom. */
+  public WireSettings(Map<String, String> values, Set<String> important) {
+    this(values, important, Set.of());
   }
 
   /** Settings that a receiver may skip if it does not know them. */
@@ -52,6 +60,7 @@ public record WireSettings(Map<String, String> values, Set<String> important) {
   public static WireSettings read(WireReader in, int revision) throws IOException {
     Map<String, String> values = new LinkedHashMap<>();
     Set<String> important = new HashSet<>();
+    Set<String> custom = new HashSet<>();
     int leftBytes = MOST_TEXT_BYTES;
     int count = 0;
     for (String name = in.name(); !name.isEmpty(); name = in.name()) {
@@ -62,7 +71,11 @@ public record WireSettings(Map<String, String> values, Set<String> important) {
       leftBytes = Math.max(0, leftBytes - name.length());
       String value;
       if (revision >= Revision.SETTINGS_AS_STRINGS) {
-        if ((in.varUInt() & IMPORTANT) != 0) {
+        long flags = in.varUInt();
+        if ((flags & CUSTOM) != 0) {
+          custom.add(name);
+        }
+        if ((flags & IMPORTANT) != 0) {
           important.add(name);
         }
         value = in.string("a setting's value", leftBytes);
@@ -78,7 +91,7 @@ public record WireSettings(Map<String, String> values, Set<String> important) {
       }
       values.put(name, value);
     }
-    return new WireSettings(values, important);
+    return new WireSettings(values, important, custom);
   }
 
   /**
@@ -91,7 +104,9 @@ public record WireSettings(Map<String, String> values, Set<String> important) {
         (name, value) -> {
           if (revision >= Revision.SETTINGS_AS_STRINGS) {
             out.string(name)
-                .varUInt(important.contains(name) ? IMPORTANT : 0)
+                .varUInt(
+                    (important.contains(name) ? IMPORTANT : 0)
+                        | (custom.contains(name) ? CUSTOM : 0))
                 .string(ByteText.bytes(value));
           } else if (!BinarySettings.write(name, value, out) && important.contains(name)) {
             throw EngineException.of(

@@ -118,10 +118,11 @@ final class AccessStatements {
     if (clause instanceof Clause.Settings settings && settings.edit() != Clause.Edit.DROP) {
       for (ProfileElement element : settings.elements()) {
         if (element instanceof ProfileElement.Setting setting) {
-          SettingConstraints.check(setting);
+          SettingConstraints.check(setting, CustomSettings.of(context.engine()));
           Stream.of(setting.value(), setting.min(), setting.max())
               .flatMap(Optional::stream)
-              .forEach(value -> SettingConstraints.of(access).require(setting.name(), value));
+              .forEach(
+                  value -> SettingConstraints.of(context).requireWithin(setting.name(), value));
         }
       }
     }

@@ -76,7 +76,8 @@ public final class ClusterDdl {
                 ? create.database().orElse(database)
                 : database);
     try {
-      Map<String, Literal> applied = EntrySettings.of(statement, settings);
+      Map<String, Literal> applied =
+          EntrySettings.of(statement, settings, CustomSettings.of(template.engine()));
       if (!applied.isEmpty()) {
         session.execute(new SetSettings(applied)).close();
       }

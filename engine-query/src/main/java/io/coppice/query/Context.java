@@ -104,6 +104,24 @@ record Context(
         other);
   }
 
+  /** This context for checking the query of a new view. */
+  Context checkingView() {
+    return new Context(
+        engine,
+        database,
+        settings,
+        inputs,
+        surroundings,
+        formats,
+        ReadProgress.ofViewCheck(read.cancellation()),
+        allocator,
+        client,
+        distributedDepth,
+        scope,
+        login,
+        access);
+  }
+
   /** The same without the session's temporary tables and inputs, as another server has it. */
   Context withoutSession() {
     return new Context(
@@ -122,12 +140,12 @@ record Context(
         access);
   }
 
-  /** The context of a row policy on a table: all rights, and none of the reader's settings. */
+  /** The context of a row policy on a table: all rights, and only the custom settings. */
   Context ofPolicy(TableName table) {
     return new Context(
         engine,
         table.database().orElseThrow(),
-        Map.of(),
+        CustomSettings.inForce(this),
         Map.of(),
         new Surroundings(engine.config().time(), surroundings.random(), ZoneOffset.UTC)
             .atThisMoment(),
@@ -209,7 +227,7 @@ record Context(
    */
   Context nested(Map<String, Literal> own) {
     Map<String, Literal> all =
-        SettingChanges.applyNested(settings, own, SettingConstraints.of(access));
+        SettingChanges.applyNested(settings, own, SettingConstraints.of(this));
     return new Context(
         engine,
         database,

@@ -4,6 +4,7 @@ import io.coppice.engine.EngineObjects;
 import io.coppice.engine.Replication;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
+import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Permissions;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
@@ -166,6 +167,12 @@ final class DefinitionRules {
     if (kind != TableKind.VIEW || !access.has(ofTable, path(name))) {
       access.require(
           kind == TableKind.TABLE ? ofTable : Privilege.named(verb + " " + kind), path(name));
+    }
+    if (verb.equals("DROP")
+        && find(name)
+            .filter(table -> table instanceof ViewTable view && view.target().isEmpty())
+            .isEmpty()) {
+      access.requireNoPolicy(path(name), "removing the table");
     }
   }
 

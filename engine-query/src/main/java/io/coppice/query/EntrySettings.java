@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -28,14 +29,26 @@ final class EntrySettings {
   private static final Set<String> NEUTRAL =
       Set.of("compatibility", "enable_analyzer", "allow_experimental_analyzer");
 
+  /** The initiator has applied these to its user. An entry runs without one. */
+  private static final Set<String> OF_USERS =
+      Set.of(
+          LimitKeys.MAX_CONCURRENT_QUERIES_FOR_USER.name(),
+          LimitKeys.MAX_CONCURRENT_QUERIES_FOR_ALL_USERS.name(),
+          LimitKeys.MAX_MEMORY_USAGE_FOR_USER.name(),
+          LimitKeys.MAX_SESSIONS_FOR_USER.name());
+
   private EntrySettings() {}
 
   /** The settings without the unsupported ones that do not concern the statement. */
-  static Map<String, Literal> of(Statement statement, Map<String, Literal> settings) {
+  static Map<String, Literal> of(
+      Statement statement, Map<String, Literal> settings, CustomSettings custom) {
     Map<String, Literal> kept = new LinkedHashMap<>();
     settings.forEach(
         (name, value) -> {
-          if (isSupported(name, value) || concerns(name, statement, settings)) {
+          if (!OF_USERS.contains(name)
+              && (custom.has(name)
+                  || isSupported(name, value)
+                  || concerns(name, statement, settings))) {
             kept.put(name, value);
           }
         });

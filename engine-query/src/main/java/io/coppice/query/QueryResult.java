@@ -1,9 +1,11 @@
 package io.coppice.query;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
+import io.coppice.engine.access.UserLimits;
 import io.coppice.language.access.QuotaResource;
 import io.coppice.parts.arrow.JsonTextBatch;
 import io.coppice.parts.row.RowCursor;
@@ -48,6 +50,7 @@ public final class QueryResult implements AutoCloseable {
   private Optional<Rows> totals = Optional.empty();
   private JsonTextBatch texts;
   private Optional<QuotaCharge> charge = Optional.empty();
+  private Optional<UserLimits.RunningStatement> running = Optional.empty();
   private boolean ended;
   private boolean closed;
 
@@ -64,9 +67,12 @@ public final class QueryResult implements AutoCloseable {
     this.inserted = inserted;
   }
 
-  /** Rows and the allocator of their statement, both taken over. */
-  static QueryResult of(Rows rows, Context context, Optional<String> format) {
-    return new QueryResult(rows, context, format, 0, Optional.empty());
+  /** Rows and their running statement, both taken over. */
+  static QueryResult of(
+      Rows rows, Context context, Optional<String> format, UserLimits.RunningStatement running) {
+    QueryResult result = new QueryResult(rows, context, format, 0, Optional.empty());
+    result.running = Optional.of(running);
+    return result;
   }
 
   /** A result without rows. */
@@ -181,7 +187,9 @@ public final class QueryResult implements AutoCloseable {
   private boolean advance() throws IOException {
     release();
     context.read().refuseIfCancelled();
-    return rows.next();
+    try (Cancellation.Binding bound = context.read().cancellation().bind()) {
+      return rows.next();
+    }
   }
 
   /**
@@ -261,7 +269,7 @@ public final class QueryResult implements AutoCloseable {
         release();
         Closing.all(Stream.concat(totals.stream(), Stream.of(rows)).toList());
       } finally {
-        context.allocator().close();
+        running.orElseThrow().close();
         charge.ifPresent(QuotaCharge::end);
       }
     }

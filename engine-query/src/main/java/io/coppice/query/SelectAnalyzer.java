@@ -99,7 +99,7 @@ final class SelectAnalyzer {
 
   private Relation from() throws IOException {
     refuse(select.orderBy().stream().anyMatch(o -> o.collation().isPresent()), "COLLATE");
-    Settings.check(select.settings());
+    Settings.check(CustomSettings.of(context.engine()).without(select.settings()));
     return select.from().isPresent()
         ? planner.relation(select.from().get(), analysis)
         : analysis.own(planner.one());

@@ -12,6 +12,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.engine.access.UserLimits;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
 import io.coppice.language.setting.ServerKeys;
@@ -25,6 +26,7 @@ import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
@@ -153,10 +155,39 @@ public final class Session {
   public Session copyFor(Login user) {
     UserAccess access = engine.access().of(user);
     Session copy = copy();
-    copy.settings = access.values(SettingChanges::ofProfile);
+    copy.settings = SettingChanges.ofProfile(engine, access);
     copy.database = access.user().defaultDatabase().orElse(database);
     copy.login = Optional.of(user);
     return copy;
+  }
+
+  /**
+   * Counts this session for {@code max_sessions_for_user} until the result is closed. Internal.
+   *
+   * @throws EngineException USER_SESSION_LIMIT_EXCEEDED
+   */
+  public UserLimits.OpenSession open() {
+    return engine.access().limits().open(login.map(Login::user), settings);
+  }
+
+  /** The values of SET param_NAME, as text, with those of a request over them. Internal. */
+  public Map<String, String> parameters(Map<String, String> ofRequest) {
+    Map<String, String> all = new HashMap<>(parameters);
+    all.putAll(ofRequest);
+    return all;
+  }
+
+  /**
+   * Whether a statement lists or kills others, so that a full server must still run it. Internal.
+   */
+  public static boolean managesOthers(Statement statement, String database) {
+    return statement instanceof Kill kill && kill.queries()
+        || statement instanceof Show show && show.kind() == Show.Kind.PROCESSLIST
+        || statement instanceof Query query
+            && query.body() instanceof Select select
+            && select.joins().isEmpty()
+            && select.from().orElse(null) instanceof Select.Source.Table table
+            && table.name().in(database).equals(TableName.of(SystemTables.DATABASE, "processes"));
   }
 
   /** Names the key of the quotas that are keyed by the client. */
@@ -479,7 +510,13 @@ public final class Session {
   private void changeSession(Statement statement, Context context) {
     if (statement instanceof AccessStatement.SetRole set) {
       Optional<Set<UUID>> roles = new AccessStatements(context).chosen(set);
+      Optional<UserAccess> before = context.user();
       login = login.map(user -> user.withRoles(roles));
+      before.ifPresent(
+          user ->
+              settings =
+                  SettingChanges.withRoles(
+                      engine, settings, user, engine.access().of(login.orElseThrow())));
     }
     if (statement instanceof UseDatabase use) {
       boolean system = use.database().equals(SystemTables.DATABASE);
@@ -500,22 +537,33 @@ public final class Session {
                       name.substring(PARAMETER.length()), Settings.text(changes.remove(name)));
                 }
               });
-      settings = SettingChanges.apply(settings, changes, SettingConstraints.of(context.access()));
+      settings = SettingChanges.apply(context.settings(), changes, SettingConstraints.of(context));
       parameters = Map.copyOf(values);
     }
   }
 
   private QueryResult carryOut(Statement given, InsertData data, Permissions access)
       throws IOException {
+    SettingConstraints constraints = SettingConstraints.of(engine, access.user());
     Map<String, Literal> all =
-        SettingChanges.apply(settings, SettingsClauses.of(given), SettingConstraints.of(access));
+        SettingChanges.apply(
+            constraints.enforced(settings), SettingsClauses.of(given), constraints);
     Settings.timeLimit(all)
         .filter(any -> !changesSession(given)) // a server runs these before the client's statement
         .ifPresent(limit -> read.cancellation().limit(engine.config().time(), limit));
     boolean sendsRows =
         given instanceof Insert insert && !(insert.source() instanceof Insert.Source.Rows);
-    BufferAllocator allocator =
-        engine.allocator().newChildAllocator("statement", 0, Settings.memoryBytes(all));
+    UserLimits.RunningStatement running =
+        engine
+            .access()
+            .limits()
+            .begin(
+                login.map(Login::user),
+                all,
+                !changesSession(given),
+                managesOthers(given, database),
+                engine.allocator());
+    BufferAllocator allocator = running.allocator();
     memory = Optional.of(allocator);
     boolean handedOver = false;
     try {
@@ -558,7 +606,7 @@ public final class Session {
           context.read().tookEffect();
         }
         handedOver = true;
-        return QueryResult.of(rows.get(), context, statement.format());
+        return QueryResult.of(rows.get(), context, statement.format(), running);
       }
       return logged || ClusterStatements.runs(own)
           ? QueryResult.written(0)
@@ -567,7 +615,7 @@ public final class Session {
       throw DirectMemory.lacking(e, "the statement");
     } finally {
       if (!handedOver) {
-        allocator.close();
+        running.close();
       }
     }
   }

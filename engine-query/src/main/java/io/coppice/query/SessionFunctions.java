@@ -96,6 +96,15 @@ final class SessionFunctions {
           "%s: expected the name of a setting in quotes",
           call.text());
     }
+    if (CustomSettings.of(context.engine()).has(name.value())) {
+      Literal custom = CustomSettings.inForce(context).get(name.value());
+      if (custom != null) {
+        return custom;
+      }
+      if (arguments == 1 && context.read().checksView()) {
+        return new Literal.NullLiteral(); // the view's readers will set it
+      }
+    }
     Optional<RegisteredSetting> found =
         Optional.ofNullable(SettingsRegistry.ofQueries().get(name.value()));
     if (found.isEmpty() && arguments == 2) {

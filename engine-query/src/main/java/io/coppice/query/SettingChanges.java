@@ -2,7 +2,8 @@ package io.coppice.query;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.access.Permissions;
+import io.coppice.engine.Engine;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.access.ProfileElement;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
@@ -35,32 +36,79 @@ final class SettingChanges {
     if (changes.isEmpty()) {
       return all;
     }
-    Settings.parse(changes)
-        .forEach(
-            (name, value) -> {
-              if (differs(current, name, value)) {
-                if (!constraints.changeableInReadonly(name) || name.equals(Settings.READONLY)) {
-                  requireChangeable(current, name, value);
+    CustomSettings custom = constraints.custom();
+    Map<String, Literal> parsed = Settings.parse(custom.without(changes));
+    parsed.putAll(custom.only(changes));
+    parsed.forEach(
+        (name, value) -> {
+          if (differs(current, name, value)) {
+            if (!constraints.changeableInReadonly(name) || name.equals(Settings.READONLY)) {
+              requireChangeable(current, name, value);
+            }
+            constraints.require(name, value);
+          }
+          SettingsRegistry.queryKey(name).ifPresent(key -> key.names().forEach(all::remove));
+          all.put(name, value);
+        });
+    if (all.size() > CustomSettings.MAX_COUNT
+        && custom.only(all).size() > CustomSettings.MAX_COUNT) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "a session may have at most %d custom settings",
+          CustomSettings.MAX_COUNT);
+    }
+    return all;
+  }
+
+  /**
+   * A session's settings after SET ROLE. A role that comes on brings its values, but lifts neither
+   * {@code readonly} nor {@code allow_ddl = 0}. A role that goes off leaves its values.
+   */
+  static Map<String, Literal> withRoles(
+      Engine engine, Map<String, Literal> current, UserAccess before, UserAccess after) {
+    Map<String, Literal> all = new LinkedHashMap<>(current);
+    if (!before.enabledRoles().containsAll(after.enabledRoles())) {
+      Map<String, Literal> former = ofProfile(engine, before);
+      ofProfile(engine, after)
+          .forEach(
+              (name, value) -> {
+                boolean lifts =
+                    name.equals(Settings.READONLY)
+                            && Settings.readOnly(current)
+                            && LimitKeys.READONLY.parse(value) != 1
+                        || name.equals(LimitKeys.ALLOW_DDL.name())
+                            && !LimitKeys.ALLOW_DDL.in(current);
+                if (!lifts && !value.equals(former.get(name))) {
+                  SettingsRegistry.queryKey(name)
+                      .ifPresent(key -> key.names().forEach(all::remove));
+                  all.put(name, value);
                 }
-                constraints.require(name, value);
-              }
-              SettingsRegistry.queryKey(name).ifPresent(key -> key.names().forEach(all::remove));
-              all.put(name, value);
-            });
+              });
+    }
     return all;
   }
 
   /** The settings that a user's sessions begin with. Those of other programs are left out. */
-  static Map<String, Literal> ofProfile(List<ProfileElement.Setting> elements) {
+  static Map<String, Literal> ofProfile(Engine engine, UserAccess user) {
+    return user.values(
+        elements -> ofProfile(elements, SettingConstraints.of(engine, Optional.empty())));
+  }
+
+  private static Map<String, Literal> ofProfile(
+      List<ProfileElement.Setting> elements, SettingConstraints none) {
     Map<String, Literal> given = new LinkedHashMap<>();
     for (ProfileElement.Setting element : elements) {
       RegisteredSetting known = SettingsRegistry.ofQueries().get(element.name());
       element
           .value()
-          .filter(value -> known != null && !(known.toleratedInProfile() && known.refuses(value)))
+          .filter(
+              value ->
+                  known == null
+                      ? none.custom().has(element.name())
+                      : !(known.toleratedInProfile() && known.refuses(value)))
           .ifPresent(value -> given.put(element.name(), value));
     }
-    return apply(Map.of(), given, SettingConstraints.of(Permissions.ALL));
+    return apply(Map.of(), given, none);
   }
 
   /** As {@link #apply}, for the SETTINGS clause of a subquery. */
@@ -86,7 +134,9 @@ final class SettingChanges {
             .filter(current::containsKey)
             .findFirst()
             .map(current::get);
-    return !present.map(now -> setting.same(now, value)).orElseGet(() -> setting.isDefault(value));
+    return !present
+        .map(now -> SettingConstraints.text(name, now).equals(SettingConstraints.text(name, value)))
+        .orElseGet(() -> setting != null && setting.isDefault(value));
   }
 
   private static void requireChangeable(Map<String, Literal> current, String name, Literal value) {
@@ -110,8 +160,8 @@ final class SettingChanges {
   private static boolean locked(Map<String, Literal> current, String name) {
     return LimitKeys.READONLY.in(current) == 1
         && SettingsRegistry.queryKey(name)
-            .filter(key -> !key.has(Trait.READONLY_MAY_CHANGE))
-            .isPresent();
+            .map(key -> !key.has(Trait.READONLY_MAY_CHANGE))
+            .orElseGet(() -> !SettingsRegistry.ofQueries().containsKey(name));
   }
 
   /** Whether a value lowers a limit or sets one, as drivers do for timeouts and row counts. */

@@ -8,8 +8,11 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserLimits;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.access.Privilege;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.Query;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
@@ -28,12 +31,13 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.system.AccessPaths;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.arrow.memory.BufferAllocator;
+import java.util.UUID;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -42,7 +46,8 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
 
 /**
  * Runs the queries of views for the engine. They have the default settings and their own SETTINGS
- * clause, so their results do not depend on who inserts, or how. Internal. Stateless.
+ * clause, so their results do not depend on who inserts, or how. The {@link DefinerLimits} apply.
+ * Internal. Stateless.
  */
 public final class SqlViewQueries implements ViewQueries {
   /** For {@link java.util.ServiceLoader}. */
@@ -52,30 +57,49 @@ public final class SqlViewQueries implements ViewQueries {
     T run(Context context) throws IOException;
   }
 
-  private static <T> T with(Engine engine, Optional<NewRows> rows, Work<T> work)
+  /** Runs some work with a view's rights, within the limits of their holder. */
+  private static <T> T with(Engine engine, Permissions rights, Optional<NewRows> rows, Work<T> work)
       throws IOException {
-    Surroundings system = Surroundings.system();
-    try (BufferAllocator allocator =
-        engine.allocator().newChildAllocator("view", 0, Long.MAX_VALUE)) {
+    Map<String, Literal> settings =
+        rights.user().map(user -> DefinerLimits.of(engine, user)).orElse(Map.of());
+    Optional<Duration> time = Settings.timeLimit(settings);
+    Cancellation cancellation =
+        time.isPresent() ? Cancellation.current().child() : Cancellation.current();
+    time.ifPresent(limit -> cancellation.limit(engine.config().time(), limit));
+    Optional<UUID> definer = rights.user().map(user -> user.user().id());
+    try (Cancellation.Binding bound = cancellation.bind();
+        UserLimits.RunningStatement running =
+            engine.access().limits().begin(definer, settings, false, false, engine.allocator())) {
       return work.run(
           new Context(
               engine,
               rows.flatMap(some -> some.source().database()).orElse(Catalog.DEFAULT_DATABASE),
+              settings,
               Map.of(),
-              Map.of(),
-              new Surroundings(engine.config().time(), system.random(), ZoneOffset.UTC)
+              new Surroundings(
+                      engine.config().time(), Surroundings.system().random(), ZoneOffset.UTC)
                   .atThisMoment(),
               Settings.formats(Map.of()),
-              new ReadProgress(Cancellation.current(), () -> {}),
-              allocator,
+              new ReadProgress(cancellation, () -> {}).limitedBy(settings, false),
+              running.allocator(),
               Optional.empty(),
               0,
               new TableScope(new TemporaryTables(), rows, List.of()),
               Optional.empty(),
-              Permissions.ALL));
+              rights));
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the query of a view");
     }
+  }
+
+  /** The insert of a view's result outlasts its query, so it keeps the present cancellation. */
+  private static Receiver outsideLimits(Receiver to) {
+    Cancellation present = Cancellation.current();
+    return batch -> {
+      try (Cancellation.Binding bound = present.bind()) {
+        to.add(batch);
+      }
+    };
   }
 
   /** A planner that honours the query's own SETTINGS. */
@@ -89,11 +113,12 @@ public final class SqlViewQueries implements ViewQueries {
       throws IOException {
     return with(
         engine,
+        Permissions.ALL,
         rows,
         context -> {
           List<OutputColumn> columns;
           try (Analysis analysis = new Analysis(false)) {
-            columns = planner(context).optimized(query, analysis).columns();
+            columns = planner(context.checkingView()).optimized(query, analysis).columns();
           }
           try (Rows none = FixedRows.empty(columns, context.allocator())) {
             converted(context, none, target);
@@ -121,6 +146,13 @@ public final class SqlViewQueries implements ViewQueries {
     run(engine, rights(engine, view), query, rows, target, to);
   }
 
+  @Override
+  public boolean readsSource(Engine engine, ViewTable view) {
+    Permissions rights = ViewSecurity.rightsOf(engine, view, Permissions.ALL);
+    return QueryTables.of(view.query()).first().stream()
+        .allMatch(source -> rights.hasAny(Privilege.SELECT, AccessPaths.of(engine, source)));
+  }
+
   /** Those of a view's definer, who must be allowed to write its target; else all. */
   private static Permissions rights(Engine engine, Storage owner) {
     if (!(owner instanceof ViewTable view)) {
@@ -142,12 +174,14 @@ public final class SqlViewQueries implements ViewQueries {
       List<ColumnDefinition> target,
       Receiver to)
       throws IOException {
+    Receiver outside = outsideLimits(to);
     with(
         engine,
+        rights,
         Optional.of(rows),
         context -> {
-          try (Rows result = planner(context.as(rights)).plan(query)) {
-            pass(context, result, target, to);
+          try (Rows result = planner(context).plan(query)) {
+            pass(context, result, target, outside);
           }
           return Optional.empty();
         });
@@ -156,25 +190,22 @@ public final class SqlViewQueries implements ViewQueries {
   @Override
   public void read(Engine engine, Reading reading, List<ColumnDefinition> target, Receiver to)
       throws IOException {
+    Permissions rights =
+        reading
+            .owner()
+            .flatMap(engine::findStorage)
+            .map(owner -> rights(engine, owner))
+            .orElse(Permissions.ALL);
+    Receiver outside = outsideLimits(to);
     with(
         engine,
+        rights,
         Optional.empty(),
         outer -> {
-          Permissions rights =
-              reading
-                  .owner()
-                  .flatMap(engine::findStorage)
-                  .map(owner -> rights(engine, owner))
-                  .orElse(Permissions.ALL);
           Context context =
-              reading
-                  .owner()
-                  .map(outer::inside)
-                  .orElse(outer)
-                  .nested(reading.settings())
-                  .as(rights);
+              reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());
           try (Rows result = planner(context).plan(reading.query())) {
-            pass(context, named(result, reading.names()), target, to);
+            pass(context, named(result, reading.names()), target, outside);
           }
           return Optional.empty();
         });

@@ -185,7 +185,7 @@ final class StatementRules {
     if (given instanceof Query) {
       return given; // the most frequent statement has no rule but its guards
     }
-    Statement statement = given;
+    Statement statement = ReaderViews.ignoringErrors(context, given);
     if (statement instanceof CreateTable create) {
       statement = new StoredQueries(context).withDefiner(create);
     } else if (statement instanceof OnCluster on && on.statement() instanceof CreateTable create) {
@@ -349,6 +349,8 @@ final class StatementRules {
   private void truncate(TruncateTable truncate) {
     if (!isTemporary(truncate.table())) {
       require("TRUNCATE", truncate.table());
+      AccessPaths.written(context.engine(), truncate.table().in(context.database()))
+          .forEach(path -> access.requireNoPolicy(path, "TRUNCATE"));
     }
   }
 
@@ -364,6 +366,7 @@ final class StatementRules {
   private void drop(boolean database, TableKind kind, TableName name) {
     if (database) {
       access.require("DROP DATABASE", name.table());
+      access.requireNoPolicy(List.of(name.table()), "removing the database");
     } else {
       definitions().require("DROP", kind, name);
     }

@@ -102,8 +102,13 @@ final class StoredQueries {
                 access.require(Privilege.named("TRUNCATE"), target);
               }
             });
-    if (!QueryTables.isParameterized(query)) {
-      requireReadable(query, "a view is checked with all rights when it is created");
+    if (QueryTables.isParameterized(query) || access.reachesAll()) {
+      return;
+    }
+    if (view.materialized()) {
+      requireUnfiltered(context.checkingView(), query, "a materialized view would copy its rows");
+    } else {
+      plan(context.checkingView(), query);
     }
   }
 }

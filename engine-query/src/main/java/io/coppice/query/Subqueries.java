@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.access.Login;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Subquery;
@@ -124,7 +125,25 @@ final class Subqueries implements AutoCloseable {
     return once(subquery, () -> scalar((Query.Body) subquery.body(), subquery));
   }
 
+  /** The engine checks a new view with all rights, and that runs these subqueries. */
+  private void requireRunnableInCheck(Query.Body body) {
+    if (context.read().checksView()
+        && !context.access().isUnfiltered()
+        && !context.access().reachesAll()
+        && context
+            .access()
+            .user()
+            .map(user -> user.user().id())
+            .equals(context.login().map(Login::user))) {
+      StoredQueries.requireUnfiltered(
+          context,
+          planner.selfContained(body),
+          "a scalar subquery or EXISTS of a new view is checked with all rights; use IN or a join");
+    }
+  }
+
   private Expression scalar(Query.Body body, Subquery subquery) throws IOException {
+    requireRunnableInCheck(body);
     try (Rows rows = planner.plan(body)) {
       List<OutputColumn> columns = rows.columns();
       DataType type = columns.size() == 1 ? nullable(columns.get(0).type()) : tupleOf(columns);
@@ -254,6 +273,7 @@ final class Subqueries implements AutoCloseable {
     return once(
         subquery,
         () -> {
+          requireRunnableInCheck((Query.Body) subquery.body());
           try (Rows rows = planner.plan((Query.Body) subquery.body())) {
             return Literal.IntegerLiteral.of(rows.next() ? 1 : 0);
           }
@@ -330,7 +350,7 @@ final class Subqueries implements AutoCloseable {
     List<Expression> constants = new ArrayList<>();
     long mostListed = mostConstants.getAsLong();
     boolean small = true;
-    while (rows.next()) {
+    while (!context.read().checksView() && rows.next()) {
       VectorSchemaRoot batch = rows.batch();
       int[] fresh = members.add(batch.getFieldVectors(), batch.getRowCount());
       SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());

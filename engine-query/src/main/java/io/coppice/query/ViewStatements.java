@@ -12,14 +12,17 @@ import io.coppice.engine.StorageInsert;
 import io.coppice.engine.ViewTable;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableKind;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -78,7 +81,7 @@ final class ViewStatements {
         written
             .with(stored(written.body()), written.to().map(to -> to.in(context.database())))
             .unpopulated();
-    CreateTable create = new Definitions(context).here(given).from(Optional.of(view));
+    CreateTable create = withColumns(new Definitions(context).here(given).from(Optional.of(view)));
     Map<String, Literal> allowing = Settings.allowing(context.settings());
     if (!written.populate() || (given.ifNotExists() && exists(name))) {
       boolean made = !given.ifNotExists() || !exists(name);
@@ -95,6 +98,37 @@ final class ViewStatements {
           .createStorage(create, allowing, rows)
           .map(QueryResult::inserted)
           .orElseGet(() -> QueryResult.written(0));
+    }
+  }
+
+  /** The types of custom settings are those of this session, which the engine does not know. */
+  private CreateTable withColumns(CreateTable create) throws IOException {
+    CreateTable.Source.View view = create.view().orElseThrow();
+    if (!create.columns().isEmpty()
+        || CustomSettings.inForce(context).isEmpty()
+        || QueryTables.isParameterized(view.body())
+        || !view.body().text(0).contains("getSetting")) {
+      return create;
+    }
+    try (Analysis analysis = new Analysis(true)) {
+      List<OutputColumn> columns =
+          QueryPlanner.ofSubqueries(context.checkingView())
+              .optimized(view.body(), analysis)
+              .columns();
+      return create.with(
+          columns.stream()
+              .map(
+                  one ->
+                      new Column(
+                          one.name(),
+                          Optional.of(one.type()),
+                          Optional.empty(),
+                          Optional.empty(),
+                          List.of(),
+                          List.of(),
+                          Optional.empty(),
+                          Map.of()))
+              .toList());
     }
   }
 

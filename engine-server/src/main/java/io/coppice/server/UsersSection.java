@@ -17,6 +17,7 @@ import io.coppice.language.access.Ref;
 import io.coppice.language.access.Right;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.AccessStatement;
+import io.coppice.query.CustomSettings;
 import io.coppice.query.Session;
 import io.coppice.query.SettingConstraints;
 import io.coppice.server.admission.Admission;
@@ -51,7 +52,8 @@ final class UsersSection {
               .collect(
                   Collectors.joining(
                       "|", "quotas/[^/]+/interval/([0-9]+/)?(duration|randomize|", ")")),
-          "user_directories/replicated/zookeeper_path");
+          "user_directories/replicated/zookeeper_path",
+          "custom_settings_prefixes");
 
   private static final String DEFAULT = "default";
   private static final Pattern GRANT =
@@ -78,8 +80,17 @@ final class UsersSection {
 
   /** Gives a server that starts its users. */
   static void start(Engine engine, ServerConfig config) {
+    engine.access().customSettingsPrefixes(customSettings(config).prefixes());
     prepare(engine, config).run();
     config.text("user_directories/replicated/zookeeper_path").ifPresent(engine::replicateAccess);
+  }
+
+  private static CustomSettings customSettings(ServerConfig config) {
+    return new CustomSettings(
+        Stream.of(config.text("custom_settings_prefixes").orElse("SQL_").split(","))
+            .map(String::strip)
+            .filter(prefix -> !prefix.isEmpty())
+            .toList());
   }
 
   /** Without users there is {@code default}, who has all rights and must be on this machine. */
@@ -259,7 +270,7 @@ final class UsersSection {
                   ? Optional.of(ProfileElement.Writability.CONST)
                   : Optional.of(ProfileElement.Writability.CHANGEABLE_IN_READONLY)
                       .filter(any -> marked(of + "changeable_in_readonly")));
-      SettingConstraints.check(constraint);
+      SettingConstraints.check(constraint, customSettings(config));
       elements.add(constraint);
     }
     return Entity.configured(EntityKind.SETTINGS_PROFILE, name)

@@ -121,6 +121,46 @@ class AccessServerTest {
   }
 
   @Test
+  void customSettingsReachPoliciesAndViewsOnShards() throws IOException {
+    List<Client> both =
+        cluster("custom_settings_prefixes: 'app_, x_'\nprofiles: {default: {app_n: 1}}\n");
+    Client a = both.get(0);
+    admin(
+        a,
+        "CREATE TABLE t ON CLUSTER c ENGINE = MergeTree ORDER BY k AS SELECT number AS k FROM numbers(5); CREATE VIEW v ON CLUSTER c AS SELECT k FROM t WHERE k + 0 = getSetting('x_k') + 1;"
+            + " CREATE TABLE every AS t ENGINE = Distributed(c, default, t); CREATE USER u IDENTIFIED BY 'hunter2' SETTINGS app_k = 3 CONST; GRANT SELECT ON *.* TO u; CREATE POLICY p ON t USING k = getSetting('app_k') TO u");
+    assertThat(a.sql("SELECT k FROM every", USER)).isEqualTo("3\n3\n");
+    refused(
+        ErrorCode.SETTING_CONSTRAINT_VIOLATION,
+        a,
+        "SELECT k FROM every",
+        USER[0],
+        USER[1],
+        "app_k=2");
+    assertThat(a.sql("SELECT k FROM cluster(c, default, v) SETTINGS x_k = 1", ADMIN))
+        .isEqualTo("2\n2\n");
+    assertThat(a.sql("SELECT getSetting('app_n'), getSetting('x_s')", "x_s=it"))
+        .isEqualTo("1\tit\n");
+    refused(ErrorCode.UNKNOWN_SETTING, a, "SET SQL_k = 1", ADMIN);
+  }
+
+  @Test
+  void anHttpSessionKeepsItsParametersAndCountsForItsUser() throws IOException {
+    Client client =
+        start(
+            "a",
+            "{users: {default: {password: '', profile: one}}, profiles: {one: {max_sessions_for_user: 1}}}");
+    client.sql("SET param_least = 2", "session_id=s");
+    String count = "SELECT count() FROM numbers(5) WHERE number >= {least:UInt8}";
+    assertThat(client.sql(count, "session_id=s")).isEqualTo("3\n");
+    refused(ErrorCode.USER_SESSION_LIMIT_EXCEEDED, client, "SELECT 1", "session_id=other");
+    refused(ErrorCode.USER_SESSION_LIMIT_EXCEEDED, client, "SELECT 1");
+    assertThat(client.sql(count, "session_id=s", "param_least=4", "close_session=1"))
+        .isEqualTo("1\n");
+    assertThat(client.sql("SELECT 1")).isEqualTo("1\n");
+  }
+
+  @Test
   void aWrongRestrictionStopsTheStart() {
     for (String user :
         List.of(

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 /**
  * A table and the tables that its materialized views fill. Each MergeTree table among them keeps a
  * mark of its own for a producer. Targets commit before their sources, so no mark is behind the one
- * above it. Immutable.
+ * above it. A view that ignores its errors is left out where it would refuse the producer.
+ * Immutable.
  *
  * @param view through which the rows come; empty for the table of the insert
  * @param path the labels of all views on the way, as the end of a key
@@ -50,13 +51,24 @@ record ProducerTree(
     ViewFeed.Outline outline = ViewFeed.outline(route, before);
     List<ProducerTree> targets = new ArrayList<>();
     for (ViewFeed.Outline.View next : outline.views()) {
-      targets.add(
-          of(
-              next.route(),
-              Optional.of(next.route().version().storage()),
-              path + "@" + FileNames.escape(next.label()),
-              next.late(),
-              outline.path()));
+      try {
+        ProducerTree target =
+            of(
+                next.route(),
+                Optional.of(next.route().version().storage()),
+                path + "@" + FileNames.escape(next.label()),
+                next.late(),
+                outline.path());
+        if (!ViewDefinitions.ignoresErrors(next.route().version())
+            || outline.table().table().isPresent()
+                && target.all().allMatch(node -> node.obstacle().isEmpty())) {
+          targets.add(target);
+        }
+      } catch (EngineException e) {
+        if (!ViewDefinitions.ignoresErrors(next.route().version())) {
+          throw e;
+        }
+      }
     }
     return new ProducerTree(outline.table(), view, path, late, targets);
   }
@@ -89,23 +101,34 @@ record ProducerTree(
   /** Throws NOT_IMPLEMENTED unless each table can take the rows exactly once. */
   void requireSupported() {
     for (ProducerTree node : all().toList()) {
-      String name = node.table.name().text();
-      if (node.table instanceof DistributedStorage) {
-        throw refusal(
-            name
-                + " is a Distributed table, and its shards would see different batches; give each shard its own producers, and insert into its table");
-      } else if (node.marks().isEmpty() && !(node.table instanceof NullStorage)) {
-        throw refusal(name + " has the engine " + node.table.create().engineName());
-      } else if (node.late) {
-        throw refusal(
-            "the materialized view "
-                + node.view.orElseThrow().name().text()
-                + " reads a table that the insert fills, so it cannot commit first");
-      }
+      node.obstacle()
+          .ifPresent(
+              why -> {
+                throw refusal(why);
+              });
     }
     if (tops().isEmpty()) {
       throw refusal("no MergeTree table gets the rows");
     }
+  }
+
+  /** Why this table cannot take the rows exactly once. */
+  private Optional<String> obstacle() {
+    String name = table.name().text();
+    if (table instanceof DistributedStorage) {
+      return Optional.of(
+          name
+              + " is a Distributed table, and its shards would see different batches; give each shard its own producers, and insert into its table");
+    }
+    if (marks().isEmpty() && !(table instanceof NullStorage)) {
+      return Optional.of(name + " has the engine " + table.create().engineName());
+    }
+    return view.filter(any -> late)
+        .map(
+            one ->
+                "the materialized view "
+                    + one.name().text()
+                    + " reads a table that the insert fills, so it cannot commit first");
   }
 
   private EngineException refusal(String why) {

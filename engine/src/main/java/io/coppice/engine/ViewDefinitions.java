@@ -5,11 +5,13 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.parse.QueryTables;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ColumnDefinition;
@@ -71,6 +73,20 @@ final class ViewDefinitions {
           union.operands().get(0); // only ClickHouse creates such a view, and runs no more of it
     }
     queries().run(engine, view, query, rows, insertable(target.columns()), to);
+  }
+
+  /** Whether a view's query has {@code materialized_views_ignore_errors = 1}. */
+  static boolean ignoresErrors(TableVersion view) {
+    return view.view().map(ViewStorage.Links::query).orElse(null) instanceof Select select
+        && InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.in(select.settings());
+  }
+
+  /**
+   * Whether an insert goes on after an error in or behind a view. It does not once an administrator
+   * has revoked the source from the definer: the error then tells that administrator of the view.
+   */
+  boolean mayFail(TableVersion view) {
+    return ignoresErrors(view) && queries().readsSource(engine, (ViewTable) view.storage());
   }
 
   /** Runs the query of a dictionary or a refreshable view. */

@@ -75,6 +75,9 @@ final class ViewFeed implements GatheredBlock.Observer {
     /** What stands for the view in tokens. */
     String label;
 
+    /** The tables and views that its rows have passed. */
+    List<TableVersion> path = List.of();
+
     /** Whether it runs after the commit. */
     boolean late;
 
@@ -240,6 +243,7 @@ final class ViewFeed implements GatheredBlock.Observer {
               .toList();
       branch.late = table.routes().reads(others, name -> storesRows(path, name));
       branch.label = label(table.version(), branch);
+      branch.path = path;
     }
   }
 
@@ -368,7 +372,7 @@ final class ViewFeed implements GatheredBlock.Observer {
       throw e;
     } catch (EngineException e) {
       boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
-      if (!(settings.withoutViews() || gone) || cancellation.ended()) {
+      if (!(settings.withoutViews() || gone || mayFail(branch)) || cancellation.ended()) {
         throw e.within(view);
       }
       branch.failed = true;
@@ -376,6 +380,11 @@ final class ViewFeed implements GatheredBlock.Observer {
         LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, e.getMessage());
       }
     }
+  }
+
+  private boolean mayFail(Branch branch) {
+    return Stream.concat(branch.path.stream().skip(1), Stream.of(branch.view.version()))
+        .anyMatch(table.context().tables().views()::mayFail);
   }
 
   /** Prepares the inserts into the targets, after the last block. */

@@ -53,6 +53,11 @@ public interface ViewQueries {
         "dictionaries and refreshable views need the module engine-query");
   }
 
+  /** Whether the rights of a materialized view still allow it to read its source. */
+  default boolean readsSource(Engine engine, ViewTable view) {
+    return true;
+  }
+
   /** Takes the result of a view. */
   interface Receiver {
     /** Takes a batch, which is borrowed for the call. */

@@ -68,7 +68,7 @@ public final class DirectMemory {
         ErrorCode.MEMORY_LIMIT_EXCEEDED,
         String.format(
             "%s: more memory is needed than the allocator allows; raise its limit, which is"
-                + " max_memory_usage for a statement, or take fewer rows at once: %s",
+                + " max_memory_usage or max_memory_usage_for_user for a statement, or take fewer rows at once: %s",
             what, firstLine(arrows)),
         arrows);
   }

@@ -80,7 +80,7 @@ public final class InsertKeys {
       KEYS.flag(
               "materialized_views_ignore_errors",
               false,
-              "An error of a materialized view does not fail the insert.")
+              "An error of a materialized view does not fail the insert. In the query of a view, it applies to that view.")
           .with(READONLY_MAY_CHANGE, SENT_WITH_ROWS);
   public static final SettingKey<Boolean> OPTIMIZE_ON_INSERT =
       KEYS.flag(

@@ -43,6 +43,34 @@ public final class LimitKeys {
               0,
               "Bytes of memory that a statement may hold; 0 for the engine's limit.")
           .with(READONLY_MAY_LOWER, WHOLE_STATEMENT);
+  public static final SettingKey<Long> MAX_MEMORY_USAGE_FOR_USER =
+      KEYS.count(
+              "max_memory_usage_for_user",
+              0,
+              "Bytes of memory that the statements of one user may hold together on a server; 0 for no limit.")
+          .with(READONLY_MAY_LOWER, WHOLE_STATEMENT, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<Long> MAX_CONCURRENT_QUERIES_FOR_USER =
+      KEYS.count(
+              "max_concurrent_queries_for_user",
+              0,
+              "Running statements of the user at which another is refused; 0 for no limit.")
+          .with(READONLY_MAY_LOWER, WHOLE_STATEMENT, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<Long> MAX_CONCURRENT_QUERIES_FOR_ALL_USERS =
+      KEYS.count(
+              "max_concurrent_queries_for_all_users",
+              0,
+              "Running statements of all users at which this one is refused; 0 for no limit.")
+          .with(READONLY_MAY_LOWER, WHOLE_STATEMENT, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<Long> MAX_SESSIONS_FOR_USER =
+      KEYS.count(
+              "max_sessions_for_user",
+              0,
+              "Open sessions of the user at which another is refused; 0 for no limit. Only a profile can set it.")
+          .with(WHOLE_STATEMENT, NOT_SENT_WITH_QUERY);
+
   public static final SettingKey<Long> MAX_QUERY_SIZE =
       KEYS.count(
           "max_query_size",

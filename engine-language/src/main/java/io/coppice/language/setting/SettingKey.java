@@ -202,7 +202,9 @@ public final class SettingKey<T> {
       value = number(canonical);
     } else if (javaType == Duration.class) {
       double nanos = number(canonical) * (type == SettingType.FLOAT ? 1e9 : 1e6);
-      value = Duration.ofNanos(Math.round(Math.max(0, Math.min(MAX_NANOS, nanos))));
+      // A positive time never becomes 0, which means no limit.
+      value =
+          Duration.ofNanos(nanos <= 0 ? 0 : Math.round(Math.max(1, Math.min(MAX_NANOS, nanos))));
     } else {
       boolean auto = canonical instanceof StringLiteral;
       value = auto ? OptionalLong.empty() : OptionalLong.of(integer(canonical));

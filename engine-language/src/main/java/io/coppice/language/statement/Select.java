@@ -6,6 +6,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Window;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -139,6 +140,36 @@ public record Select(
       }
     }
     return all;
+  }
+
+  /** This SELECT with one more setting, or another value of it. */
+  public Select withSetting(String name, Literal value) {
+    Map<String, Literal> all = new LinkedHashMap<>(settings);
+    all.put(name, value);
+    return new Select(
+        with,
+        distinct,
+        items,
+        from,
+        finalRead,
+        sample,
+        prewhere,
+        where,
+        groupBy,
+        groupByAll,
+        withTotals,
+        having,
+        orderBy,
+        orderByAll,
+        limitBy,
+        limit,
+        offset,
+        withTies,
+        all,
+        joins,
+        subtotals,
+        windows,
+        qualify);
   }
 
   /** The same SELECT with each of its {@link #sources} replaced. */

@@ -31,6 +31,7 @@ public final class ReadProgress {
   private final long mostBytes;
   private final boolean breaks;
   private volatile boolean anyBreaks;
+  private boolean checksView;
 
   public ReadProgress(Cancellation cancellation, Runnable progress) {
     this(cancellation, progress, Optional.empty());
@@ -95,6 +96,18 @@ public final class ReadProgress {
 
   private ReadProgress root() {
     return whole.map(ReadProgress::root).orElse(this);
+  }
+
+  /** A counter for planning the query of a view without running it. The sets of IN stay empty. */
+  public static ReadProgress ofViewCheck(Cancellation cancellation) {
+    ReadProgress read = new ReadProgress(cancellation, () -> {});
+    read.checksView = true;
+    return read;
+  }
+
+  /** Whether this comes from {@link #ofViewCheck}. */
+  public boolean checksView() {
+    return root().checksView;
   }
 
   /** What ends the statement. */

@@ -7,10 +7,12 @@ import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingKey.Trait;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.protocol.CustomValues;
 import io.coppice.protocol.Timeouts;
 import io.coppice.protocol.WireSettings;
 import io.coppice.query.settings.Settings;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +48,9 @@ public record ShardSettings(Map<String, Literal> all) {
 
   private String text(String name) {
     RegisteredSetting setting = SettingsRegistry.ofQueries().get(name);
+    if (setting == null) {
+      return CustomValues.text(all.get(name));
+    }
     return all.containsKey(name) ? setting.text(all.get(name)) : setting.defaultValue();
   }
 
@@ -80,6 +85,8 @@ public record ShardSettings(Map<String, Literal> all) {
     if (!zoned) {
       sent.put(Settings.TIMEZONE, "UTC");
     }
-    return new WireSettings(sent, zoned ? Set.of(Settings.TIMEZONE) : Set.of());
+    Set<String> custom = new HashSet<>(sent.keySet());
+    custom.removeIf(SettingsRegistry.ofQueries()::containsKey);
+    return new WireSettings(sent, zoned ? Set.of(Settings.TIMEZONE) : Set.of(), custom);
   }
 }

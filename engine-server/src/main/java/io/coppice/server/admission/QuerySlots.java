@@ -2,12 +2,8 @@ package io.coppice.server.admission;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.statement.Kill;
-import io.coppice.language.statement.Query;
-import io.coppice.language.statement.Select;
-import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
-import io.coppice.language.statement.TableName;
+import io.coppice.query.Session;
 import io.coppice.server.listen.Permits;
 import java.util.concurrent.Semaphore;
 
@@ -18,8 +14,6 @@ import java.util.concurrent.Semaphore;
 public final class QuerySlots {
   /** How many more there are. */
   public static final int SPARE = 4;
-
-  private static final TableName PROCESSES = TableName.of("system", "processes");
 
   private final Permits usual;
   private final Semaphore spare = new Semaphore(SPARE);
@@ -42,7 +36,7 @@ public final class QuerySlots {
 
     /** Refuses a statement that the slot is not for, by TOO_MANY_SIMULTANEOUS_QUERIES. */
     public void admit(Statement statement, String database) {
-      if (taken.equals(spare) && !aboutOthers(statement, database)) {
+      if (taken.equals(spare) && !Session.managesOthers(statement, database)) {
         throw full();
       }
     }
@@ -62,16 +56,6 @@ public final class QuerySlots {
       return new Slot(spare);
     }
     throw full();
-  }
-
-  private static boolean aboutOthers(Statement statement, String database) {
-    return statement instanceof Kill kill && kill.queries()
-        || statement instanceof Show show && show.kind() == Show.Kind.PROCESSLIST
-        || statement instanceof Query query
-            && query.body() instanceof Select select
-            && select.joins().isEmpty()
-            && select.from().orElse(null) instanceof Select.Source.Table table
-            && table.name().in(database).equals(PROCESSES);
   }
 
   private EngineException full() {

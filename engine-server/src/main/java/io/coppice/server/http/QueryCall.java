@@ -146,7 +146,7 @@ final class QueryCall {
               asked.flag("decompress")
                   ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
                   : bounded,
-              asked.values(),
+              session.parameters(asked.values()),
               session.maxQueryBytes());
       Statement statement = text.item().statement();
       statementText = text.item().text();

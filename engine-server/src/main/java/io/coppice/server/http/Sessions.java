@@ -4,6 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.access.UserLimits;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.query.Session;
 import io.coppice.server.admission.Admission;
 import java.time.Duration;
@@ -15,7 +17,7 @@ import java.util.Optional;
 
 /** The sessions that clients name by {@code session_id}, each user's apart. Thread-safe. */
 final class Sessions {
-  private static final int MOST = 10_000;
+  private static final int MAX_FOR_USER = 10_000;
   private static final int LONGEST_SECONDS = 3600;
 
   private final TimeSource time;
@@ -24,7 +26,8 @@ final class Sessions {
   @GuardedBy("this")
   private final Map<List<String>, Kept> kept = new HashMap<>();
 
-  private record Kept(Session session, boolean used, long untilNanos) {}
+  private record Kept(
+      Session session, UserLimits.OpenSession counted, boolean used, long untilNanos) {}
 
   /** A session that one request has, until it is closed. */
   record Lease(Session session, Runnable release) implements AutoCloseable {
@@ -42,13 +45,23 @@ final class Sessions {
   /**
    * The session of a request.
    *
-   * @throws EngineException SESSION_IS_LOCKED while another has it; SESSION_NOT_FOUND
+   * @throws EngineException SESSION_IS_LOCKED while another has it; SESSION_NOT_FOUND;
+   *     USER_SESSION_LIMIT_EXCEEDED
    */
   synchronized Lease take(Asked asked) {
     Session first = admission.session(asked.user());
     Optional<String> id = asked.parameter("session_id");
     if (id.isEmpty()) {
-      return new Lease(first, first::dropTemporaryTables);
+      if (first.setting(LimitKeys.MAX_SESSIONS_FOR_USER.name()).isPresent()) {
+        endExpired();
+      }
+      UserLimits.OpenSession counted = first.open();
+      return new Lease(
+          first,
+          () -> {
+            counted.close();
+            first.dropTemporaryTables();
+          });
     }
     String seconds = asked.parameter("session_timeout").orElse("60");
     if (!seconds.matches("[0-9]{1,4}") || Integer.parseInt(seconds) > LONGEST_SECONDS) {
@@ -61,20 +74,24 @@ final class Sessions {
     endExpired();
     List<String> key = List.of(Admission.identity(asked.user()), User.hash(id.get()));
     Kept known = kept.get(key);
-    if (known == null && (asked.flag("session_check") || kept.size() == MOST)) {
+    long open =
+        known != null
+            ? 0
+            : kept.keySet().stream().filter(one -> one.get(0).equals(key.get(0))).count();
+    if (known == null && (asked.flag("session_check") || open == MAX_FOR_USER)) {
       throw EngineException.of(
           ErrorCode.SESSION_NOT_FOUND,
           "there is no session %s; %d of at most %d are open",
           id.get(),
-          kept.size(),
-          MOST);
+          open,
+          MAX_FOR_USER);
     }
     if (known != null && known.used()) {
       throw EngineException.of(
           ErrorCode.SESSION_IS_LOCKED, "another request is using session %s", id.get());
     }
     Session session = known == null ? first : known.session();
-    kept.put(key, new Kept(session, true, 0));
+    kept.put(key, new Kept(session, known == null ? session.open() : known.counted(), true, 0));
     Duration timeout =
         Duration.ofSeconds(asked.flag("close_session") ? 0 : Integer.parseInt(seconds));
     return new Lease(session, () -> release(key, session, timeout));
@@ -85,6 +102,7 @@ final class Sessions {
     for (Iterator<Kept> all = kept.values().iterator(); all.hasNext(); ) {
       Kept one = all.next();
       if (!one.used() && now - one.untilNanos() >= 0) {
+        one.counted().close();
         one.session().dropTemporaryTables();
         all.remove();
       }
@@ -92,7 +110,10 @@ final class Sessions {
   }
 
   private synchronized void release(List<String> key, Session session, Duration timeout) {
-    kept.put(key, new Kept(session, false, time.monotonicNanos() + timeout.toNanos()));
+    kept.put(
+        key,
+        new Kept(
+            session, kept.get(key).counted(), false, time.monotonicNanos() + timeout.toNanos()));
     if (timeout.isZero()) {
       endExpired();
     }

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.access.UserLimits;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.ServerKeys;
@@ -63,6 +64,7 @@ final class ClientConnection implements AutoCloseable {
   private final BufferAllocator allocator;
   private final long openedNanos;
   private volatile boolean loggedIn;
+  private Optional<UserLimits.OpenSession> counted = Optional.empty();
   private volatile Optional<NativeQuery> running = Optional.empty();
 
   @GuardedBy("this")
@@ -142,6 +144,8 @@ final class ClientConnection implements AutoCloseable {
       if (!(e instanceof EOFException)) {
         LOG.log(Level.DEBUG, "the connection from " + from.getHostAddress() + " has ended: " + e);
       }
+    } finally {
+      counted.ifPresent(UserLimits.OpenSession::close);
     }
   }
 
@@ -169,6 +173,7 @@ final class ClientConnection implements AutoCloseable {
     Account user =
         admission.login(hello.user().isEmpty() ? "default" : hello.user(), hello.password(), from);
     Session session = admission.session(user);
+    counted = Optional.of(session.open());
     // Drivers send the name default unasked, also for a user who has no grant there.
     if (!hello.database().isEmpty() && !hello.database().equals(session.database())) {
       session.execute(new UseDatabase(hello.database())).close();

@@ -5,11 +5,13 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.table.ColumnDefinition;
@@ -28,6 +30,7 @@ import io.coppice.protocol.ServerException;
 import io.coppice.protocol.ServerPacket;
 import io.coppice.protocol.Timeouts;
 import io.coppice.query.Caller;
+import io.coppice.query.CustomSettings;
 import io.coppice.query.InsertBlocks;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
@@ -41,6 +44,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
@@ -176,14 +180,19 @@ final class NativeQuery implements AutoCloseable {
             secondary() ? Math.max(1, packet.client().distributedDepth()) : 0);
     Session own = lasting.copyFor(caller);
     session = Optional.of(own);
-    Admission.configure(own, ClientSettings.accepted(packet));
+    CustomSettings names = CustomSettings.of(client.admission().engine());
+    Map<String, Literal> custom = ClientSettings.custom(packet, names);
+    if (!custom.isEmpty()) {
+      own.execute(new SetSettings(custom)).close();
+    }
+    Admission.configure(own, ClientSettings.accepted(packet, custom.keySet()));
     connection.timeouts(timeouts(own));
     externalTables.addTo(own);
     ClientStatement text =
         ClientStatement.read(
             Optional.empty(),
             new ByteArrayInputStream(ByteText.bytes(packet.text())),
-            packet.parameters(),
+            own.parameters(packet.parameters()),
             own.maxQueryBytes());
     Statement statement = withoutClientFiles(text.item().statement());
     logged = own.logs(statement);

@@ -31,6 +31,8 @@ public final class AccessControl {
   private final RandomGenerator random = () -> Salts.RANDOM.nextLong();
   private final DiskStore directory;
   private final Quotas quotas;
+  private final UserLimits limits = new UserLimits();
+  private volatile List<String> customSettingsPrefixes = List.of("SQL_");
   private volatile AccessStore store;
   private volatile Map<UUID, Entity> configured = Map.of();
   private volatile AccessState state = new AccessState(configured, Stored.NOTHING, "");
@@ -113,6 +115,21 @@ public final class AccessControl {
 
   public Quotas quotas() {
     return quotas;
+  }
+
+  /** The counts behind the limits for all statements of a user. */
+  public UserLimits limits() {
+    return limits;
+  }
+
+  /** The prefixes of the names of custom settings; {@code SQL_} unless others are set. */
+  public List<String> customSettingsPrefixes() {
+    return customSettingsPrefixes;
+  }
+
+  /** Replaces the prefixes of custom settings. Call it before the first user logs in. */
+  public void customSettingsPrefixes(List<String> prefixes) {
+    customSettingsPrefixes = List.copyOf(prefixes);
   }
 
   /** The name of the storage that statements write to. */

@@ -65,6 +65,11 @@ public final class Permissions {
     return user;
   }
 
+  /** The user whose row policies apply, or else {@link #user}. */
+  public Optional<UserAccess> policyHolder() {
+    return withPolicies.stream().findFirst().or(() -> user);
+  }
+
   /** Whether every row and column may be read, here and on other servers. Reads need no check. */
   public boolean readsAll() {
     return readsAll;

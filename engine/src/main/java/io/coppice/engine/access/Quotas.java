@@ -16,15 +16,19 @@ import java.util.UUID;
 
 /** What has been used of quotas in their present intervals. It is in memory only. Thread-safe. */
 public final class Quotas {
-  /** Clients choose their keys, so the counts are bounded. */
-  private static final int MOST_KEYS = 100_000;
+  /** The counts of one quota: its keys times its intervals. Clients choose their keys. */
+  private static final int MAX_COUNTS = 100_000;
 
   private static final int MOST_KEY_CHARS = 200;
 
   private final TimeSource time;
 
   @GuardedBy("this")
-  private final Map<Key, Usage> counts = new HashMap<>();
+  private final Map<UUID, Map<Key, Usage>> counts = new HashMap<>();
+
+  /** The second in which ended intervals were last forgotten. */
+  @GuardedBy("this")
+  private long forgottenSeconds = Long.MIN_VALUE;
 
   private record Key(UUID quota, String key, long seconds) {}
 
@@ -112,7 +116,10 @@ public final class Quotas {
   /** A copy of all counts. */
   public synchronized List<Usage> all() {
     forgetEnded();
-    return counts.values().stream().map(Quotas::copy).toList();
+    return counts.values().stream()
+        .flatMap(one -> one.values().stream())
+        .map(Quotas::copy)
+        .toList();
   }
 
   private static Usage copy(Usage one) {
@@ -122,7 +129,11 @@ public final class Quotas {
 
   private synchronized void forgetEnded() {
     long now = time.wallMillis() / 1000;
-    counts.values().removeIf(usage -> usage.endSeconds() <= now);
+    if (now != forgottenSeconds) {
+      forgottenSeconds = now;
+      counts.values().forEach(one -> one.values().removeIf(usage -> usage.endSeconds() <= now));
+      counts.values().removeIf(Map::isEmpty);
+    }
   }
 
   private List<Usage> live(UserAccess user, Login login) {
@@ -138,12 +149,16 @@ public final class Quotas {
   private synchronized Usage live(Entity quota, String key, Clause.Limits limits) {
     Key place = new Key(quota.id(), key, limits.seconds());
     long now = time.wallMillis() / 1000;
-    Usage old = counts.get(place);
-    if (old == null && counts.size() >= MOST_KEYS) {
+    Map<Key, Usage> known = counts.getOrDefault(quota.id(), Map.of());
+    Usage old = known.get(place);
+    if (known.isEmpty() || old == null && known.size() >= MAX_COUNTS) {
       forgetEnded();
-      if (counts.size() >= MOST_KEYS) {
+      if (known.size() >= MAX_COUNTS) {
         throw EngineException.of(
-            ErrorCode.QUOTA_EXCEEDED, "quotas are counted for %d keys already", MOST_KEYS);
+            ErrorCode.QUOTA_EXCEEDED,
+            "%s has reached its limit of %d counts, one for each key and interval; a new key must wait until an interval ends",
+            quota.described(),
+            MAX_COUNTS);
       }
     }
     long offset = limits.randomized() ? place.hashCode() : 0;
@@ -156,7 +171,7 @@ public final class Quotas {
                 limits,
                 now - Math.floorMod(now + offset, limits.seconds()) + limits.seconds(),
                 new EnumMap<>(QuotaResource.class));
-    counts.put(place, usage);
+    counts.computeIfAbsent(quota.id(), any -> new HashMap<>()).put(place, usage);
     return usage;
   }
 

@@ -73,7 +73,14 @@ public final class UserAccess {
     state.find(EntityKind.SETTINGS_PROFILE, EntityName.of("default")).ifPresent(this::apply);
     applying(EntityKind.SETTINGS_PROFILE, ids).forEach(this::apply);
     holders.forEach(this::apply);
-    constraints = settings.values().stream().filter(ProfileElement.Setting::constrains).toList();
+    constraints =
+        Stream.concat(
+                chosen.stream()
+                    .flatMap(
+                        any -> new UserAccess(state, user, Optional.empty()).constraints.stream()),
+                settings.values().stream().filter(ProfileElement.Setting::constrains))
+            .distinct()
+            .toList();
     permissions = Permissions.of(this, rights, hasPolicyIn(List.of()));
   }
 
@@ -156,6 +163,7 @@ public final class UserAccess {
     return values;
   }
 
+  /** The constraints under the default roles, which SET ROLE never lifts, then the current ones. */
   public List<ProfileElement.Setting> constraints() {
     return constraints;
   }

@@ -1,0 +1,64 @@
+package io.coppice.query;
+
+import io.coppice.language.access.Privilege;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
+import io.coppice.language.setting.InsertKeys;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Statement;
+import java.util.Optional;
+
+/**
+ * Keeps a user who may only read a table from stopping its inserts. The query of that user's
+ * materialized view is stored with {@code materialized_views_ignore_errors = 1}. Stateless.
+ */
+final class ReaderViews {
+  private ReaderViews() {}
+
+  /** A CREATE or MODIFY QUERY with that setting, if its user may not insert into the source. */
+  static Statement ignoringErrors(Context context, Statement statement) {
+    if (statement instanceof OnCluster on) {
+      return new OnCluster(on.cluster(), ignoringErrors(context, on.statement()));
+    }
+    if (statement instanceof CreateTable create
+        && create.view().filter(ReaderViews::runsAtInserts).isPresent()) {
+      CreateTable.Source.View view = create.view().get();
+      return create.from(Optional.of(view.with(ignoringErrors(context, view.body()), view.to())));
+    }
+    if (statement instanceof Alter alter
+        && alter.commands().stream().anyMatch(Alter.ModifyQuery.class::isInstance)) {
+      return new Alter(
+          alter.table(),
+          alter.commands().stream()
+              .map(
+                  command ->
+                      command instanceof Alter.ModifyQuery modify
+                          ? new Alter.ModifyQuery(ignoringErrors(context, modify.query()))
+                          : command)
+              .toList(),
+          alter.settings());
+    }
+    return statement;
+  }
+
+  private static boolean runsAtInserts(CreateTable.Source.View view) {
+    return view.materialized() && view.refresh().isEmpty();
+  }
+
+  private static Query.Body ignoringErrors(Context context, Query.Body query) {
+    boolean onlyReads =
+        QueryTables.of(query)
+            .first()
+            .filter(
+                source -> !context.access().has(Privilege.INSERT, ReadGuard.path(context, source)))
+            .isPresent();
+    return onlyReads && query instanceof Select select
+        ? select.withSetting(
+            InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.name(), Literal.IntegerLiteral.of(1))
+        : query;
+  }
+}
