@@ -21,9 +21,12 @@ import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.system.AccessTables;
+import io.coppice.query.system.Secrets;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -80,6 +83,9 @@ final class AccessStatements {
     if (statement instanceof AccessStatement.Remove remove) {
       return new AccessStatement.Remove(remove.kind(), names(remove.names()), remove.ifExists());
     }
+    if (statement instanceof AccessStatement.Grant revoke && revoke.revoke()) {
+      revoke.rights().forEach(right -> requireWholeColumn(right.in(context.database())));
+    }
     return statement instanceof AccessStatement.Grant grant
         ? grant.with(
             grant.rights().stream().map(right -> right.in(context.database())).toList(),
@@ -111,6 +117,33 @@ final class AccessStatements {
             name ->
                 name.name().isEmpty() ? EntityName.of(user().name()) : name.in(context.database()))
         .toList();
+  }
+
+  /** Refuses to revoke a part of a column, or a whole Nested, since reads are checked by column. */
+  private void requireWholeColumn(Right right) {
+    List<String> path = right.path();
+    if (path.size() < Privilege.COLUMN_DEPTH || !access.showsColumns(path.subList(0, 2))) {
+      return;
+    }
+    String name = path.get(2);
+    List<String> columns =
+        new ViewStatements(context)
+            .find(TableName.of(path.get(0), path.get(1))).stream()
+                .flatMap(table -> table.columns().stream())
+                .map(ColumnDefinition::name)
+                .toList();
+    List<String> related =
+        columns.stream()
+            .filter(column -> name.startsWith(column + ".") || column.startsWith(name + "."))
+            .toList();
+    if (!columns.contains(name) && !related.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s is no column of %s, and privileges are revoked by column; name %s, or grant a view of the allowed parts",
+          name,
+          path.get(1),
+          String.join(", ", related));
+    }
   }
 
   /** Nobody gives a setting a value that the own constraints forbid. */
@@ -284,7 +317,9 @@ final class AccessStatements {
 
   private Rows lines(String title, List<String> lines) {
     return FixedRows.texts(
-        List.of(title), lines.stream().map(List::of).toList(), context.allocator());
+        List.of(title),
+        lines.stream().map(Secrets::maskDefinition).map(List::of).toList(),
+        context.allocator());
   }
 
   private Rows system(String table) throws IOException {

@@ -315,12 +315,18 @@ final class DefinitionRules {
       requirePath(
           path.value()
               .replace("{database}", name.database().orElseThrow())
-              .replace("{table}", name.table()));
+              .replace("{table}", name.table()),
+          name.database());
     }
   }
 
-  /** A replica gets all rows that are at its path in ZooKeeper, whatever it is called. */
-  private void requirePath(String path) {
+  /**
+   * A replica gets all rows that are at its path in ZooKeeper, whatever it is called. So does the
+   * first one, if another table joins it later.
+   *
+   * @param database that of a new replica
+   */
+  private void requirePath(String path, Optional<String> database) {
     if (access.reachesAll()) {
       return;
     }
@@ -333,6 +339,11 @@ final class DefinitionRules {
     there.forEach(table -> access.requireWhole(path(table.name()), "another replica"));
     if (there.isEmpty() && !place.ensemble().session().children(place.paths().root()).isEmpty()) {
       access.requireReadsAll("a path in ZooKeeper that is in use");
+    }
+    if (there.isEmpty()
+        && database.filter(own -> !List.of(path.split("/")).contains(own)).isPresent()) {
+      access.requireReadsAll(
+          "a new path in ZooKeeper that has neither {uuid} nor {database} as a part");
     }
   }
 
@@ -415,7 +426,7 @@ final class DefinitionRules {
       access.require("MOVE PARTITION BETWEEN SHARDS");
       access.requireWhole(path(table), "a move of its parts");
     } else if (command instanceof Alter.FetchPartition fetch) {
-      requirePath(fetch.from());
+      requirePath(fetch.from(), Optional.empty());
     } else if (command instanceof Alter.ModifyQuery modify && !access.reachesAll()) {
       context
           .engine()

@@ -197,7 +197,7 @@ final class Descriptions {
           ErrorCode.BAD_ARGUMENTS, "table %s is not a view", table.name().text());
     }
     return table.name().database().isEmpty()
-        ? new CreateTemporaryTable(table.create()).text()
+        ? Secrets.maskDefinition(new CreateTemporaryTable(table.create()).text())
         : Secrets.maskDefinition(
             (QueryKeys.SHOW_TABLE_UUID_IN_TABLE_CREATE_QUERY_IF_NOT_NIL.in(context.settings())
                     ? table.create().withUuid(table.uuid())
@@ -347,6 +347,10 @@ final class Descriptions {
           types.add(Optional.of(column.type()));
         }
       }
+    }
+    // A server that asks for the table of remote() needs the true names and expressions.
+    if (context.distributedDepth() == 0 || !context.access().readsAll()) {
+      rows.replaceAll(row -> row.stream().map(Secrets::maskDefinition).toList());
     }
     return QueryKeys.DESCRIBE_INCLUDE_SUBCOLUMNS.in(context.settings())
         ? DescribedSubcolumns.behind(names, rows, types, context.allocator())

@@ -10,6 +10,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.PlanNode;
+import io.coppice.query.system.Secrets;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +102,9 @@ final class Explanations {
 
   private Rows lines(List<String> lines) {
     return FixedRows.texts(
-        List.of("explain"), lines.stream().map(List::of).toList(), context.allocator());
+        List.of("explain"),
+        Secrets.maskDefinition(String.join("\n", lines)).lines().map(List::of).toList(),
+        context.allocator());
   }
 
   private SelectExplanation explanation(Query query, QueryPlanner planner, Analysis analysis)

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
+import io.coppice.engine.access.Permissions;
 import java.io.InterruptedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -37,8 +38,8 @@ final class Failures {
   }
 
   /** As {@link #told}, for a fault that ends a statement and is counted as such. */
-  static EngineException counted(EngineStatistics statistics, Exception e) {
-    EngineException told = told(e);
+  static EngineException counted(EngineStatistics statistics, Exception e, Permissions reader) {
+    EngineException told = UserErrors.of(told(e), reader);
     statistics.count(Event.FAILED_QUERY, 1);
     statistics.failed(told);
     return told;

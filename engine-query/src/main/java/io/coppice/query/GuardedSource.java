@@ -60,8 +60,7 @@ final class GuardedSource implements Source {
   @Override
   public Source merged(Optional<Expression> before) {
     guard.require(List.of(), before);
-    return new GuardedSource(
-        inner.merged(before.isPresent() ? guard.restricted(before) : before), guard);
+    return new GuardedSource(inner.merged(guard.restrictedBeforeFinal(before)), guard);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.setting.InsertKeys;
+import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -184,7 +185,7 @@ public final class InputTable {
         context.surroundings().zone(),
         BatchReader.Options.DEFAULT.batchRows(),
         context.formats().is(io.coppice.parts.text.FormatSetting.SKIP_UNKNOWN_FIELDS),
-        context.surroundings(),
+        InsertingUser.in(context.surroundings(), Inserts.user(context)),
         formats,
         columns);
   }

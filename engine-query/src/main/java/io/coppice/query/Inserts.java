@@ -10,6 +10,7 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ProducerSequence;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FormatKeys;
@@ -146,7 +147,7 @@ final class Inserts {
   }
 
   private StorageInsert begin(InsertRoute table) {
-    InsertSettings settings = InsertSetting.insert(context.settings());
+    InsertSettings settings = settings(context, table);
     Optional<ProducerSequence> sequence = sequence();
     if (sequence.isPresent()) {
       return table.begin(settings, sequence.get());
@@ -202,6 +203,24 @@ final class Inserts {
           InsertKeys.COPPICE_PRODUCER_SEQUENCE_COLUMN);
     }
     return Optional.of(new ProducerSequence(producer, epoch, first.get(), column));
+  }
+
+  /** The user counts only where a table needs it, so that the inserts of all users share parts. */
+  static InsertSettings settings(Context context, InsertRoute table) {
+    InsertSettings settings = InsertSetting.insert(context.settings());
+    return table.needsUser() ? settings.withUser(user(context)) : settings;
+  }
+
+  /** The user who inserts; empty for rows that another server has passed on. */
+  static Optional<String> user(Context context) {
+    return context.distributedDepth() > 0
+        ? Optional.empty()
+        : Optional.of(
+            context
+                .user()
+                .map(UserAccess::name)
+                .or(() -> context.client().map(Caller::user))
+                .orElse("default"));
   }
 
   /** Whether the blocks are files of another server's spool, each with an id of its own. */

@@ -6,7 +6,6 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.access.UserLimits;
-import io.coppice.language.access.QuotaResource;
 import io.coppice.parts.arrow.JsonTextBatch;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.stream.DirectMemory;
@@ -87,7 +86,7 @@ public final class QueryResult implements AutoCloseable {
 
   /** Has its rows, its errors and its end counted for quotas. */
   QueryResult chargedTo(QuotaCharge quotas) {
-    inserted.ifPresent(result -> quotas.add(QuotaResource.WRITTEN_BYTES, result.sizeBytes()));
+    inserted.ifPresent(result -> quotas.wrote(result));
     if (rows == null) {
       quotas.end();
     } else {
@@ -168,12 +167,13 @@ public final class QueryResult implements AutoCloseable {
       return false;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       charge.ifPresent(QuotaCharge::failed);
-      throw Failures.counted(context.engine().statistics(), DirectMemory.lacking(e, "the query"));
+      throw Failures.counted(
+          context.engine().statistics(), DirectMemory.lacking(e, "the query"), context.access());
     } catch (OutOfMemoryError e) {
-      throw Failures.counted(context.engine().statistics(), Heap.exhausted(e));
+      throw Failures.counted(context.engine().statistics(), Heap.exhausted(e), context.access());
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       charge.ifPresent(QuotaCharge::failed);
-      throw Failures.counted(context.engine().statistics(), e);
+      throw Failures.counted(context.engine().statistics(), e, context.access());
     }
   }
 

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -83,6 +84,11 @@ final class QueuedInsert {
     if (rows == 0) {
       return new InsertResult(0, List.of(), 0, 0, 0);
     }
+    long heldBytes =
+        batches.stream()
+            .flatMap(batch -> batch.getFieldVectors().stream())
+            .mapToLong(FieldVector::getBufferSize)
+            .sum();
     AsyncInserts queue = context.engine().asyncInserts();
     AsyncInserts.Taken taken =
         queue.add(
@@ -91,11 +97,11 @@ final class QueuedInsert {
             batches,
             sizeBytes,
             token,
-            InsertSetting.insert(context.settings()),
+            Inserts.settings(context, table),
             InsertSetting.async(context.settings()));
     if (taken.queued() && !InsertKeys.WAIT_FOR_ASYNC_INSERT.in(context.settings())) {
       logFailure(taken.result(), table.table(), rows);
-      return new InsertResult(rows, List.of(), 0, 0, 0);
+      return new InsertResult(rows, List.of(), heldBytes, 0, 0);
     }
     return queue.await(
         taken.result(), InsertKeys.WAIT_FOR_ASYNC_INSERT_TIMEOUT.in(context.settings()));

@@ -1,6 +1,7 @@
 package io.coppice.query;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.InsertResult;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.language.access.QuotaResource;
@@ -63,6 +64,12 @@ final class QuotaCharge {
     batch
         .getFieldVectors()
         .forEach(vector -> add(QuotaResource.RESULT_BYTES, vector.getBufferSize()));
+  }
+
+  /** Counts an insert. One that does not know its size is charged the bytes that it has read. */
+  void wrote(InsertResult result) {
+    boolean unknown = result.sizeBytes() == 0 && result.rows() > 0;
+    add(QuotaResource.WRITTEN_BYTES, unknown ? read.bytes() : result.sizeBytes());
   }
 
   void failed() {

@@ -16,6 +16,7 @@ import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.Source;
 import io.coppice.query.system.AccessPaths;
+import io.coppice.query.system.BlendedRows;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -53,13 +54,18 @@ final class ReadGuard {
   private final Optional<Expression> policy;
   private final Map<String, DataType> types;
 
+  /** Whether FINAL computes rows from several, so that the policy must apply before it too. */
+  private final boolean blends;
+
   private ReadGuard(
       Permissions access,
       List<String> path,
       List<ColumnDefinition> columns,
       boolean allColumns,
       Optional<Expression> policy,
-      Map<String, DataType> types) {
+      Map<String, DataType> types,
+      boolean blends) {
+    this.blends = blends;
     this.access = access;
     this.path = path;
     columns.forEach(column -> this.columns.put(column.name(), column));
@@ -154,7 +160,14 @@ final class ReadGuard {
     return allColumns && policy.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            new ReadGuard(context.access(), path, columns, allColumns, policy, relation.types()));
+            new ReadGuard(
+                context.access(),
+                path,
+                columns,
+                allColumns,
+                policy,
+                relation.types(),
+                policy.isPresent() && BlendedRows.in(context.engine(), path)));
   }
 
   /** A policy means the same whatever the reader's settings, rights and temporary tables are. */
@@ -228,6 +241,13 @@ final class ReadGuard {
     // A hidden column, or one that a view's target has beyond the view, may come from any other.
     boolean ofAll = column == null && (name.startsWith("_") || !columns.isEmpty());
     access.require(Privilege.SELECT, ofAll ? path : List.of(path.get(0), path.get(1), name));
+    // A revoke that names a subcolumn or a Nested may be older than the column.
+    for (String revoked : access.revokedColumns(path)) {
+      if (!columns.containsKey(revoked)
+          && (revoked.startsWith(name + ".") || name.startsWith(revoked + "."))) {
+        access.require(Privilege.SELECT, List.of(path.get(0), path.get(1), revoked));
+      }
+    }
     if (column != null
         && column.defaultKind() == DefaultKind.ALIAS
         && access.begins(Privilege.SELECT, path)) {
@@ -259,6 +279,11 @@ final class ReadGuard {
                     Expression.FunctionCall.of(
                         "if", policy.get(), rest, Literal.IntegerLiteral.of(0))));
     return Expressions.chain("and", all);
+  }
+
+  /** A condition on the rows before FINAL, with the policy added where that is needed. */
+  Optional<Expression> restrictedBeforeFinal(Optional<Expression> filter) {
+    return filter.isPresent() || blends ? restricted(filter) : filter;
   }
 
   private boolean cannotFail(Expression condition) {

@@ -407,10 +407,15 @@ public final class Session {
     memory = Optional.empty();
     boolean changedBefore = changed;
     long queuedBefore = statistics.count(Event.ASYNC_INSERT_QUERY);
+    Permissions access = Permissions.ALL;
     try (Cancellation.Binding bound = cancellation.bind()) {
+      access = permissions();
       requireAllowed(statement);
       changed |= !READING.contains(statement.getClass()) && !(statement instanceof CheckTable);
-      return charged(ObjectStatements.resolved(statement, engine, database), data);
+      return charged(
+          SecretColumns.named(ObjectStatements.resolved(statement, engine, database)),
+          data,
+          access);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       if (statement instanceof Insert
           && read.rows() == 0
@@ -419,12 +424,12 @@ public final class Session {
           && refusal.code().kind() == ErrorCode.Kind.USAGE) {
         changed = changedBefore; // it was refused before its first row was read or queued
       }
-      throw Failures.counted(statistics, e);
+      throw Failures.counted(statistics, e, access);
     } catch (OutOfMemoryError e) {
       if (!READING.contains(statement.getClass())) {
         throw e; // a change may be half done
       }
-      throw Failures.counted(statistics, Heap.exhausted(e));
+      throw Failures.counted(statistics, Heap.exhausted(e), access);
     }
   }
 
@@ -488,8 +493,8 @@ public final class Session {
   }
 
   /** Carries out a statement within the user's quotas. */
-  private QueryResult charged(Statement statement, InsertData data) throws IOException {
-    Permissions access = permissions();
+  private QueryResult charged(Statement statement, InsertData data, Permissions access)
+      throws IOException {
     Optional<QuotaCharge> charge =
         access
             .user()

@@ -135,7 +135,7 @@ final class ShardGuards {
             ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
             "the set of a row policy is too large to be sent to the shards");
       }
-      prewhere = prewhere.isPresent() ? guard.restricted(prewhere) : prewhere;
+      prewhere = guard.restrictedBeforeFinal(prewhere);
       where = guard.restricted(where);
     }
     return Trees.withConditions(select, prewhere, where);

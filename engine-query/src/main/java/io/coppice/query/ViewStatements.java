@@ -19,7 +19,6 @@ import io.coppice.language.statement.TableKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
@@ -156,7 +155,7 @@ final class ViewStatements {
     @Override
     public InsertResult insert(InsertRoute inner) throws IOException {
       try (StorageInsert into =
-          inner.table().insert(InsertSetting.insert(context.settings())).withoutDeduplication()) {
+          inner.table().insert(Inserts.settings(context, inner)).withoutDeduplication()) {
         SqlViewQueries.pass(context, rows.orElseThrow(), inner.definition().columns(), into::add);
         return into.finish();
       }

@@ -124,6 +124,50 @@ class TenantPoliciesTest {
   }
 
   @Test
+  void aRevokeOfASubcolumnIsRefusedOrHidesItsColumn() {
+    String create =
+        "CREATE TABLE d.%s (k UInt8, j JSON, p Tuple(a UInt8, b UInt8), n Nested(x UInt8, y UInt8)) ENGINE = MergeTree ORDER BY k";
+    db.admin(
+        "GRANT SELECT ON d.* TO ann; REVOKE SELECT(j.q, p.a, n) ON d.later FROM ann; "
+            + create.formatted("now")
+            + "; "
+            + create.formatted("later"));
+    for (String part : List.of("j.q", "p.a", "n", "n.x.size0")) {
+      db.adminFails(ErrorCode.NOT_IMPLEMENTED, "REVOKE SELECT(" + part + ") ON d.now FROM ann");
+      db.annFails(
+          ErrorCode.ACCESS_DENIED, "SELECT " + (part.equals("n") ? "n.y" : part) + " FROM d.later");
+    }
+    db.admin("REVOKE SELECT(n.x) ON d.now FROM ann");
+    db.ann("SELECT n.y, j.q FROM d.now; SELECT k FROM d.later");
+  }
+
+  @Test
+  void finalBlendsNoHiddenRowIntoAVisibleOne() {
+    db.admin("GRANT SELECT ON d.* TO ann; SYSTEM STOP MERGES");
+    for (String engine : List.of("CoalescingMergeTree", "SummingMergeTree(v)")) {
+      db.admin(
+          "CREATE OR REPLACE TABLE d.s (k UInt8, shown UInt8, v "
+              + (engine.startsWith("C") ? "Nullable(UInt8)" : "UInt8")
+              + ") ENGINE = "
+              + engine
+              + " ORDER BY k; CREATE OR REPLACE TABLE d.every AS d.s ENGINE = Distributed(c, d, s);"
+              + " INSERT INTO d.s VALUES (1, 1, 5); INSERT INTO d.s VALUES (1, 0, 100); INSERT INTO d.s VALUES (1, 1, NULL); CREATE POLICY OR REPLACE p ON d.s USING shown = 1 TO ann");
+      for (String from :
+          List.of(
+              "d.s FINAL",
+              "d.every FINAL",
+              "d.s SETTINGS final = 1",
+              "d.every SETTINGS final = 1",
+              "merge(d, '^s$') FINAL")) {
+        assertThat(db.ann("SELECT v FROM " + from)).as(from).isEqualTo("5");
+      }
+      assertThat(db.admin("SELECT message FROM system.warnings")).contains("d.s", "hidden rows");
+    }
+    assertThat(db.admin("ALTER POLICY p ON d.s USING k = 1; SELECT count() FROM system.warnings"))
+        .isEqualTo("0");
+  }
+
+  @Test
   void noStatementDeletesHiddenRows() {
     policyBySetting();
     db.admin(

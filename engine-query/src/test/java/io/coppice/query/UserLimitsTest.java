@@ -66,6 +66,31 @@ class UserLimitsTest {
   }
 
   @Test
+  void everyKindOfInsertCountsItsBytes() {
+    db.ann(
+        "CREATE TABLE own.parts (s String) ENGINE = MergeTree ORDER BY s; CREATE TABLE own.memory (s String) ENGINE = Memory; CREATE TABLE own.nothing (s String) ENGINE = Null");
+    db.admin("CREATE TABLE own.every (s String) ENGINE = Distributed(c, own, parts)");
+    String row = " VALUES ('" + "x".repeat(1000) + "')";
+    for (String insert :
+        List.of(
+            "INSERT INTO own.parts SETTINGS async_insert = 1, wait_for_async_insert = 0" + row,
+            "INSERT INTO own.parts SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0"
+                + row,
+            "INSERT INTO own.memory SELECT repeat('x', 1000)",
+            "INSERT INTO own.nothing" + row,
+            "INSERT INTO own.every" + row,
+            "INSERT INTO own.every SETTINGS prefer_localhost_replica = 0" + row,
+            "CREATE TABLE own.copy ENGINE = Memory AS SELECT repeat('x', 1000) AS s",
+            "CREATE TEMPORARY TABLE copy AS SELECT repeat('x', 1000) AS s")) {
+      db.admin(
+          "DROP QUOTA IF EXISTS q; CREATE QUOTA q FOR INTERVAL 1 day MAX written_bytes = 100 TO ann");
+      db.ann(insert);
+      assertThatThrownBy(() -> db.ann("SELECT 1"), "%s", insert)
+          .hasMessageContaining("written_bytes");
+    }
+  }
+
+  @Test
   void aRefreshRunsWithinTheLimitsOfItsDefiner() {
     db.admin("ALTER USER ann SETTINGS max_rows_to_read = 100000 CONST");
     String view =

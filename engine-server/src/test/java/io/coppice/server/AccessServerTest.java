@@ -287,6 +287,16 @@ class AccessServerTest {
         USER);
     refused(
         ErrorCode.ACCESS_DENIED, a, "CREATE DATABASE e ENGINE = Replicated('/r', '1', 'b')", USER);
+    admin(a, "CREATE DATABASE mine; GRANT ALL ON mine.* TO u");
+    String create =
+        "CREATE TABLE mine.t (k UInt8) ENGINE = ReplicatedMergeTree('%s', 'r') ORDER BY k";
+    refused(ErrorCode.ACCESS_DENIED, a, create.formatted("/tables/vault/next_month"), USER);
+    refused(
+        ErrorCode.ACCESS_DENIED,
+        a,
+        "CREATE DATABASE e ENGINE = Replicated('/next', '1', 'b')",
+        USER);
+    a.sql(create.formatted("/tables/{database}/{table}"), USER);
   }
 
   private static HttpResponse<byte[]> get(Client client, String path, String... parameters) {

@@ -59,8 +59,17 @@ class SecretsTest {
             .contains("'kept'", "'me', '[HIDDEN]')")
             .doesNotContain("hush");
       }
+      String named = "remote('127.0.0.1:" + port + "', default.t, {u:String}, {p:String})";
+      assertThat(client.sql("SELECT count() FROM " + named, "param_u=me", "param_p=hush"))
+          .isEqualTo("0\n");
+      client.sql(
+          "CREATE VIEW scalar AS SELECT (SELECT max(k) FROM " + named + ")",
+          "param_u=me",
+          "param_p=hush");
+      assertThat(client.sql("SELECT * FROM scalar FORMAT TSVWithNames")).doesNotContain("hush");
       for (String refused :
           List.of(
+              "SELECT * FROM remote('127.0.0.1:1', default.t, 'me', $x$hush$x$)",
               "BACKUP TABLE t TO S3('http://127.0.0.1:1/b?X-Amz-Signature=hush')",
               "BACKUP TABLE t TO S3('http://127.0.0.1:1/b', 'key' 'hush')")) {
         assertThatThrownBy(() -> client.sql(refused)).hasMessageContaining("Code: ");

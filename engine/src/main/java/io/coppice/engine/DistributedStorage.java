@@ -18,6 +18,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -150,19 +151,26 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
   @Override
   public StorageInsert insert(
       InsertOptions options, Surroundings surroundings, BufferAllocator allocator) {
-    return insert(context.tables().route(this), options, surroundings, allocator);
+    return insert(
+        context.tables().route(this),
+        options,
+        Optional.of(options.user()),
+        surroundings,
+        allocator);
   }
 
   StorageInsert insert(
       InsertRoute route,
       InsertOptions options,
-      Surroundings surroundings,
+      Optional<String> user,
+      Surroundings given,
       BufferAllocator allocator) {
+    Surroundings surroundings = InsertingUser.in(given, user);
     TableDefinition columns = route.definition();
     if (!route.feedsViews()) {
       return spooled(columns, options, surroundings, allocator);
     }
-    InsertSettings settings = ShardSettings.of(options.settings());
+    InsertSettings settings = ShardSettings.of(options.settings()).withUser(user);
     FeedingInsert insert =
         new ForwardingInsert(
             spooled(columns, options, surroundings, allocator),
@@ -180,7 +188,7 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
       TableVersion version, InsertSettings settings, InsertOptions options) {
     Map<String, Literal> all = new HashMap<>(ShardSettings.named(settings));
     all.putAll(options.settings());
-    Surroundings surroundings = Surroundings.system().atThisMoment();
+    Surroundings surroundings = settings.with(Surroundings.system().atThisMoment());
     BufferAllocator allocator = context.resources().allocator();
     return new ForwardingInsert(
         spooled(
@@ -209,6 +217,10 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
       InsertPipeline.refuseViews(name(), uuid(), context.tables());
     }
     DistributedDefinition now = definition;
+    context
+        .tables()
+        .findAnywhere(TableRegistry.inDefault(now.remote()))
+        .ifPresent(shard -> InsertRoute.requireNoUserOnShards(columns, shard.definition()));
     InsertTarget target =
         new InsertTarget(
             name(),

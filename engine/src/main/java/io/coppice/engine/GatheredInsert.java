@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.GatheredBlock;
@@ -19,6 +20,7 @@ abstract class GatheredInsert extends FeedingInsert {
   private Map<String, String> holders = Map.of();
   private boolean deduplicated = true;
   private boolean identified;
+  private long sizeBytes;
 
   GatheredInsert(TableDefinition table, InsertSettings settings, BufferAllocator allocator) {
     this(table, settings, Surroundings.system().atThisMoment(), allocator);
@@ -29,7 +31,8 @@ abstract class GatheredInsert extends FeedingInsert {
       InsertSettings settings,
       Surroundings surroundings,
       BufferAllocator allocator) {
-    blocks = new RowBlocks(table, settings.blocks(), surroundings, allocator, this::pass);
+    blocks =
+        new RowBlocks(table, settings.blocks(), settings.with(surroundings), allocator, this::pass);
   }
 
   /** Takes a block of all stored columns, which is borrowed for the call. */
@@ -37,6 +40,7 @@ abstract class GatheredInsert extends FeedingInsert {
 
   private void pass(GatheredBlock block) throws IOException {
     take(block.rows());
+    sizeBytes += BatchCopy.sizeBytes(block.rows());
     observer.observe(block);
   }
 
@@ -45,7 +49,7 @@ abstract class GatheredInsert extends FeedingInsert {
   }
 
   final InsertResult result() {
-    return new InsertResult(blocks.rowCount(), List.of(), 0, 0, 0);
+    return new InsertResult(blocks.rowCount(), List.of(), sizeBytes, 0, 0);
   }
 
   @Override

@@ -176,7 +176,7 @@ final class InsertPipeline {
         PartBuilder.open(
                 table.hooks().forWriting(now),
                 table.directory().within(temporary),
-                surroundings,
+                settings.with(surroundings),
                 table.allocator())
             .on(table.resources().workers(), table.resources().config().threads())
             .syncingOn(table.resources().syncs())

@@ -1,13 +1,18 @@
 package io.coppice.engine;
 
 import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -48,7 +53,7 @@ public final class InsertRoute {
       Surroundings surroundings,
       BufferAllocator allocator) {
     return version.storage() instanceof DistributedStorage distributed
-        ? distributed.insert(this, options, surroundings, allocator)
+        ? distributed.insert(this, options, settings.user(), surroundings, allocator)
         : begin(settings).withOptions(options);
   }
 
@@ -63,6 +68,44 @@ public final class InsertRoute {
   /** Begins the insert of an idempotent producer. The caller closes it. */
   public StorageInsert begin(InsertSettings settings, ProducerSequence sequence) {
     return new ProducerInsert(this, settings, sequence);
+  }
+
+  /**
+   * Whether a default or a constraint of a table that gets the rows calls {@code currentUser()}.
+   */
+  public boolean needsUser() {
+    return routes.reached(version).stream()
+        .map(TableVersion::definition)
+        .anyMatch(
+            table ->
+                Stream.concat(
+                        table.columns().stream().flatMap(column -> column.expression().stream()),
+                        table.constraints().stream().map(CreateTable.Constraint::expression))
+                    .anyMatch(TableDependencies::namesUser));
+  }
+
+  /**
+   * Refuses rows for which the shards' table, as this server has it, needs {@code currentUser()}.
+   */
+  static void requireNoUserOnShards(TableDefinition sender, TableDefinition shard) {
+    Stream.concat(
+            shard.storedColumns().stream()
+                .filter(
+                    column ->
+                        sender
+                            .column(column.name())
+                            .filter(sent -> sent.defaultKind() == DefaultKind.DEFAULT)
+                            .isEmpty())
+                .flatMap(column -> column.expression().stream()),
+            shard.constraints().stream()
+                .filter(one -> !one.assume())
+                .map(CreateTable.Constraint::expression))
+        .filter(TableDependencies::namesUser)
+        .findFirst()
+        .ifPresent(
+            expression -> {
+              throw InsertingUser.unknownOnShard(expression);
+            });
   }
 
   FeedingInsert begin(InsertSettings settings) {

@@ -1,8 +1,11 @@
 package io.coppice.engine;
 
+import io.coppice.parts.expression.InsertingUser;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
 import io.coppice.replicated.insert.ReplicatedInsert;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -17,6 +20,7 @@ import java.util.OptionalLong;
  * @param folding whether rows with equal keys are folded at once as merges of the table would do
  *     it: {@code optimize_on_insert}
  * @param replicated the quorum and the kind of ids, if the table is replicated
+ * @param user who inserts; empty for rows that a Distributed table has sent
  */
 public record InsertSettings(
     BlockLimits blocks,
@@ -25,7 +29,28 @@ public record InsertSettings(
     OptionalLong partsToThrow,
     boolean withoutViews,
     boolean folding,
-    ReplicatedInsert replicated) {
+    ReplicatedInsert replicated,
+    Optional<String> user) {
+  /** Settings of the user {@code default}. */
+  public InsertSettings(
+      BlockLimits blocks,
+      PartitionLimit partitions,
+      OptionalLong partsToDelay,
+      OptionalLong partsToThrow,
+      boolean withoutViews,
+      boolean folding,
+      ReplicatedInsert replicated) {
+    this(
+        blocks,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        folding,
+        replicated,
+        Optional.of("default"));
+  }
+
   /** Those of ClickHouse 26.7. */
   public static final InsertSettings DEFAULT =
       new InsertSettings(
@@ -40,36 +65,47 @@ public record InsertSettings(
   /** What is asked of a replicated table. */
   public InsertSettings withReplicated(ReplicatedInsert other) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, other);
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, other, user);
   }
 
   /** How large blocks are. */
   public InsertSettings withBlocks(BlockLimits other) {
     return new InsertSettings(
-        other, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated);
+        other, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user);
   }
 
   /** Of how many partitions the rows of a block may be. */
   public InsertSettings withPartitions(PartitionLimit other) {
     return new InsertSettings(
-        blocks, other, partsToDelay, partsToThrow, withoutViews, folding, replicated);
+        blocks, other, partsToDelay, partsToThrow, withoutViews, folding, replicated, user);
   }
 
   /** With how many parts in a partition inserts wait, and with how many they are refused. */
   public InsertSettings withParts(OptionalLong toDelay, OptionalLong toThrow) {
     return new InsertSettings(
-        blocks, partitions, toDelay, toThrow, withoutViews, folding, replicated);
+        blocks, partitions, toDelay, toThrow, withoutViews, folding, replicated, user);
   }
 
   /** Whether rows go into a table although one of its materialized views does not get them. */
   public InsertSettings withoutViews(boolean without) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, without, folding, replicated);
+        blocks, partitions, partsToDelay, partsToThrow, without, folding, replicated, user);
   }
 
   /** Whether rows with equal keys are folded at once. */
   public InsertSettings withFolding(boolean fold) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, fold, replicated);
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, fold, replicated, user);
+  }
+
+  /** These with another value of {@code currentUser()} for defaults and constraints. */
+  public InsertSettings withUser(Optional<String> other) {
+    return new InsertSettings(
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, other);
+  }
+
+  /** Surroundings that know the user. */
+  Surroundings with(Surroundings surroundings) {
+    return InsertingUser.in(surroundings, user);
   }
 }

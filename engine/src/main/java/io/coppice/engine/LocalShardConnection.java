@@ -61,7 +61,7 @@ final class LocalShardConnection implements ShardConnection {
 
   /** A sender leaves the ids out only if the rows are not to be deduplicated. */
   private StorageInsert begin(InsertRoute table, InsertOptions options) {
-    InsertSettings settings = ShardSettings.of(options.settings());
+    InsertSettings settings = ShardSettings.of(options.settings()).withUser(Optional.empty());
     if (options.settings().containsKey(BlockIds.SETTING)) {
       return table.receive(settings, options);
     }

@@ -101,7 +101,7 @@ public final class ReplicatedDatabases {
                 engine.databases().contains(name)
                     ? EngineException.of(
                         ErrorCode.BAD_ARGUMENTS, "database %s is not of engine Replicated", name)
-                    : Catalog.unknownDatabase(name, engine.databases()));
+                    : Catalog.unknownDatabase(name, List.of()));
   }
 
   private DatabaseReplica.Identity identity(DatabaseEntry database) {

@@ -75,10 +75,6 @@ final class TableRegistry {
     boolean has(String database) {
       return databases.stream().anyMatch(entry -> entry.name().equals(database));
     }
-
-    List<String> names() {
-      return databases.stream().map(DatabaseEntry::name).toList();
-    }
   }
 
   /** Reads the catalog and opens the tables. Their background work begins with {@link #start}. */
@@ -335,7 +331,7 @@ final class TableRegistry {
     View now = now();
     String database = full.database().orElseThrow();
     if (!now.has(database)) {
-      return Catalog.unknownDatabase(database, now.names());
+      return Catalog.unknownDatabase(database, List.of());
     }
     return now.unserved().stream()
         .filter(there -> there.name().equals(full.text()))
@@ -358,7 +354,7 @@ final class TableRegistry {
     View now = now();
     String database = full.database().orElseThrow();
     if (!now.has(database)) {
-      throw Catalog.unknownDatabase(database, now.names());
+      throw Catalog.unknownDatabase(database, List.of());
     }
     return Optional.ofNullable(now.tables().get(full));
   }

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +30,10 @@ import java.util.function.Predicate;
  * <p>Internal. Immutable.
  */
 public final class TableDependencies {
+  private static final Set<String> USER_FUNCTIONS =
+      Set.of(
+          "currentuser", "current_user", "user", "session_user", "authenticateduser", "authuser");
+
   private final TableDefinition table;
   private final Map<String, ColumnDefinition> columns = new LinkedHashMap<>();
 
@@ -226,11 +231,27 @@ public final class TableDependencies {
     if (fixedColumns().contains(column.name())) {
       return Optional.of("is used in a key of table " + table.name());
     }
+    if (column.expression().filter(TableDependencies::namesUser).isPresent()) {
+      return Optional.of("needs the user who inserted each row");
+    }
     return column.expression().map(this::inputs).orElse(Set.of()).stream()
         .filter(name -> columns.containsKey(name))
         .filter(name -> columns.get(name).defaultKind() == DefaultKind.EPHEMERAL)
         .findFirst()
         .map(name -> "also needs the EPHEMERAL column " + name + ", whose values are not stored");
+  }
+
+  /** Whether an expression calls {@code currentUser()}, by any of its names. */
+  public static boolean namesUser(Expression expression) {
+    return isUser(expression)
+        || expression.children().stream().anyMatch(TableDependencies::namesUser);
+  }
+
+  /** Whether an expression is such a call. */
+  public static boolean isUser(Expression expression) {
+    return expression instanceof Expression.FunctionCall call
+        && call.arguments().isEmpty()
+        && USER_FUNCTIONS.contains(call.name().toLowerCase(Locale.ROOT));
   }
 
   /** The arrays of one Nested share their sizes: each list is a Nested of two or more. */

@@ -51,7 +51,12 @@ public final class ColumnExpression {
       ExpressionCompiler compiler) {
     return of(
         "column " + column + " " + kind + " " + expression.text(),
-        Expression.FunctionCall.of("CAST", expression, new Literal.StringLiteral(type.text())),
+        Expression.FunctionCall.of(
+            "CAST",
+            kind.matches("DEFAULT|MATERIALIZED|EPHEMERAL")
+                ? InsertingUser.bound(expression, compiler)
+                : expression,
+            new Literal.StringLiteral(type.text())),
         compiler);
   }
 

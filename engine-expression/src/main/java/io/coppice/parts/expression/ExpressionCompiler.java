@@ -83,6 +83,10 @@ public final class ExpressionCompiler {
     return new ExpressionCompiler(schema, zone, deterministicOnly, surroundings);
   }
 
+  Surroundings surroundings() {
+    return surroundings;
+  }
+
   /** As this one, but refusing functions whose result may change, as keys must. */
   public ExpressionCompiler forKeys() {
     return new ExpressionCompiler(schema, defaultZone, true, surroundings);

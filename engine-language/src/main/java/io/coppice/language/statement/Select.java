@@ -142,14 +142,23 @@ public record Select(
     return all;
   }
 
+  /** This SELECT with another WITH and other columns. */
+  public Select withItems(List<With> otherWith, List<Expression> otherItems) {
+    return copy(otherWith, otherItems, settings);
+  }
+
   /** This SELECT with one more setting, or another value of it. */
   public Select withSetting(String name, Literal value) {
     Map<String, Literal> all = new LinkedHashMap<>(settings);
     all.put(name, value);
+    return copy(with, items, all);
+  }
+
+  private Select copy(List<With> otherWith, List<Expression> otherItems, Map<String, Literal> all) {
     return new Select(
-        with,
+        otherWith,
         distinct,
-        items,
+        otherItems,
         from,
         finalRead,
         sample,

@@ -8,6 +8,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.search.VectorIndex;
 import io.coppice.parts.table.ColumnDefinition;
@@ -65,7 +66,7 @@ final class RowChecks {
       TableDefinition table, CreateTable.Constraint constraint, ExpressionCompiler compiler) {
     TypedExpression expression;
     try {
-      expression = compiler.compile(constraint.expression());
+      expression = compiler.compile(InsertingUser.bound(constraint.expression(), compiler));
     } catch (EngineException e) {
       throw e.within(label(table, constraint.name()));
     }

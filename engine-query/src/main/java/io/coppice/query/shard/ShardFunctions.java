@@ -9,6 +9,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.query.plan.Expressions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -141,12 +142,18 @@ public final class ShardFunctions {
   }
 
   private Optional<String> literal() {
-    return left.peek() instanceof Literal.StringLiteral
+    return !left.isEmpty() && isText(left.peek())
         ? Optional.of(environment.text(left.remove()))
         : Optional.empty();
   }
 
   /** Does not quote the call, which may hold a password. */
+  /** Whether an argument is made of strings alone, as a parameter is. A sharding key is not. */
+  private static boolean isText(Expression argument) {
+    return Expressions.any(argument, Literal.StringLiteral.class::isInstance)
+        && !Expressions.any(argument, Expression.Identifier.class::isInstance);
+  }
+
   private EngineException wrongArguments() {
     return EngineException.of(
         ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,

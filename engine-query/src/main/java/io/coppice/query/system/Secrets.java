@@ -1,12 +1,10 @@
 package io.coppice.query.system;
 
-import io.coppice.parts.function.FunctionCatalog;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -46,6 +44,8 @@ public final class Secrets {
   private static final Pattern UNEXPECTED_STRING =
       Pattern.compile("(column \\d+: found )'['$].*'(?=, expected)");
 
+  private static final Pattern HEREDOC = Pattern.compile("\\$\\w{0,64}\\$");
+
   private Secrets() {}
 
   private static Set<String> words(String text) {
@@ -63,7 +63,11 @@ public final class Secrets {
     mask(statement, secrets);
     String masked = mask(message);
     for (int i = 0; i < Math.min(secrets.size(), 100); i++) {
-      masked = masked.replace(secrets.get(i), HIDDEN);
+      String secret = secrets.get(i);
+      masked = masked.replace(secret, HIDDEN);
+      if (secret.startsWith("$")) {
+        masked = masked.replace(secret.split("[^\\w$]", 2)[0], HIDDEN); // the lexer reads a name
+      }
     }
     return masked;
   }
@@ -78,7 +82,7 @@ public final class Secrets {
     while (at < text.length()) {
       char c = text.charAt(at);
       int end = tokenEnd(text, at);
-      boolean string = opensString(text, at) || text.startsWith("$$", at);
+      boolean string = isString(text.substring(at, end));
       if (string && (hiding || identified || KEY.matcher(word).matches())) {
         secrets.add(text.substring(at, end));
         out.append(HIDDEN);
@@ -102,96 +106,55 @@ public final class Secrets {
       at = end;
     }
     return IN_QUERY_STRING
-        .matcher(IN_URL.matcher(out).replaceAll("$1[HIDDEN]@"))
+        .matcher(IN_URL.matcher(SecretArguments.mask(out.toString())).replaceAll("$1[HIDDEN]@"))
         .replaceAll("$1[HIDDEN]");
   }
 
   /**
-   * A stored definition without the passwords of {@code remote} and {@code remoteSecure} and of the
-   * source of a dictionary, which are the only secrets that one can hold. All else stays, so that
-   * it can be run again.
+   * A definition, or a text that quotes one, without the keys and passwords that a definition can
+   * hold. All else stays.
    */
   public static String maskDefinition(String text) {
-    return text.matches("(?s)\\w+ DICTIONARY .*") ? maskSource(text) : maskRemote(text);
+    return SecretArguments.mask(text);
   }
 
-  /** Hides the value after PASSWORD, which may be a name or a number too. */
-  private static String maskSource(String text) {
-    StringBuilder out = new StringBuilder();
-    boolean hiding = false;
-    for (int at = 0, end; at < text.length(); at = end) {
-      end = tokenEnd(text, at);
-      String token = text.substring(at, end);
-      out.append(hiding && !token.isBlank() ? HIDDEN : token);
-      hiding = token.isBlank() ? hiding : token.equals("PASSWORD");
-    }
-    return out.toString();
+  /** Whether a token is a string: in quotes, which may be escaped, or between tags like $x$. */
+  static boolean isString(String token) {
+    return token.length() > 1
+        && (token.startsWith("'") || token.startsWith("\\'") || HEREDOC.matcher(token).lookingAt());
   }
 
-  private static String maskRemote(String text) {
-    StringBuilder out = new StringBuilder();
-    Deque<Brackets> open = new ArrayDeque<>();
-    String word = "";
-    for (int at = 0, end; at < text.length(); at = end) {
-      char c = text.charAt(at);
-      end = tokenEnd(text, at);
-      String token = text.substring(at, end);
-      Brackets inner = open.peek();
-      out.append(c == '\'' && inner != null && inner.isAtPassword() ? HIDDEN : token);
-      if (inner != null) {
-        inner.pass(token, word);
-      }
-      if (c == '(' || c == '[') {
-        open.push(new Brackets(word.matches("(?i)remote(Secure)?")));
-      } else if (c == ')' || c == ']') {
-        open.poll();
-      }
-      word = token;
-    }
-    return out.toString();
-  }
-
-  /** The arguments between two brackets. A table takes one or two of them before the user. */
-  private static final class Brackets {
-    private final boolean remote;
-    private int argument;
-    private int password = 4;
-
-    Brackets(boolean remote) {
-      this.remote = remote;
-    }
-
-    boolean isAtPassword() {
-      return remote && argument == password;
-    }
-
-    void pass(String token, String before) {
-      if (token.equals(",")) {
-        argument++;
-      } else if (remote
-          && argument == 1
-          && (token.contains(".") && !token.startsWith("`")
-              || token.equals("(") && !FunctionCatalog.ordinary(before))) {
-        password = 3;
-      }
-    }
-  }
-
-  /** The apostrophe of "can't" in a message opens none. */
+  /** The apostrophe of "can't" or "view's" in a message opens none. */
   private static boolean opensString(String text, int at) {
-    return text.charAt(at) == '\'' && !(at > 0 && text.regionMatches(at - 1, "n't ", 0, 4));
+    return text.charAt(at) == '\''
+        && !(at > 0
+            && Character.isLetter(text.charAt(at - 1))
+            && (text.startsWith("t ", at + 1) && text.charAt(at - 1) == 'n'
+                || text.startsWith("s ", at + 1)
+                || text.startsWith(" ", at + 1) && text.charAt(at - 1) == 's'));
   }
 
-  private static boolean opensComment(String text, int at) {
+  static boolean opensComment(String text, int at) {
     return text.startsWith("--", at) || text.startsWith("/*", at) || text.startsWith("# ", at);
   }
 
-  private static int tokenEnd(String text, int at) {
+  static int tokenEnd(String text, int at) {
     char c = text.charAt(at);
-    if (opensComment(text, at) || text.startsWith("$$", at)) {
-      String closing = c == '/' ? "*/" : c == '$' ? "$$" : "\n";
-      int found = text.indexOf(closing, at + 2);
-      return found < 0 ? text.length() : found + closing.length();
+    if (opensComment(text, at)) {
+      return after(text, c == '/' ? "*/" : "\n", at + 2);
+    }
+    if (c == '$') {
+      Matcher tag = HEREDOC.matcher(text).region(at, text.length());
+      if (tag.lookingAt()) {
+        return after(text, tag.group(), tag.end());
+      }
+    }
+    if (text.startsWith("\\'", at)) {
+      int end = at + 2;
+      while (end < text.length() && !text.startsWith("\\'", end)) {
+        end += text.startsWith("\\\\\\", end) ? 4 : text.charAt(end) == '\\' ? 2 : 1;
+      }
+      return Math.min(text.length(), end + 2);
     }
     int end = at + 1;
     if (opensString(text, at) || c == '`' || c == '"') {
@@ -210,5 +173,10 @@ public final class Secrets {
       end++;
     }
     return end;
+  }
+
+  private static int after(String text, String closing, int from) {
+    int found = text.indexOf(closing, from);
+    return found < 0 ? text.length() : found + closing.length();
   }
 }

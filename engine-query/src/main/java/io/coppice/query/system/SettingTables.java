@@ -81,6 +81,8 @@ final class SettingTables {
                   Secrets.mask(
                       "table %s is not available: %s".formatted(table.name(), table.reason()))));
     }
+    BlendedRows.warnings(asked.engine())
+        .forEach(warning -> rows.add(new SystemRow().set("message", warning)));
     for (Table table : asked.engine().tables()) {
       SettingsRegistry.warnings(table.name().text(), table.create().settings())
           .forEach(warning -> rows.add(new SystemRow().set("message", warning)));

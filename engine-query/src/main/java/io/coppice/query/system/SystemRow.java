@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -51,11 +52,13 @@ public final class SystemRow {
 
   /** Sets an array of texts. */
   SystemRow set(String column, Collection<String> texts) {
-    return set(
+    fields.put(
         column,
         texts.stream()
-            .map(text -> "'" + text.replace("\\", "\\\\").replace("'", "\\'") + "'")
+            .map(Secrets::maskDefinition)
+            .map(Identifiers::quoteString)
             .collect(Collectors.joining(",", "[", "]")));
+    return this;
   }
 
   /** Sets an array of numbers. */
@@ -93,6 +96,19 @@ public final class SystemRow {
   SystemRow only(Predicate<String> kept) {
     fields.keySet().removeIf(kept.negate());
     return this;
+  }
+
+  /** Hides the keys and passwords in the definitions and errors that the row quotes. */
+  void hideSecrets(Set<String> textColumns) {
+    for (Map.Entry<String, String> field : fields.entrySet()) {
+      if (field.getValue().indexOf('(') >= 0 && textColumns.contains(field.getKey())) {
+        String text = text(field.getKey());
+        String masked = Secrets.maskDefinition(text);
+        if (!masked.equals(text)) {
+          field.setValue(escaped(masked));
+        }
+      }
+    }
   }
 
   private static String escaped(String text) {

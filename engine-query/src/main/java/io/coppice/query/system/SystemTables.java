@@ -8,6 +8,7 @@ import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.query.status.ServerStatus;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The tables of the database {@code system}. Names, columns and types are those of ClickHouse 26.7;
@@ -108,7 +110,17 @@ public final class SystemTables {
 
     /** The rows of this moment that the asking user may see. */
     public List<SystemRow> rows(Asked asked) throws IOException {
-      return SystemAccess.rows(this, asked);
+      List<SystemRow> rows = SystemAccess.rows(this, asked);
+      if (!name.equals(
+          "functions")) { // its examples hold no secrets, and it masks SQL functions itself
+        Set<String> texts =
+            columns.stream()
+                .filter(column -> column.type().bare() == PlainType.STRING)
+                .map(SystemColumn::name)
+                .collect(Collectors.toSet());
+        rows.forEach(row -> row.hideSecrets(texts));
+      }
+      return rows;
     }
   }
 

@@ -1,8 +1,13 @@
 package io.coppice.server.tcp;
 
 import io.coppice.language.text.Identifiers;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.InsertingUser;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ColumnDefinition;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The text of a TableColumns packet. Fields are separated by tabs and escaped as in TabSeparated.
@@ -16,7 +21,11 @@ import java.util.List;
 final class ColumnDescriptions {
   private ColumnDescriptions() {}
 
-  static String text(List<ColumnDefinition> columns) {
+  /** A client computes these defaults itself, and does not know {@code currentUser()}. */
+  static String text(List<ColumnDefinition> columns, String user) {
+    ExpressionCompiler ofUser =
+        ExpressionCompiler.of(Map.of())
+            .in(InsertingUser.in(Surroundings.system(), Optional.of(user)));
     StringBuilder out = new StringBuilder("columns format version: 1\n");
     out.append(columns.size()).append(" columns:\n");
     for (ColumnDefinition column : columns) {
@@ -25,7 +34,12 @@ final class ColumnDescriptions {
       column
           .expression()
           .ifPresent(
-              value -> out.append("\t" + column.defaultKind() + "\t" + escaped(value.text())));
+              value ->
+                  out.append(
+                      "\t"
+                          + column.defaultKind()
+                          + "\t"
+                          + escaped(InsertingUser.bound(value, ofUser).text())));
       out.append('\n');
     }
     return out.toString();

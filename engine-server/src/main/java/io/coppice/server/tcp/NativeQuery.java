@@ -316,7 +316,7 @@ final class NativeQuery implements AutoCloseable {
       send(
           () -> {
             if (!secondary() && ClientSettings.wantsDefaults(packet, client.revision())) {
-              blocks.writeTableColumns(ColumnDescriptions.text(table));
+              blocks.writeTableColumns(ColumnDescriptions.text(table, client.user().name()));
             }
             blocks.writeHeader(DATA, "", expected);
           });

@@ -115,6 +115,11 @@ public final class Permissions {
     return rights.isEmpty() || rights.get().begins(privilege, path);
   }
 
+  /** The columns of a table on which SELECT is revoked. */
+  public List<String> revokedColumns(List<String> table) {
+    return rights.map(all -> all.revokedIn(Privilege.SELECT, table)).orElse(List.of());
+  }
+
   /** Refuses by ACCESS_DENIED unless a privilege is granted on something and all in it. */
   public void require(Privilege privilege, List<String> path) {
     if (!has(privilege, path)) {

@@ -131,6 +131,15 @@ public final class Rights {
     return at(path).everywhere(privilege);
   }
 
+  /** The names inside something on which a privilege is revoked that it has itself. */
+  List<String> revokedIn(Privilege privilege, List<String> path) {
+    Rights node = at(path);
+    return node.children.keySet().stream()
+        .filter(
+            name -> privilege.isIn(node.granted) && !node.children.get(name).everywhere(privilege))
+        .toList();
+  }
+
   private boolean everywhere(Privilege privilege) {
     if (!privilege.isIn(granted)) {
       return false;

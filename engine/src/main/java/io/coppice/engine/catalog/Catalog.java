@@ -361,10 +361,10 @@ public final class Catalog {
    * @throws EngineException UNKNOWN_DATABASE
    */
   public DatabaseEntry requireDatabase(String name) {
-    return database(name).orElseThrow(() -> unknownDatabase(name, databases.keySet()));
+    return database(name).orElseThrow(() -> unknownDatabase(name, List.of()));
   }
 
-  /** The error of naming a database that is not there. */
+  /** The error of naming a database that is not there. It lists the given ones, if any. */
   public static EngineException unknownDatabase(String name, Collection<String> there) {
     if (name.equals("system")) {
       return new EngineException(
@@ -372,9 +372,9 @@ public final class Catalog {
     }
     return EngineException.of(
         ErrorCode.UNKNOWN_DATABASE,
-        "database %s does not exist; there are %s",
+        "database %s does not exist%s",
         name,
-        String.join(", ", there));
+        there.isEmpty() ? "" : "; there are " + String.join(", ", there));
   }
 
   /** The tables of a database by name, detached ones among them. */

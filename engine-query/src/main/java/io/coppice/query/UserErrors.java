@@ -1,0 +1,42 @@
+package io.coppice.query;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.access.Permissions;
+import io.coppice.query.system.Secrets;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Removes from an error what its user may not see. It works on the text, because errors also come
+ * from shards and from the hosts of ON CLUSTER. Stateless.
+ */
+final class UserErrors {
+  /** The forms in which a message ends with the names that exist. */
+  private static final Pattern NAMES =
+      Pattern.compile("(?s); (there are|it has|the storage configuration has) .*");
+
+  /** The errors that list only what the manual lists, such as formats and table functions. */
+  private static final Set<ErrorCode> PUBLIC_LISTS =
+      Set.of(ErrorCode.UNKNOWN_FORMAT, ErrorCode.UNKNOWN_FUNCTION, ErrorCode.UNKNOWN_SETTING);
+
+  private UserErrors() {}
+
+  /** The error without secrets, and without lists of names unless the user is shown all names. */
+  static EngineException of(EngineException error, Permissions reader) {
+    if (reader.user().isEmpty() || error.getMessage() == null) {
+      return error;
+    }
+    String message = Secrets.maskDefinition(error.getMessage());
+    if (!reader.showsColumns(List.of()) && !PUBLIC_LISTS.contains(error.code())) {
+      message = NAMES.matcher(message).replaceFirst("");
+    }
+    if (message.equals(error.getMessage())) {
+      return error;
+    }
+    EngineException shown = new EngineException(error.code(), message); // a cause has the old text
+    shown.setStackTrace(error.getStackTrace());
+    return shown;
+  }
+}
