@@ -15,6 +15,7 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.GroupRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.time.ZoneOffset;
@@ -77,6 +78,7 @@ final class SummaryPlan {
     List<Expression> elements =
         definition.partitionKey().stream()
             .filter(key -> utc || key.bare() instanceof Identifier)
+            .filter(key -> types.containsKey(PartSummaries.element(key)))
             .toList();
     elements.forEach(key -> told.add(PartSummaries.element(key)));
     Rewriting rewriting = new Rewriting(elements, told);
@@ -101,7 +103,11 @@ final class SummaryPlan {
     Optional<Expression> newWhere = Optional.empty();
     if (where.isPresent()) {
       newWhere = rewriting.of(where.get());
-      if (newWhere.isEmpty() || before.compile(where.get()).columns().isEmpty()) {
+      // Only a scan chooses parts by indexHint.
+      boolean hinted =
+          Expressions.any(
+              where.get(), e -> e instanceof FunctionCall call && call.name().equals("indexHint"));
+      if (hinted || newWhere.isEmpty() || before.compile(where.get()).columns().isEmpty()) {
         return Optional.empty();
       }
     }

@@ -104,6 +104,12 @@ final class Calendar {
                 name.equals("UTC") ? ZoneOffset.UTC.getRules() : ZoneId.of(name).getRules()));
   }
 
+  /** Whether every offset of the zone since 1970 is a multiple of {@code seconds}. */
+  boolean offsetsAreMultiplesOf(int seconds) {
+    return Arrays.stream(offsets, index(0), offsets.length)
+        .allMatch(offset -> offset % seconds == 0);
+  }
+
   /** Seconds to add to UTC at {@code second}. */
   int offset(long second) {
     return offsets[offsets.length == 1 ? 0 : index(second)];

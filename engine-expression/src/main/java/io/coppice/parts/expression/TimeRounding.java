@@ -17,6 +17,9 @@ import java.util.Optional;
 
 /** Rounds dates and times down to the start of a period on the wall clock. Stateless. */
 final class TimeRounding {
+  /** Months and quarters are counted from January 1900. */
+  private static final long MONTHS_TO_1900 = 1900 * 12;
+
   private TimeRounding() {}
 
   static Function start(Unit unit, int count) {
@@ -67,7 +70,8 @@ final class TimeRounding {
           ErrorCode.ARGUMENT_OUT_OF_BOUND, "%s: an interval of %d is too long", call.name(), count);
     }
     long spans = span * count;
-    TimeFunctions.Part first = firstSecond(unit, count, new Divisor(spans), wide);
+    Origin origin = Origin.of(unit, spans, calendar);
+    TimeFunctions.Part first = firstSecond(unit, count, new Divisor(spans), origin, wide);
     Kernel kernel =
         unit == Unit.DAY
             ? TimeFunctions.daily(call, result, calendar, first)
@@ -88,6 +92,7 @@ final class TimeRounding {
               boolean even =
                   unit == Unit.DAY
                       || unit == Unit.HOUR
+                      || origin == Origin.EPOCH
                       || 1800 % spans == 0; // a change of clocks moves no border
               return (even || TimeOrder.sameOffset(low, high, type, calendar))
                   && TimeOrder.inDateTime(low, high, type, calendar)
@@ -95,9 +100,26 @@ final class TimeRounding {
             }));
   }
 
+  /** Where intervals are counted from. Keys must have the values that ClickHouse computes. */
+  private enum Origin {
+    /** 1970-01-01 00:00:00 in UTC. */
+    EPOCH,
+    /** The start of the day, in elapsed seconds. */
+    MIDNIGHT,
+    /** The time that the zone's clocks show. */
+    WALL_CLOCK;
+
+    static Origin of(Unit unit, long seconds, Calendar calendar) {
+      if (unit == Unit.DAY || unit == Unit.HOUR || seconds == 1 || seconds == 60) {
+        return WALL_CLOCK;
+      }
+      return calendar.offsetsAreMultiplesOf(seconds % 60 == 0 ? 60 : 3600) ? EPOCH : MIDNIGHT;
+    }
+  }
+
   /** The start of a period of days or less. */
   private static TimeFunctions.Part firstSecond(
-      Unit unit, long count, Divisor seconds, boolean wide) {
+      Unit unit, long count, Divisor seconds, Origin origin, boolean wide) {
     long clamped = wide ? 0 : -1;
     if (unit == Unit.DAY) {
       Divisor days = new Divisor(count);
@@ -121,7 +143,16 @@ final class TimeRounding {
                 clamped);
           };
     }
-    return c -> t -> from1970(c.second(t) - seconds.floorMod(c.local(t)), t, clamped);
+    return switch (origin) {
+      case EPOCH -> c -> t -> from1970(c.second(t) - seconds.floorMod(c.second(t)), t, clamped);
+      case MIDNIGHT ->
+          c ->
+              t -> {
+                long elapsed = c.second(t) - c.calendar.startOfDay(c.day(t));
+                return from1970(c.second(t) - seconds.floorMod(elapsed), t, clamped);
+              };
+      case WALL_CLOCK -> c -> t -> from1970(c.second(t) - seconds.floorMod(c.local(t)), t, clamped);
+    };
   }
 
   /**
@@ -168,14 +199,22 @@ final class TimeRounding {
       case WEEK ->
           c ->
               t -> clamp(units.floor(Math.floorDiv(c.day(t) - 4, 7L)) * count * 7 + 4, least, most);
-      case MONTH -> c -> t -> clamp(monthStart(units.floor(months(c.ymd(t))) * count), least, most);
+      case MONTH ->
+          c ->
+              t -> {
+                long months = months(c.ymd(t));
+                return clamp(
+                    monthStart(months - units.floorMod(months - MONTHS_TO_1900)), least, most);
+              };
       case QUARTER ->
           c ->
-              t ->
-                  clamp(
-                      monthStart(units.floor(Math.floorDiv(months(c.ymd(t)), 3L)) * count * 3),
-                      least,
-                      most);
+              t -> {
+                long quarters = Math.floorDiv(months(c.ymd(t)), 3L);
+                return clamp(
+                    monthStart(3 * (quarters - units.floorMod(quarters - MONTHS_TO_1900 / 3))),
+                    least,
+                    most);
+              };
       default ->
           c ->
               t ->

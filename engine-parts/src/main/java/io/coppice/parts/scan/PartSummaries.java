@@ -75,7 +75,9 @@ public record PartSummaries(List<FieldVector> vectors, int parts) {
       }
     }
     for (Expression key : table.partitionKey()) {
-      types.put(element(key), compiler(table).typeOf(key));
+      if (!FormerIntervals.hasMovedInterval(key)) {
+        types.put(element(key), compiler(table).typeOf(key));
+      }
     }
     VirtualColumns virtual = new VirtualColumns(table, "");
     virtual
