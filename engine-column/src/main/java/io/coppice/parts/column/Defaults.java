@@ -141,8 +141,8 @@ public final class Defaults {
   }
 
   /**
-   * Puts {@code count} default values at rows [at, at + count) of a vector being filled. As
-   * ClickHouse does for a column that a part lacks, an Enum gets its first value.
+   * Puts {@code count} default values at rows [at, at + count) of a vector being filled. An Enum
+   * gets the number 0, as in a sparse column; {@link #appendMissing} gives its default.
    */
   public void append(FieldVector vector, int at, int count) {
     Vectors.reserve(vector, at + count);
@@ -189,12 +189,12 @@ public final class Defaults {
   }
 
   /**
-   * Puts what ClickHouse reads for a column without data at rows [at, at + count): the default, but
-   * for an Enum its first value by number when 0 is none of them.
+   * Puts the value of a row that has none at rows [at, at + count): as {@link #append}, but an Enum
+   * gets its least element.
    */
   public void appendMissing(FieldVector vector, int at, int count) {
     append(vector, at, count);
-    if (type instanceof EnumType e && e.entries().stream().noneMatch(x -> x.value() == 0)) {
+    if (type instanceof EnumType e) {
       putFirst(e, vector, at, count);
     } else if (!elements.isEmpty()) {
       List<FieldVector> children = ((StructVector) vector).getChildrenFromFields();
@@ -206,14 +206,11 @@ public final class Defaults {
 
   /**
    * Puts what ClickHouse has for a column that an INSERT or a part does not have at all at rows
-   * [at, at + count): as {@link #appendMissing}, but 1900-01-01 for Date32, and the first value for
-   * an Enum also if 0 is one of them.
+   * [at, at + count): as {@link #appendMissing}, but 1900-01-01 for Date32.
    */
   public void appendAbsent(FieldVector vector, int at, int count) {
     appendMissing(vector, at, count);
-    if (type instanceof EnumType e) {
-      putFirst(e, vector, at, count);
-    } else if (type == PlainType.DATE32) {
+    if (type == PlainType.DATE32) {
       for (int row = at; row < at + count; row++) {
         Memory.putInt(Vectors.data(vector) + row * 4L, FIRST_DAY);
       }

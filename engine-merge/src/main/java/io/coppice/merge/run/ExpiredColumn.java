@@ -129,7 +129,7 @@ final class ExpiredColumn implements ExpiryRule {
             (ListVector) rows.getVector(index),
             rows.getRowCount());
       } else {
-        Defaults.of(column.type()).append(values, 0, rows.getRowCount());
+        Defaults.of(column.type()).appendMissing(values, 0, rows.getRowCount());
         Vectors.finish(values, rows.getRowCount());
       }
       done = true;
