@@ -39,6 +39,8 @@ final class CoalescedColumns {
         folded.add(new MergedStates(i, states, allocator));
       } else if (ArrowMapping.field("", column.type()).isNullable()) {
         folded.add(new PickedRows(PickedRows.Choice.LAST_NOT_NULL, List.of(i), false));
+      } else if (column.type().isVariantOrDynamic()) {
+        folded.add(new PickedRows(PickedRows.Choice.LAST_NOT_EMPTY, List.of(i), false));
       } else {
         last.add(i);
       }

@@ -8,6 +8,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /** Columns that have the values of one row of each group. */
@@ -17,7 +18,9 @@ final class PickedRows implements FoldedColumn {
     FIRST,
     LAST,
     /** The last in which the first of the columns is not NULL, if there is one. */
-    LAST_NOT_NULL
+    LAST_NOT_NULL,
+    /** As {@link #LAST_NOT_NULL} for a Variant or Dynamic, whose NULL is a value without bytes. */
+    LAST_NOT_EMPTY
   }
 
   private final Choice choice;
@@ -104,6 +107,11 @@ final class PickedRows implements FoldedColumn {
 
   private void replace(int group, Chunk chunk, int row) {
     if (choice == Choice.LAST_NOT_NULL && chunk.columns().get(columns.get(0)).isNull(row)) {
+      return;
+    }
+    if (choice == Choice.LAST_NOT_EMPTY
+        && ((BaseVariableWidthVector) chunk.columns().get(columns.get(0))).getValueLength(row)
+            == 0) {
       return;
     }
     if (chunks[group] != chunk) {
