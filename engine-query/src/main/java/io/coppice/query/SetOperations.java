@@ -12,6 +12,7 @@ import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Query.Operator;
 import io.coppice.language.statement.Select;
+import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.query.exec.OutputColumn;
@@ -53,12 +54,6 @@ final class SetOperations {
         terms.add(operands.get(i + 1));
       }
     }
-    for (int i = 0; i < between.size(); i++) {
-      if (between.get(i) == Operator.EXCEPT_ALL || between.get(i) == Operator.EXCEPT_DISTINCT) {
-        requireSameWidth(terms.get(i), terms.get(i + 1));
-      }
-    }
-    List<OutputColumn> columns = commonColumns(terms);
     List<PlanNode> inputs = new ArrayList<>(List.of(terms.get(0)));
     for (int i = 0; i < between.size(); i++) {
       Operator operator = between.get(i);
@@ -66,15 +61,19 @@ final class SetOperations {
         inputs.add(terms.get(i + 1));
       }
       if (operator != Operator.UNION_ALL) {
-        PlanNode all = new PlanNode.Union(List.copyOf(inputs), columns);
+        PlanNode all = union(inputs);
         inputs.clear();
         inputs.add(
             operator == Operator.UNION_DISTINCT
-                ? new PlanNode.Distinct(all, columns.size())
+                ? new PlanNode.Distinct(all, all.columns().size())
                 : counted(all, terms.get(i + 1), operator));
       }
     }
-    return inputs.size() == 1 ? inputs.get(0) : new PlanNode.Union(List.copyOf(inputs), columns);
+    return inputs.size() == 1 ? inputs.get(0) : union(inputs);
+  }
+
+  private PlanNode union(List<PlanNode> inputs) {
+    return new PlanNode.Union(List.copyOf(inputs), commonColumns(inputs));
   }
 
   /** An operator with the ALL or DISTINCT that the settings give it where it has none. */
@@ -110,8 +109,39 @@ final class SetOperations {
     }
   }
 
-  private PlanNode counted(PlanNode left, PlanNode right, Operator operator) throws IOException {
-    requireSameWidth(left, right);
+  /**
+   * The rows of the right side that can equal a left row, with the left side's types where numbers
+   * have no common type.
+   */
+  private PlanNode comparable(PlanNode left, PlanNode right) throws IOException {
+    List<OutputColumn> placed = new ArrayList<>();
+    List<String> items = new ArrayList<>();
+    List<String> conditions = new ArrayList<>();
+    for (int i = 0; i < left.columns().size(); i++) {
+      DataType to = left.columns().get(i).type();
+      DataType from = right.columns().get(i).type();
+      String name = "r" + i;
+      placed.add(new OutputColumn(name, from));
+      if (to.equals(from)
+          || !EqualNumbers.areKeptApart(common(to, from))
+          || EqualNumbers.differInShape(to, from)) {
+        items.add(name);
+      } else {
+        EqualNumbers equal = EqualNumbers.of(name, from, to);
+        items.add("CAST(%s, %s)".formatted(equal.value(), Identifiers.quoteString(to.text())));
+        conditions.add(equal.exists());
+      }
+    }
+    return conditions.isEmpty()
+        ? right
+        : select(
+            String.join(", ", items) + " WHERE " + String.join(" AND ", conditions),
+            new PlanNode.Union(List.of(right), placed));
+  }
+
+  private PlanNode counted(PlanNode left, PlanNode written, Operator operator) throws IOException {
+    requireSameWidth(left, written);
+    PlanNode right = comparable(left, written);
     List<OutputColumn> columns = commonColumns(List.of(left, right));
     List<OutputColumn> placed =
         IntStream.range(0, columns.size())
