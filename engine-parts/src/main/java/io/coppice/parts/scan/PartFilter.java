@@ -26,7 +26,7 @@ final class PartFilter {
     this.virtual = virtual.orElse(null);
     this.allocator = allocator;
     if (filter.isPresent() && virtual.isPresent()) {
-      filter.get().selectors().stream()
+      filter.get().partSelectors().stream()
           .filter(s -> !s.columns().isEmpty() && s.repeatable())
           .filter(s -> s.columns().stream().allMatch(this.virtual::ofPart))
           .forEach(selectors::add);

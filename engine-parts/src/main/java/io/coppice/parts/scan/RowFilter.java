@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.expression.Selector;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.LinkedHashSet;
@@ -21,10 +22,19 @@ final class RowFilter {
 
   private final Optional<ConditionCache.Entries> cached;
 
+  private final List<Selector> ofParts;
+
+  /**
+   * @param hinted the condition with the arguments of {@code indexHint} in place of its calls
+   */
   RowFilter(
-      Expression condition, TypedExpression compiled, Optional<ConditionCache.Entries> cached) {
+      Expression condition,
+      TypedExpression compiled,
+      Optional<TypedExpression> hinted,
+      Optional<ConditionCache.Entries> cached) {
     this.condition = condition;
     this.selectors = Selector.withRanges(Selector.of(compiled));
+    this.ofParts = hinted.map(Selector::of).orElse(selectors);
     this.cached = cached.filter(entries -> selectors.stream().allMatch(Selector::repeatable));
   }
 
@@ -35,6 +45,30 @@ final class RowFilter {
   /** The conditions in the order in which they are to be asked. */
   List<Selector> selectors() {
     return selectors;
+  }
+
+  /** The conditions that choose parts. Unlike those for rows, they follow {@code indexHint}. */
+  List<Selector> partSelectors() {
+    return ofParts;
+  }
+
+  /** A condition in which the arguments of each {@code indexHint} below AND and OR must hold. */
+  static Expression withHintsApplied(Expression condition) {
+    if (!(condition.bare() instanceof FunctionCall call) || call.arguments().isEmpty()) {
+      return condition;
+    }
+    boolean hint = call.name().equals("indexHint");
+    if (!hint && !call.name().equals("and") && !call.name().equals("or")) {
+      return condition;
+    }
+    List<Expression> arguments =
+        call.arguments().stream().map(RowFilter::withHintsApplied).toList();
+    if (!hint && arguments.equals(call.arguments())) {
+      return condition;
+    }
+    return arguments.size() == 1
+        ? arguments.get(0)
+        : new FunctionCall(hint ? "and" : call.name(), List.of(), arguments, false);
   }
 
   /** Whether it looks at nothing of a column but the sizes of its strings or arrays. */

@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -173,9 +174,25 @@ final class ScanPlanner {
     return new RowFilter(
         condition,
         compiled,
+        hinted(overColumns, all),
         cache
             .filter(any -> !TypeKeys.changeValues(surroundings.settings()))
             .flatMap(one -> one.of(condition, columns, surroundings.zone())));
+  }
+
+  /** The condition as its {@code indexHint} calls narrow it; empty if they do not. */
+  private Optional<TypedExpression> hinted(Expression condition, Map<String, DataType> columns) {
+    Expression hinted = RowFilter.withHintsApplied(condition);
+    if (hinted.equals(condition)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(ExpressionCompiler.of(columns).in(surroundings).compile(hinted))
+          .filter(TypedExpression::filterable);
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return Optional.empty(); // indexHint takes arguments that are no conditions, too
+    }
   }
 
   /**

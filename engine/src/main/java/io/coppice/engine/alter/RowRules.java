@@ -44,7 +44,9 @@ public final class RowRules {
   public static void check(TableDefinition table, List<Command> commands) {
     for (Command command : commands) {
       if (command instanceof Alter.Update update) {
-        checkAssignments(table, update);
+        checkUpdate(table, update);
+      } else if (command instanceof Alter.Delete delete) {
+        refuseIndexHint(delete.where());
       } else if (command instanceof Alter.MaterializeElement materialize) {
         checkMaterialized(table, materialize);
       }
@@ -59,6 +61,18 @@ public final class RowRules {
    */
   public static void checkUpdate(TableDefinition table, Alter.Update update) {
     checkAssignments(table, update);
+    refuseIndexHint(update.where());
+  }
+
+  /** A mutation reads whole parts, so it would change rows that a SELECT leaves out. */
+  private static void refuseIndexHint(Expression condition) {
+    if (condition instanceof Expression.FunctionCall call && call.name().equals("indexHint")) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s is true for every row, so it cannot choose the rows of a DELETE or UPDATE; write its condition without indexHint",
+          call.text());
+    }
+    condition.children().forEach(RowRules::refuseIndexHint);
   }
 
   private static void checkAssignments(TableDefinition table, Alter.Update update) {
