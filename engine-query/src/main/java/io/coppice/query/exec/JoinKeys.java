@@ -11,6 +11,7 @@ import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.FloatingPointVector;
 import org.apache.arrow.vector.NullVector;
 import org.apache.arrow.vector.complex.ListVector;
 
@@ -30,6 +31,9 @@ final class JoinKeys {
   /** The validity bits of the columns that have a NULL which matches nothing. */
   private final long[] required;
 
+  /** The float columns whose NaN matches nothing. */
+  private final List<FloatingPointVector> ordered;
+
   private final boolean exact;
   private final boolean nothing;
 
@@ -38,7 +42,7 @@ final class JoinKeys {
 
   /**
    * @param nullSafe for each key, whether NULL equals NULL
-   * @param others further columns whose NULL keeps a row from matching
+   * @param others further columns whose NULL or NaN keeps a row from matching
    */
   JoinKeys(List<FieldVector> vectors, List<Boolean> nullSafe, List<FieldVector> others) {
     this.vectors = vectors;
@@ -56,6 +60,11 @@ final class JoinKeys {
       bytes +=
           fixed[key] != null && Integer.bitCount(fixed[key].width()) == 1 ? fixed[key].width() : 9;
     }
+    this.ordered =
+        others.stream()
+            .filter(FloatingPointVector.class::isInstance)
+            .map(FloatingPointVector.class::cast)
+            .toList();
     this.exact = bytes <= Long.BYTES;
     this.nothing = strict.stream().anyMatch(NullVector.class::isInstance);
     this.required =
@@ -72,13 +81,18 @@ final class JoinKeys {
 
   /** Whether some row may be {@link #absent}. */
   boolean anyAbsent() {
-    return nothing || required.length > 0;
+    return nothing || required.length > 0 || !ordered.isEmpty();
   }
 
-  /** Whether a row matches nothing, because of a NULL. */
+  /** Whether a row matches nothing, because of a NULL, or a NaN in the inequality of ASOF. */
   boolean absent(int row) {
     for (long bits : required) {
       if ((Memory.getByte(bits + (row >>> 3)) >>> (row & 7) & 1) == 0) {
+        return true;
+      }
+    }
+    for (int i = 0; i < ordered.size(); i++) {
+      if (Double.isNaN(ordered.get(i).getValueAsDouble(row))) {
         return true;
       }
     }

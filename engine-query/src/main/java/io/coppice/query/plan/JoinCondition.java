@@ -88,7 +88,20 @@ public record JoinCondition(
             ErrorCode.NOT_IMPLEMENTED, "ASOF JOIN without an equality is not supported");
       }
     }
-    return new JoinCondition(keys, closest.stream().findFirst(), Expressions.chain("and", rest));
+    return new JoinCondition(
+        keys,
+        closest.stream().findFirst().map(one -> widened(one, compiler)),
+        Expressions.chain("and", rest));
+  }
+
+  /** Compares a BFloat16 as a Float32, in which the join recognizes a NaN. */
+  private static Comparison widened(Comparison sides, ExpressionCompiler compiler) {
+    return compiler.typeOf(sides.left()).bare() == PlainType.BFLOAT16
+        ? new Comparison(
+            sides.function(),
+            FunctionCall.of("toFloat32", sides.left()),
+            FunctionCall.of("toFloat32", sides.right()))
+        : sides;
   }
 
   /** An equality of tuples with NULL as those of their elements, so that NULL matches nothing. */
