@@ -254,6 +254,52 @@ class OrdinaryFilesTest {
         .isEqualTo("a\n\\N\nb\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"\n", "\r\n"})
+  void aSpreadsheetsTsvMayHaveQuotesAndLinesOfTabs(String end) throws IOException {
+    String quoted = "\"1\"\t\"Zoë\"\t\"1990-01-02\"\n\"2\"\t\"a\\b\t\"\"c\"\"\"\t\"2001-02-03\"\n";
+    String header = "\"id\"\t\"name\"\t\"born\"\n";
+    String rows = "1\tZoë\t1990-01-02\n2\ta\\\\b\\t\"c\"\t2001-02-03\n";
+    String onlyTexts = header + quoted.replaceAll("\"([0-9-]+)\"", "$1");
+    String gaps = "id\tname\tborn\n\t\t\n" + rows.replace("02\n", "02\n\t\t\n\t\n") + "\t\t\n\t\t";
+    for (String saved : List.of(header + quoted, onlyTexts, header + quoted + "\t\t\n", gaps)) {
+      String path = file("a.tsv", saved.replace("\n", end));
+      notes.clear();
+      assertThat(inserted(path, "")).as(saved).isEqualTo(rows);
+      assertThat(notes).as(saved).isNotEmpty();
+      assertThat(inserted(path, "FORMAT TSVWithNames")).as(saved).isEqualTo(rows);
+      assertThat(inferred(path, "")).as(saved).isEqualTo(rows);
+      assertThat(sql("SELECT sum(id) FROM file('" + path + "')")).isEqualTo("3\n");
+    }
+    assertThat(inserted(file("a.tsv", quoted.replace("\n", end)), "")).isEqualTo(rows);
+  }
+
+  @Test
+  void aLineOfTabsIsSkippedAmongManyPlainLines() throws IOException {
+    String some = "1\ta\t2000-01-01\n".repeat(1000);
+    inserted(file("a.tsv", (some + "\t\t\n").repeat(3) + some), "");
+    assertThat(sql("SELECT count(), sum(id) FROM t")).isEqualTo("4000\t4000\n");
+    assertThat(notes).singleElement().asString().endsWith("tabs alone were skipped: 3");
+  }
+
+  @Test
+  void quotesAndEmptyFieldsOfAWellFormedTsvAreValues() throws IOException {
+    String rows = "1\t\"Zoë\"\t1990-01-02\n";
+    assertThat(inserted(file("a.tsv", rows), "")).isEqualTo(rows);
+    String texts = "\"x\"\t\"1\"\n\t\n\"y\"\t\"2\"\n";
+    assertThat(sql("SELECT * FROM file('" + file("a.tsv", texts) + "', TSV, 'a String, b String')"))
+        .isEqualTo(texts);
+    assertThat(inferred(file("a.tsv", texts), "")).isEqualTo(texts);
+    String named = file("a.tsv", "\"a\"\t\"b\"\n" + texts);
+    assertThat(sql("SELECT * FROM file('" + named + "', TSVRawWithNames)")).isEqualTo(texts);
+    assertThat(
+            sql(
+                "SELECT * FROM file('"
+                    + named
+                    + "', TSVWithNames, '`\"a\"` String, `\"b\"` String')"))
+        .isEqualTo(texts);
+  }
+
   @Test
   void whatMayBeMeantOtherwiseIsNoted() throws IOException {
     assertThat(inferred(file("a.csv", "1,2\n,\n"), "")).isEqualTo("1\t2\n\\N\t\\N\n");

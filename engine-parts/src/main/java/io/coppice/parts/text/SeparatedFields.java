@@ -20,6 +20,7 @@ final class SeparatedFields {
   private final RecordInput input;
   private final String name;
   private final boolean tabs;
+  private final boolean quotedTabs;
   private final boolean escapes;
   private final int separator;
   private final int newline;
@@ -49,14 +50,28 @@ final class SeparatedFields {
    * The bytes between fields and lines.
    *
    * @param crlf whether carriage returns before a line feed belong to the line end
+   * @param quotedTabs whether fields of TSV may have quotes and have no escapes, as a spreadsheet's
    */
-  record Delimiters(char separator, char newline, boolean crlf) {}
+  record Delimiters(char separator, char newline, boolean crlf, boolean quotedTabs) {
+    Delimiters(char separator, char newline, boolean crlf) {
+      this(separator, newline, crlf, false);
+    }
+
+    Delimiters withSeparator(char other) {
+      return new Delimiters(other, newline, crlf, quotedTabs);
+    }
+
+    Delimiters withQuotedTabs() {
+      return new Delimiters(separator, newline, true, true);
+    }
+  }
 
   SeparatedFields(RecordInput input, String name, DataFormat format, Delimiters delimiters) {
     this.input = input;
     this.name = name;
     this.tabs = format.tabs();
-    this.escapes = format.family() == DataFormat.Family.TABS;
+    this.quotedTabs = delimiters.quotedTabs();
+    this.escapes = format.family() == DataFormat.Family.TABS && !quotedTabs;
     this.separator = delimiters.separator();
     this.newline = delimiters.newline();
     this.crlf = delimiters.crlf();
@@ -65,11 +80,18 @@ final class SeparatedFields {
 
   /** Finds the field that starts at {@link #next}. */
   void field() throws IOException {
-    if (tabs) {
+    if (quotedTabs && input.at(next) == '"') {
+      quotedField(next);
+    } else if (tabs) {
       tabField(next);
     } else {
       commaField(next);
     }
+  }
+
+  /** Whether a backslash begins an escape. */
+  boolean escapes() {
+    return escapes;
   }
 
   private void tabField(int place) throws IOException {
@@ -199,6 +221,16 @@ final class SeparatedFields {
       b = input.at(++i);
     }
     return b == newline ? i + 1 : b < 0 && i > place ? i : -1;
+  }
+
+  /** The length of the next line if it has nothing but tabs, and at least one; else -1. */
+  int lineOfTabs() throws IOException {
+    int i = 0;
+    while (input.at(i) == '\t') {
+      i++;
+    }
+    int end = i == 0 ? -1 : input.at(i) == '\r' && crlf ? i + 1 : i;
+    return end < 0 ? -1 : input.at(end) == newline ? end + 1 : input.available(end) ? -1 : end;
   }
 
   /** Whether the line that was just read has nothing but separators. */

@@ -39,8 +39,9 @@ final class SeparatedLayout {
    *
    * @param names of its columns, folded
    * @param fields of a line without a header
+   * @param typed whether one of those is a number, a date or a time
    */
-  record Wanted(Set<String> names, int fields) {
+  record Wanted(Set<String> names, int fields, boolean typed) {
     long matches(List<Text> line) {
       return line.stream().filter(field -> names.contains(InputNames.folded(field.text()))).count();
     }
@@ -109,9 +110,7 @@ final class SeparatedLayout {
     /** Whether quotes say nothing of a value, because all fields of the first lines have them. */
     boolean allQuoted() {
       return sample.stream().anyMatch(line -> !line.isEmpty())
-          && sample.stream()
-              .flatMap(List::stream)
-              .allMatch(field -> field.quoted() || field.raw().isEmpty());
+          && sample.stream().allMatch(SeparatedLayout::allQuoted);
     }
 
     /** The texts of one field of the first lines, but for empty ones. */
@@ -167,9 +166,16 @@ final class SeparatedLayout {
     if (sample.separator() != candidates.charAt(0)) {
       notes.accept("the separator is " + SeparatedFields.shown(sample.separator()));
     }
+    if (format.family() == DataFormat.Family.TABS && sample.anyHas('"')) {
+      Sample unquoted = sample(head, '\t', ends.withQuotedTabs());
+      if (hasSpreadsheetQuotes(sample, unquoted)) {
+        notes.accept("fields are in quotes, which are dropped; TSVRaw keeps them");
+        ends = ends.withQuotedTabs();
+        sample = unquoted;
+      }
+    }
     SeparatedFields fields =
-        new SeparatedFields(
-            input, name, format, new Delimiters(sample.separator(), ends.newline(), ends.crlf()));
+        new SeparatedFields(input, name, format, ends.withSeparator(sample.separator()));
     int title = settings.stated(skip) ? 0 : title(sample);
     for (int i = 0; i < title; i++) {
       fields.line();
@@ -184,6 +190,36 @@ final class SeparatedLayout {
         skipped + title,
         sample.separator(),
         sample.lines().subList(title, sample.lines().size()));
+  }
+
+  /**
+   * Whether the quotes in a TSV enclose its fields. Elsewhere quotes are text in TSV, so the header
+   * must have them around each name, or the table could not take the fields with them.
+   */
+  private boolean hasSpreadsheetQuotes(Sample plain, Sample unquoted) {
+    List<List<Text>> lines =
+        unquoted.lines().stream().skip(title(unquoted)).filter(line -> filled(line) > 0).toList();
+    if (lines.isEmpty() || !allQuoted(lines.get(0))) {
+      return false;
+    }
+    List<Text> first = lines.get(0);
+    boolean mayBeHeader =
+        format.names() || first.size() > 1 && settings.is(FormatSetting.TSV_DETECT_HEADER);
+    if (wanted.isEmpty()) {
+      return format.names() || mayBeHeader && namesAbove(first, lines.subList(1, lines.size()));
+    }
+    if (plain.lines().stream()
+        .limit(title(unquoted) + 1L)
+        .anyMatch(line -> wanted.get().matches(line) > 0)) {
+      return false; // the names of the columns have quotes themselves
+    }
+    long matches = wanted.get().matches(first);
+    return mayBeHeader && (format.names() ? matches > 0 : matches == filled(first))
+        || wanted.get().typed() && lines.stream().allMatch(SeparatedLayout::allQuoted);
+  }
+
+  private static boolean allQuoted(List<Text> line) {
+    return line.stream().allMatch(field -> field.quoted() || field.raw().isEmpty());
   }
 
   private Delimiters lineEnds(byte[] head) {
@@ -216,9 +252,7 @@ final class SeparatedLayout {
 
   private Sample sample(byte[] head, char separator, Delimiters ends) throws IOException {
     RecordInput input = new RecordInput(new ByteArrayInputStream(head), HEAD_BYTES);
-    SeparatedFields fields =
-        new SeparatedFields(
-            input, "", format, new Delimiters(separator, ends.newline(), ends.crlf()));
+    SeparatedFields fields = new SeparatedFields(input, "", format, ends.withSeparator(separator));
     List<List<Text>> lines = new ArrayList<>();
     while (lines.size() < MOST_LINES && input.available(0)) {
       try {

@@ -69,7 +69,6 @@ final class SeparatedReader implements BatchReader {
   private final TextCursor cursor = new TextCursor();
   private final Parsing parsing;
   private final DataFormat format;
-  private final boolean raw;
   private final boolean variable;
   private final boolean skipsTrailingLines;
   private final BadRows badRows;
@@ -93,6 +92,10 @@ final class SeparatedReader implements BatchReader {
   /** Lines of separators alone. Spreadsheets write them for empty rows, databases for NULLs. */
   private long emptyRows;
 
+  /** Whether a line of tabs alone is a spreadsheet's empty row, because it can be no row of TSV. */
+  private boolean skipsLinesOfTabs;
+
+  private long skippedLinesOfTabs;
   private InferenceGuard[] guards;
   private List<ColumnDefinition> columns = List.of();
   private Slot[] slots = new Slot[0];
@@ -108,7 +111,6 @@ final class SeparatedReader implements BatchReader {
     this.format = format;
     this.parsing = new Parsing(options.zone(), options.settings(), allocator);
     this.tabs = format.tabs();
-    this.raw = format.family() == DataFormat.Family.RAW;
     FormatSettings settings = options.settings();
     this.variable =
         settings.is(tabs ? FormatSetting.TSV_VARIABLE_COLUMNS : FormatSetting.CSV_VARIABLE_COLUMNS);
@@ -164,9 +166,20 @@ final class SeparatedReader implements BatchReader {
     if (numbers == LocalNumbers.DETECTED_COMMA) {
       settings.note(name, "numbers have decimal commas");
     }
+    skipsLinesOfTabs = tabs && !emptyAsDefault && !Arrays.stream(slots).allMatch(this::takesEmpty);
     allQuoted =
         opened.allQuoted()
             && !(settings.inferred() && settings.stated(FormatSetting.CSV_INFER_QUOTED_NUMBERS));
+  }
+
+  /** Whether an empty field of TSV can be a value of the column. */
+  private boolean takesEmpty(Slot slot) {
+    return slot.column() < 0
+        || nullText.length == 0
+        || slot.bare().isStringOrFixedString()
+        || slot.bare().isVariantOrDynamic()
+        || slot.bare() instanceof DataType.EnumType names
+            && names.entries().stream().anyMatch(entry -> entry.name().isEmpty());
   }
 
   /** Reads what stands above the rows, and binds the fields. */
@@ -185,7 +198,11 @@ final class SeparatedReader implements BatchReader {
     known.addAll(spread);
     SeparatedLayout.Wanted wanted =
         new SeparatedLayout.Wanted(
-            known.stream().map(InputNames::folded).collect(Collectors.toSet()), spread.size());
+            known.stream().map(InputNames::folded).collect(Collectors.toSet()),
+            spread.size(),
+            InputColumn.ordinary(table, options).stream()
+                .map(column -> column.type().bare())
+                .anyMatch(type -> type.isNumber() || type.isDateOrInstant()));
     SeparatedLayout.Opened opened =
         SeparatedLayout.open(input, name, format, options.settings(), Optional.of(wanted));
     fields = opened.fields();
@@ -465,6 +482,10 @@ final class SeparatedReader implements BatchReader {
           .note(name, "lines with separators alone were read as rows without values: " + emptyRows);
       emptyRows = 0;
     }
+    if (skippedLinesOfTabs > 0) {
+      options.settings().note(name, "lines with tabs alone were skipped: " + skippedLinesOfTabs);
+      skippedLinesOfTabs = 0;
+    }
     return Optional.empty();
   }
 
@@ -476,6 +497,11 @@ final class SeparatedReader implements BatchReader {
     }
     if (slots.length > 1) {
       skipBlankLines();
+      while (skipsLinesOfTabs && fields.lineOfTabs() >= 0) {
+        input.consume(fields.lineOfTabs());
+        skippedLinesOfTabs++;
+        skipBlankLines();
+      }
     } else if (skipsTrailingLines) {
       int size = 0;
       for (int end = fields.behindBlankLine(0); end >= 0; end = fields.behindBlankLine(end)) {
@@ -552,8 +578,7 @@ final class SeparatedReader implements BatchReader {
    * escapes; counts them for the segment.
    */
   private int plainLines(int most) {
-    if (!tabs
-        || raw
+    if (!fields.escapes()
         || !plainEnds
         || numbers != LocalNumbers.PLAIN
         || emptyAsDefault
@@ -579,8 +604,12 @@ final class SeparatedReader implements BatchReader {
         }
         ends[count] = end;
         if (count == lineEnd) {
+          boolean onlyTabs = slots.length > 1 && end - ends[count - slots.length] == slots.length;
+          if (onlyTabs && skipsLinesOfTabs) {
+            return lines;
+          }
           lines++;
-          emptyRows += slots.length > 1 && end - ends[count - slots.length] == slots.length ? 1 : 0;
+          emptyRows += onlyTabs ? 1 : 0;
           lineEnd += slots.length;
           if (segments.row(input.consumed() + end + 1 - start)
               || lines == most
@@ -763,7 +792,7 @@ final class SeparatedReader implements BatchReader {
       size = bytes.length;
     }
     cursor.on(bytes, from, from + size);
-    if (tabs && !raw) {
+    if (fields.escapes()) {
       slot.parser().escaped(cursor, vector, row);
     } else {
       cursor.field =

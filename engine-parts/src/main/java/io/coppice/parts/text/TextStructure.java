@@ -153,6 +153,13 @@ final class TextStructure {
     List<List<Text>> rows = new ArrayList<>();
     while (input.available(0)) {
       try {
+        if (format.tabs()
+            && !rows.isEmpty()
+            && rows.get(0).size() > 1
+            && fields.lineOfTabs() >= 0) {
+          input.consume(fields.lineOfTabs()); // it says nothing about the types
+          continue;
+        }
         boolean blank = fields.behindBlankLine(0) >= 0;
         List<Text> line = fields.line();
         int width = rows.isEmpty() ? line.size() : rows.get(0).size();
