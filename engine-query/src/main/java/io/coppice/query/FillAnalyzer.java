@@ -55,11 +55,21 @@ final class FillAnalyzer {
    * What is filled.
    *
    * @param order the elements of ORDER BY, with resolved bounds
-   * @param columns the place of each element's column
+   * @param sorted the place of each element's column
    * @param resolving gives the resolver of names over some columns
    */
   FillRows.Spec of(
-      List<Select.OrderElement> order, List<Integer> columns, Function<Relation, Names> resolving) {
+      List<Select.OrderElement> order, List<Integer> sorted, Function<Relation, Names> resolving) {
+    Set<String> computed =
+        order.stream()
+            .flatMap(element -> element.fill().flatMap(Select.Fill::interpolate).stream())
+            .flatMap(List::stream)
+            .map(Expression.Aliased::alias)
+            .collect(Collectors.toSet());
+    List<Integer> columns =
+        IntStream.range(0, order.size())
+            .mapToObj(i -> keyColumn(order.get(i), sorted.get(i), computed))
+            .toList();
     List<FillAxis> axes = new ArrayList<>();
     List<SortKey> prefix = new ArrayList<>();
     Map<Integer, Integer> same = new HashMap<>();
@@ -76,9 +86,7 @@ final class FillAnalyzer {
       } else {
         continue;
       }
-      IntStream.range(0, outputs.size())
-          .filter(other -> outputs.get(other).expression().equals(outputs.get(column).expression()))
-          .forEach(other -> same.put(other, column));
+      copiesOf(column, computed).forEach(other -> same.put(other, column));
     }
     if (axes.size() > 1 && axes.stream().anyMatch(axis -> axis.staleness() != null)) {
       throw new EngineException(
@@ -91,6 +99,27 @@ final class FillAnalyzer {
     boolean nullsFirst =
         order.get(columns.indexOf(axes.get(0).column())).nullsFirst().orElse(false);
     return new FillRows.Spec(axes, nullsFirst, prefix, same, interpolated);
+  }
+
+  /** The columns with the expression of {@code column}, but for those that INTERPOLATE names. */
+  private IntStream copiesOf(int column, Set<String> interpolated) {
+    return IntStream.range(0, outputs.size())
+        .filter(other -> outputs.get(other).expression().equals(outputs.get(column).expression()))
+        .filter(other -> !interpolated.contains(outputs.get(other).column().name()));
+  }
+
+  /** The column of an element of ORDER BY. INTERPOLATE may name another with its expression. */
+  private int keyColumn(Select.OrderElement element, int sorted, Set<String> interpolated) {
+    String name = outputs.get(sorted).column().name();
+    Expression written = element.expression().bare();
+    if (written instanceof Identifier key && interpolated.contains(key.name())) {
+      throw invalid(key.name() + " is in ORDER BY and in INTERPOLATE");
+    }
+    return !interpolated.contains(name)
+        ? sorted
+        : copiesOf(sorted, interpolated)
+            .findFirst()
+            .orElseThrow(() -> invalid(name + " is in ORDER BY and in INTERPOLATE"));
   }
 
   private static EngineException invalid(String why) {
@@ -221,8 +250,8 @@ final class FillAnalyzer {
         throw EngineException.of(
             ErrorCode.UNKNOWN_IDENTIFIER, "INTERPOLATE: SELECT has no column %s", one.alias());
       }
-      if (keys.contains(outputs.get(column).expression()) || values.containsKey(column)) {
-        throw invalid(one.alias() + " is in ORDER BY, or twice in INTERPOLATE");
+      if (values.containsKey(column)) {
+        throw invalid(one.alias() + " is twice in INTERPOLATE");
       }
       values.put(column, Expressions.renamed(names.resolve(one.inner()), places));
     }

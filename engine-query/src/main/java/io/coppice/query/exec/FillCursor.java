@@ -138,6 +138,9 @@ final class FillCursor {
         || !inside(column, at[column])) {
       return false;
     }
+    if (goal[0] == null && !withinBounds()) {
+      return false; // behind the last row, a key at its TO begins no run of the later columns
+    }
     for (int later = at.length - 1; later > column; later--) {
       Number next =
           at[later] == null || bounds[later] == null ? null : axes.get(later).next(at[later]);
