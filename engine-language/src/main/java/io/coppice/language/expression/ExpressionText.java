@@ -207,9 +207,7 @@ final class ExpressionText {
       case "negate" -> {
         out.append('-');
         // Two minus signs would begin a comment, and -1 be a literal.
-        boolean number =
-            arguments.get(0) instanceof IntegerLiteral || arguments.get(0) instanceof FloatLiteral;
-        operand(arguments.get(0), number);
+        operand(arguments.get(0), isNumber(arguments.get(0)));
       }
       case "not" -> {
         out.append("NOT ");
@@ -229,7 +227,7 @@ final class ExpressionText {
       }
       case "tupleElement" -> {
         boolean call0 = arguments.get(0) instanceof FunctionCall of && !bracketed(of);
-        operand(arguments.get(0), call0);
+        operand(arguments.get(0), call0 || isNumber(arguments.get(0))); // 1.2 is a number
         out.append('.').append(arguments.get(1).text());
       }
       default -> infix(call);
@@ -259,7 +257,9 @@ final class ExpressionText {
         always
             || expression instanceof Lambda
             || expression instanceof Aliased
-            || (expression instanceof FunctionCall call && call.operator() && !bracketed(call));
+            || (expression instanceof FunctionCall call
+                && readAsOperator(call)
+                && !bracketed(call));
     if (brackets) {
       out.append('(');
     }
@@ -267,6 +267,15 @@ final class ExpressionText {
     if (brackets) {
       out.append(')');
     }
+  }
+
+  /** The parser takes {@code not(a) = b} for {@code NOT ((a) = b)}. */
+  private static boolean readAsOperator(FunctionCall call) {
+    return call.operator() || call.name().equalsIgnoreCase("not");
+  }
+
+  private static boolean isNumber(Expression expression) {
+    return expression instanceof IntegerLiteral || expression instanceof FloatLiteral;
   }
 
   private static boolean bracketed(FunctionCall call) {

@@ -73,6 +73,9 @@ final class TreeBuilder {
           "minute", "toMinute",
           "second", "toSecond");
 
+  /** How many nodes an expression may have beyond those of its text. */
+  private static final int MAX_REPEATED_NODES = 10_000_000;
+
   private final String text;
 
   /** Whether every character is one code point, so that token positions are indexes of the text. */
@@ -119,8 +122,15 @@ final class TreeBuilder {
     record Level(Expression expression, int depth) {}
     Deque<Level> open = new ArrayDeque<>();
     open.push(new Level(expression, 1));
+    long nodesLeft = MAX_REPEATED_NODES + 8L * tree.getSourceInterval().length() + length(tree);
     while (!open.isEmpty()) {
       Level level = open.pop();
+      if (--nodesLeft < 0) {
+        throw EngineException.of(
+            ErrorCode.TOO_BIG_AST,
+            "%s: the expression is too big, because each nested BETWEEN repeats its operand",
+            SyntaxErrors.position(tree.getStart()));
+      }
       if (level.depth() > Expression.MAX_DEPTH) {
         throw EngineException.of(
             ErrorCode.TOO_DEEP_RECURSION,
