@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.merge.mutate.MutationChain;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.merge.mutate.MutationTask;
@@ -17,7 +18,7 @@ final class MutationRun implements BackgroundTask {
   private final PartName result;
   private final List<Long> numbers;
   private final PartSnapshot held;
-  private final MutationTask task;
+  private final MutationChain task;
   private final TableDisks.Reservation space;
   private final RowIds rowIds;
   private final long sourceBytes;
@@ -33,7 +34,7 @@ final class MutationRun implements BackgroundTask {
       PartName result,
       List<Long> numbers,
       PartSnapshot held,
-      MutationTask task,
+      MutationChain task,
       TableDisks.Reservation space,
       RowIds rowIds,
       long sourceBytes) {
@@ -60,7 +61,7 @@ final class MutationRun implements BackgroundTask {
     return numbers;
   }
 
-  MutationTask task() {
+  MutationChain task() {
     return task;
   }
 

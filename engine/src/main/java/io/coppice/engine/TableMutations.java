@@ -1,5 +1,7 @@
 package io.coppice.engine;
 
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.merge.mutate.MutationChain;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -101,33 +103,41 @@ final class TableMutations {
   /**
    * A part and the mutations that it can go through.
    *
-   * @param patches that are older than its first mutation: then these are written into it, and its
-   *     mutations have to wait
+   * @param patches that are written into it. If the part has no ALTER to follow, they are older than
+   *     its first mutation, and its mutations have to wait
    */
   private record Due(PartName part, List<Mutation> mutations, List<Part> patches) {
     static Due of(PartName part, List<Mutation> todo, List<Part> active) {
       List<Part> patches = Patches.of(part, active, Long.MAX_VALUE);
+      long through = Math.max(todo.get(0).number(), lastAlter(todo));
       List<Part> first =
-          patches.stream()
-              .filter(patch -> patch.name().dataVersion() < todo.get(0).number())
-              .toList();
-      if (patches.isEmpty() || !first.isEmpty()) {
-        return new Due(part, todo, first);
-      }
-      long next = patches.get(0).name().dataVersion();
+          patches.stream().filter(patch -> patch.name().dataVersion() < through).toList();
+      long next =
+          first.size() < patches.size()
+              ? patches.get(first.size()).name().dataVersion()
+              : Long.MAX_VALUE;
       return new Due(part, todo.stream().takeWhile(m -> m.number() < next).toList(), first);
     }
 
+    /** The number of the last mutation that changes the definition; 0 if none does. */
+    private static long lastAlter(List<Mutation> mutations) {
+      return mutations.stream()
+          .filter(mutation -> !mutation.ofDefinition().isEmpty())
+          .mapToLong(Mutation::number)
+          .max()
+          .orElse(0);
+    }
+
     List<Mutation> carriedOut() {
-      return patches.isEmpty() ? mutations : List.of();
+      return patches.isEmpty() || lastAlter(mutations) > 0 ? mutations : List.of();
     }
 
     PartName result() {
       return Mutations.through(
           part,
-          patches.isEmpty()
-              ? mutations.get(mutations.size() - 1).number()
-              : patches.get(patches.size() - 1).name().dataVersion());
+          carriedOut().isEmpty()
+              ? patches.get(patches.size() - 1).name().dataVersion()
+              : mutations.get(mutations.size() - 1).number());
     }
 
     List<PartName> used() {
@@ -212,14 +222,7 @@ final class TableMutations {
   private MutationRun run(
       Due due, List<Long> numbers, PartSnapshot held, TableState.Present present) {
     PartName result = due.result();
-    List<Command> commands = new ArrayList<>();
-    for (Mutation mutation : due.carriedOut()) {
-      for (Command command : mutation.commands().orElseThrow()) {
-        if (table.concerns(command, due.part(), present.definition())) {
-          commands.add(command);
-        }
-      }
-    }
+    TableDefinition definition = present.definition();
     Part part =
         held.parts().stream().filter(p -> p.name().equals(due.part())).findFirst().orElseThrow();
     LoadedPart loaded = part.loaded().orElseThrow();
@@ -232,16 +235,23 @@ final class TableMutations {
           result,
           numbers,
           held,
-          MutationTask.of(
-              new MutationTask.Source(
-                  due.patches().isEmpty() ? loaded : present.seen(part, due.patches()),
-                  due.part().text()),
-              result.text(),
-              commands,
-              present.definition(),
-              MutationOptions.of(rowIds.applyTo(present.entry().create().settings())),
+          new MutationChain(
+              new MutationTask.Source(loaded, due.part().text()),
+              steps(due, present),
+              (source, step, name) ->
+                  MutationTask.of(
+                      new MutationTask.Source(
+                          Patches.patched(source.part(), step.patches(), definition),
+                          source.directory()),
+                      name,
+                      step.commands(),
+                      definition,
+                      MutationOptions.of(rowIds.applyTo(present.entry().create().settings())),
+                      space.directory(),
+                      new Surroundings(time, chance, ZoneOffset.UTC).among(table.objects()),
+                      table.backgroundAllocator()),
+              definition,
               space.directory(),
-              new Surroundings(time, chance, ZoneOffset.UTC).among(table.objects()),
               table.backgroundAllocator()),
           space,
           rowIds,
@@ -250,6 +260,45 @@ final class TableMutations {
       space.close();
       throw e;
     }
+  }
+
+  /** One step, unless patches lie before an ALTER: see {@link MutationChain}. */
+  private List<MutationChain.Step> steps(Due due, TableState.Present present) {
+    List<Command> all = commands(due.carriedOut(), due.part(), present);
+    if (due.patches().isEmpty() || due.carriedOut().isEmpty()) {
+      List<LoadedPart> patches = due.patches().stream().map(present::seen).toList();
+      return List.of(new MutationChain.Step(due.result().text(), patches, all));
+    }
+    List<MutationChain.Step> steps = new ArrayList<>();
+    steps.add(new MutationChain.Step(due.part().text(), List.of(), MutationChain.ofColumns(all)));
+    long reached = due.part().dataVersion();
+    for (Mutation mutation : due.mutations()) {
+      List<Part> before =
+          Patches.of(Mutations.through(due.part(), reached), due.patches(), mutation.number());
+      if (!before.isEmpty()) {
+        steps.add(
+            new MutationChain.Step(
+                Mutations.through(due.part(), before.get(before.size() - 1).name().dataVersion())
+                    .text(),
+                before.stream().map(present::seen).toList(),
+                List.of()));
+      }
+      reached = mutation.number();
+      steps.add(
+          new MutationChain.Step(
+              Mutations.through(due.part(), reached).text(),
+              List.of(),
+              MutationChain.ofRows(
+                  commands(List.of(mutation), due.part(), present), present.definition())));
+    }
+    return steps;
+  }
+
+  private List<Command> commands(List<Mutation> of, PartName part, TableState.Present present) {
+    return of.stream()
+        .flatMap(mutation -> mutation.commands().orElseThrow().stream())
+        .filter(command -> table.concerns(command, part, present.definition()))
+        .toList();
   }
 
   /** The partition that a command is for; empty for all. */
@@ -467,6 +516,13 @@ final class TableMutations {
       if (!mutation.ofDefinition().isEmpty()) {
         finish(mutation);
       }
+    }
+  }
+
+  /** Carries out all mutations. */
+  void finishAll() throws IOException {
+    for (Mutation mutation : unfinished()) {
+      finish(mutation);
     }
   }
 

@@ -146,7 +146,8 @@ final class TableState {
       return Patches.patched(seen(part), patches.stream().map(this::seen).toList(), definition);
     }
 
-    private LoadedPart seen(Part part) {
+    /** A part of a plain table as it reads without patches. */
+    LoadedPart seen(Part part) {
       return mutations.seen(part.loaded().orElseThrow(), part.name(), definition);
     }
 

@@ -433,13 +433,18 @@ public record TableDefinition(
       if (column.stored() && !has && wanted.contains(group(column.type()))) {
         implicit.add(
             new CreateTable.Index(
-                "auto_minmax_index_" + column.name(),
+                implicitIndex(column.name()),
                 Expression.Identifier.of(column.name()),
                 new Definition("minmax", List.of()),
                 1));
       }
     }
     return implicit;
+  }
+
+  /** The name of the minmax index that a setting of the table gives a column. Internal. */
+  public static String implicitIndex(String column) {
+    return "auto_minmax_index_" + column;
   }
 
   private static String group(DataType given) {

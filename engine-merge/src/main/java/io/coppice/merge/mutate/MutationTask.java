@@ -190,7 +190,7 @@ public final class MutationTask implements AutoCloseable {
   }
 
   /** What computes the MATERIALIZED columns of a column again that a command clears. */
-  private static List<Command> afterClearing(Command command, TableDefinition table) {
+  static List<Command> afterClearing(Command command, TableDefinition table) {
     if (!(command instanceof Alter.ClearElement clear) || clear.element() != Alter.Element.COLUMN) {
       return List.of();
     }

@@ -113,7 +113,7 @@ final class PatchedColumn implements AutoCloseable {
             known.computeIfAbsent(
                 new String(parts.get(row), java.nio.charset.StandardCharsets.UTF_8),
                 PartName::parse);
-        if (of.equals(name)) {
+        if (of.equals(name) || (!hasIds(part) && isMutationOf(name, of))) {
           newest.merge(offsets.get(row), source, Source::orNewer);
         } else if (name.covers(of)) {
           byOrigin.merge(new Origin(blocks.get(row), inBlock.get(row)), source, Source::orNewer);
@@ -125,13 +125,25 @@ final class PatchedColumn implements AutoCloseable {
     }
   }
 
+  private static boolean hasIds(LoadedPart part) {
+    return part.holds(VirtualColumns.BLOCK_NUMBER) && part.holds(VirtualColumns.BLOCK_OFFSET);
+  }
+
+  /**
+   * A mutation that writes rows stores their ids. So one that has stored none has left each row at
+   * its offset: it has only changed columns, or found no row to change.
+   */
+  private static boolean isMutationOf(PartName part, PartName earlier) {
+    return part.covers(earlier) && part.level() == earlier.level();
+  }
+
   private static void place(
       LoadedPart part,
       Map<Origin, Source> byOrigin,
       Map<Long, Source> newest,
       BufferAllocator allocator)
       throws IOException {
-    if (!part.holds(VirtualColumns.BLOCK_NUMBER) || !part.holds(VirtualColumns.BLOCK_OFFSET)) {
+    if (!hasIds(part)) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
           "part %s has no columns _block_number and _block_offset, by which patches find its rows",

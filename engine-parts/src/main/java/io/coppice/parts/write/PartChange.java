@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import java.util.Collection;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.type.DataType;
@@ -133,7 +134,14 @@ public record PartChange(
   private PartChange renamed(String from, String to) {
     Map<String, Column> changed = new LinkedHashMap<>();
     columns.forEach((name, column) -> changed.put(name.equals(from) ? to : name, column));
-    return new PartChange(changed, gone, droppedIndexes, ttl, droppedProjections);
+    return new PartChange(changed, gone, withImplicitIndexes(List.of(from, to)), ttl, droppedProjections);
+  }
+
+  /** An implicit index is named after its column, and must not serve another of that name. */
+  private Set<String> withImplicitIndexes(Collection<String> names) {
+    Set<String> dropped = new TreeSet<>(droppedIndexes);
+    names.forEach(name -> dropped.add(TableDefinition.implicitIndex(name)));
+    return dropped;
   }
 
   private PartChange converted(Alter.ModifyColumn modify) {
@@ -168,7 +176,7 @@ public record PartChange(
             kept.put(other, column);
           }
         });
-    return new PartChange(kept, lost, droppedIndexes, ttl, droppedProjections);
+    return new PartChange(kept, lost, withImplicitIndexes(lost), ttl, droppedProjections);
   }
 
   private static boolean nested(String table, String name, Column column) {
