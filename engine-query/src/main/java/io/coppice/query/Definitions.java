@@ -245,7 +245,7 @@ final class Definitions {
     if (!drop.database()) {
       List<TableName> names = drop.names().stream().map(this::here).toList();
       names.forEach(name -> new ViewStatements(context).requireKind(drop.kind(), name));
-      names.forEach(name -> requireUnused(name, names));
+      engine.objects().requireUnused(names);
       engine.dropTables(
           names,
           drop.ifExists(),
@@ -259,22 +259,19 @@ final class Definitions {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "DROP DATABASE … IF EMPTY is not supported");
     }
+    List<String> databases = drop.names().stream().map(TableName::table).toList();
+    engine
+        .objects()
+        .requireUnused(
+            engine.storages().stream()
+                .map(Storage::name)
+                .filter(name -> databases.contains(name.database().orElseThrow()))
+                .toList());
     drop.names().forEach(name -> engine.dropDatabase(name.table(), drop.ifExists()));
-  }
-
-  private void requireUnused(TableName name, List<TableName> going) {
-    if (new ViewStatements(context)
-        .find(name)
-        .map(Storage::create)
-        .filter(create -> create.dictionary().isPresent() || SmallEngines.isAnyJoin(create))
-        .isPresent()) {
-      engine.objects().requireUnused(name, going);
-    }
   }
 
   private void rename(Rename rename) {
     if (!rename.database()) {
-      rename.pairs().forEach(pair -> requireUnused(here(pair.from()), List.of()));
       engine.renameTables(
           rename.pairs().stream()
               .map(pair -> new Rename.Pair(here(pair.from()), here(pair.to()), pair.ifExists()))

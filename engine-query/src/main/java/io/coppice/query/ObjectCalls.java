@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import java.util.Map;
+import io.coppice.parts.expression.StoredObjects;
+import java.util.HashMap;
 import io.coppice.engine.EngineObjects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -13,7 +16,7 @@ import java.util.Set;
 final class ObjectCalls {
   private final Context context;
   private final boolean loads;
-  private final Set<TableName> loaded = new HashSet<>();
+  private final Map<TableName, StoredObjects> loaded = new HashMap<>();
 
   /** Loads no dictionary for a query that other servers run. */
   ObjectCalls(Context context, boolean loads) {
@@ -34,9 +37,12 @@ final class ObjectCalls {
             .orElseGet(
                 () -> EngineObjects.name(new ShardAccess(context).text(first), context.database()));
     ReadGuard.requireLookup(context.access(), name, call.name().startsWith("join"));
-    if (loads && loaded.add(name)) {
-      objects.lookups().forQuery(objects.lookups().find(name, call.name().startsWith("join")));
+    if (!loads) {
+      return objects.bound(call, name);
     }
-    return objects.bound(call, name);
+    if (!loaded.containsKey(name)) {
+      loaded.put(name, objects.loaded(name, call.name().startsWith("join")));
+    }
+    return objects.bound(call, name, loaded.get(name));
   }
 }

@@ -98,6 +98,10 @@ final class PartlessRelations {
                 analysis);
     return target.visible().equals(columns.visible())
         ? target
-        : new MergeTableSource(inside, columns, List.of(view.target().get()));
+        : new MergeTableSource(
+            inside,
+            new DeclaredColumns(
+                table.name(), alias, context.engine().route(table).definition().columns()),
+            List.of(view.target().get()));
   }
 }

@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.parts.expression.KeyConversion;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.stream.IntStream;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -121,7 +124,7 @@ public final class SqlViewQueries implements ViewQueries {
             columns = planner(context.checkingView()).optimized(query, analysis).columns();
           }
           try (Rows none = FixedRows.empty(columns, context.allocator())) {
-            converted(context, none, target);
+            converted(context, none, target, 0);
           }
           return columns.stream().map(c -> ColumnDefinition.of(c.name(), c.type())).toList();
         });
@@ -205,14 +208,18 @@ public final class SqlViewQueries implements ViewQueries {
           Context context =
               reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());
           try (Rows result = planner(context).plan(reading.query())) {
-            pass(context, named(result, reading.names()), target, outside);
+            pass(context, named(result, reading.names(), target), target, reading.keyCount(), outside);
           }
           return Optional.empty();
         });
   }
 
-  /** The columns count by their names if all are there, and else by their places. */
-  private static Rows named(Rows rows, List<String> names) {
+  /**
+   * The columns count by their names if all are there, and else by their places: in the order of
+   * the target, whose keys come first as in ClickHouse. The declared order counts only if the names
+   * that the result does have agree with that alone.
+   */
+  private static Rows named(Rows rows, List<String> names, List<ColumnDefinition> target) {
     if (rows.types().keySet().containsAll(names)) {
       return rows;
     }
@@ -223,11 +230,17 @@ public final class SqlViewQueries implements ViewQueries {
           rows.columns().size(),
           names);
     }
-    return NamedRows.of(rows, names);
+    List<String> keysFirst = target.stream().map(ColumnDefinition::name).toList();
+    return NamedRows.of(rows, agrees(rows, names) && !agrees(rows, keysFirst) ? names : keysFirst);
+  }
+
+  private static boolean agrees(Rows rows, List<String> order) {
+    return IntStream.range(0, order.size())
+        .allMatch(i -> List.of(-1, i).contains(order.indexOf(rows.columns().get(i).name())));
   }
 
   /** The columns of some rows that a table has, with its types. It holds nothing before a batch. */
-  private static Rows converted(Context context, Rows rows, List<ColumnDefinition> target) {
+  private static Rows converted(Context context, Rows rows, List<ColumnDefinition> target, int keyCount) {
     Map<String, DataType> given = rows.types();
     List<OutputColumn> columns = new ArrayList<>();
     List<TypedExpression> values = new ArrayList<>();
@@ -235,7 +248,12 @@ public final class SqlViewQueries implements ViewQueries {
       if (given.containsKey(column.name())) {
         columns.add(new OutputColumn(column.name(), column.type()));
         try {
-          values.add(context.compiler(given).compile(ColumnSupply.converted(column, given)));
+          ExpressionCompiler compiler = context.compiler(given);
+          values.add(
+              compiler.compile(
+                  columns.size() <= keyCount
+                      ? KeyConversion.loaded(compiler, column.name(), column.type())
+                      : ColumnSupply.converted(column, given)));
         } catch (EngineException e) {
           throw e.within("column " + column.name());
         }
@@ -247,7 +265,13 @@ public final class SqlViewQueries implements ViewQueries {
   /** Gives a receiver the rows as a table with these columns takes them. The caller closes them. */
   static void pass(Context context, Rows rows, List<ColumnDefinition> target, Receiver to)
       throws IOException {
-    try (Rows converted = converted(context, new UnownedRows(rows), target)) {
+    pass(context, rows, target, 0, to);
+  }
+
+  private static void pass(
+      Context context, Rows rows, List<ColumnDefinition> target, int keyCount, Receiver to)
+      throws IOException {
+    try (Rows converted = converted(context, new UnownedRows(rows), target, keyCount)) {
       Schema schema = Batches.schema(converted.columns());
       while (converted.next()) {
         VectorSchemaRoot batch = converted.batch();

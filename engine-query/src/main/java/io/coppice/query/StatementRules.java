@@ -387,7 +387,7 @@ final class StatementRules {
     move(path(exchange.second()), path(exchange.first()), "TABLE");
   }
 
-  /** Grants and policies stay with a name. */
+  /** Grants stay with a name, so the new one may have other readers. */
   private void move(List<String> from, List<String> to, String kind) {
     access.requireWhole(from, "the new name");
     require("DROP " + kind, from);

@@ -88,7 +88,7 @@ final class ViewStatements {
       if (made
           && !given.attach()
           && written.refresh().filter(refresh -> !refresh.empty()).isPresent()) {
-        engine.refreshOf(table).orElseThrow().request();
+        engine.refreshOf(table).orElseThrow().requestFirst();
       }
       return QueryResult.written(0);
     }

@@ -336,7 +336,7 @@ class InsertsDuringDdlTest {
       strings = {
         "DETACH TABLE u",
         "DROP TABLE u",
-        "ALTER TABLE u RENAME COLUMN k TO j",
+        "CREATE OR REPLACE TABLE u (j Int64) ENGINE = Memory",
         "ALTER TABLE behind MODIFY SETTING table_readonly = 1",
         "ALTER TABLE behind RENAME COLUMN k TO j",
         "DETACH TABLE behind"

@@ -47,11 +47,13 @@ import java.util.stream.Stream;
  * <pre>
  * front (Null) -> pass -> live -> feed -> log -> onward -> deep
  * spread (Distributed) -> live -> kept (with an inner table)
+ * buffered (Buffer) -> live -> seen (plain view), known (dictionary)
  * </pre>
  *
  * <p>A table that is swapped out keeps its rows under another name. So a row belongs once into each
  * family of tables, which their comment names. The seed chooses the engine of the tables, and
- * whether clients insert on threads of their own or between the statements.
+ * whether clients insert on threads of their own or between the statements. A row policy and a revoke
+ * restrict a user on {@code live}, and must hold for each table that has had this name.
  */
 final class LedgerWorld implements AutoCloseable {
   private static final List<String> ENGINES =
@@ -105,6 +107,10 @@ final class LedgerWorld implements AutoCloseable {
     disk = new SimDisk(seed);
     between = new Client(random.nextLong());
     open();
+    ddl("CREATE USER ann");
+    ddl("GRANT SELECT ON *.* TO ann");
+    ddl("REVOKE SELECT(note) ON db.live FROM ann");
+    ddl("CREATE ROW POLICY odd ON db.live USING id % 2 = 1 AND note >= 0 TO ann");
     createDatabase();
   }
 
@@ -177,7 +183,13 @@ final class LedgerWorld implements AutoCloseable {
     ddl(
         "CREATE MATERIALIZED VIEW db.kept ENGINE = %s AS SELECT id FROM %s"
             .formatted(tableEngine, source));
+    ddl("CREATE VIEW db.seen AS SELECT id FROM " + source);
+    ddl(
+        "CREATE DICTIONARY db.known (id UInt64, v UInt64) PRIMARY KEY id SOURCE(CLICKHOUSE(QUERY 'SELECT id, v FROM %s')) LAYOUT(DIRECT())"
+            .formatted(source));
     ddl("RENAME TABLE " + source + " TO db.live");
+    ddl(
+        "CREATE TABLE db.buffered (id UInt64, v UInt64 DEFAULT 3 * id + 1) ENGINE = Buffer(db, live, 1, 1, 1, 1, 1, 1, 1)");
     String front = "db." + newName();
     ddl("CREATE TABLE " + front + " (id UInt64, v UInt64) ENGINE = Null");
     ddl("CREATE MATERIALIZED VIEW db.pass TO db.live AS SELECT id, v FROM " + front);
@@ -422,7 +434,7 @@ final class LedgerWorld implements AutoCloseable {
       long id = ledger.newRow();
       String withNote = "INSERT INTO db.live (id, v, " + note + ") %s VALUES (%%d, %%d, %%1$d)";
       String spread = "INSERT INTO db.spread SETTINGS %s VALUES (%%d, %%d)";
-      int kind = choice.nextInt(15);
+      int kind = choice.nextInt(16);
       if (kind < 6) {
         noted.add(id);
       }
@@ -452,6 +464,7 @@ final class LedgerWorld implements AutoCloseable {
         case 10 -> send(id, spread.formatted("prefer_localhost_replica = 0"), certain);
         case 11 -> append(id, certain);
         case 12 -> rewriteParts();
+        case 13 -> send(id, "INSERT INTO db.buffered (id) VALUES (%d)", certain);
         default -> repeat(certain);
       }
     }
@@ -580,6 +593,21 @@ final class LedgerWorld implements AutoCloseable {
         .toList();
   }
 
+  private void requireRestricted(Table table) throws IOException {
+    Session ann = Session.of(engine, "ann", "");
+    String name = table.name().text();
+    assertThat(Texts.tsv(ann, engine.allocator(), "SELECT countIf(id % 2 = 0) FROM " + name))
+        .as("the hidden rows of %s after %s", name, steps())
+        .isEqualTo("0");
+    String hidden = table.definition().columns().get(2).name();
+    assertThatThrownBy(
+            () -> Texts.tsv(ann, engine.allocator(), "SELECT " + hidden + " FROM " + name),
+            "the hidden column of %s after %s",
+            name,
+            steps())
+        .hasMessageContaining("not enough privileges");
+  }
+
   private void compare() throws IOException {
     assertThat(engine.unserved()).isEmpty();
     Map<String, List<Long>> families = new TreeMap<>();
@@ -598,6 +626,15 @@ final class LedgerWorld implements AutoCloseable {
                 List.of(id, valueOf(id), noted.contains(id) ? id : 0).subList(0, row.size()));
         ids.add(id);
       }
+      if (family.equals("live")) {
+        requireRestricted(table);
+      }
+    }
+    String distinct = "SELECT DISTINCT id FROM db.%s ORDER BY id";
+    for (String reader : List.of("seen", "known", "buffered")) {
+      assertThat(sql(distinct.formatted(reader)))
+          .as("%s reads the present table after %s", reader, steps())
+          .isEqualTo(sql(distinct.formatted("live")));
     }
     assertThat(families).containsOnlyKeys("live", "log", "deep", "kept");
     for (String family : List.of("live", "log", "deep", "kept")) {

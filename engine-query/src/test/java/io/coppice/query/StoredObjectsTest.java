@@ -92,7 +92,7 @@ class StoredObjectsTest {
     String count = "SELECT sum(dictHas('words', number)) FROM numbers(5)";
     assertThat(sql(count, "INSERT INTO codes VALUES (2, 'two')", count)).isEqualTo("1");
     time.advance(Duration.ofSeconds(60));
-    assertThat(sql(count, "RENAME TABLE codes TO away")).isEmpty();
+    assertThat(sql(count, "DETACH TABLE codes")).isEmpty();
     time.advance(Duration.ofSeconds(60));
     assertThat(sql(count)).isEqualTo("2");
     assertThat(sql("SELECT status, error_count, last_exception != '' FROM system.dictionaries"))

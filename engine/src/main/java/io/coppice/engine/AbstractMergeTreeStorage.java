@@ -266,7 +266,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   public void alter(Alter alter) throws IOException {
     table.refuseIfOpenedReadOnly("alter");
     TableProtection.checkAlter(table, alter);
-    context.tables().views().checkAlter(this, alter.commands());
+    context.tables().dependents().checkAlter(this, alter.commands());
     boolean frees = alter.commands().stream().allMatch(AbstractMergeTreeStorage::freesSpace);
     try (DiskSpace.Loan room = frees ? context.resources().space().lendIfFull() : () -> {}) {
       run(alter);
@@ -285,6 +285,9 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
     AlterSteps steps = new AlterSteps(name());
+    if (alter.commands().stream().anyMatch(Alter.Delete.class::isInstance)) {
+      dropIgnoredRows();
+    }
     List<Alter.Command> parts = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
       if (PartitionCommands.serves(command)) {
@@ -444,6 +447,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
   public void deleteRows(DeleteRows delete) throws IOException {
     TableProtection.requireWritable(table, "delete from");
     requireMode("DELETE FROM", DeclaredProjections.DELETING, DeclaredProjections::afterDelete);
+    dropIgnoredRows();
     Alter.Update update =
         new Alter.Update(
             List.of(
@@ -457,6 +461,12 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
       mutate(List.of(update), delete.settings(), ChangeKeys.LIGHTWEIGHT_DELETES_SYNC);
     }
   }
+
+  /**
+   * Takes the rows out of a Join(ANY) table that came after the first of their key. One of them
+   * would appear in the place of a deleted row.
+   */
+  void dropIgnoredRows() throws IOException {}
 
   /** Refuses to take rows away unless a setting says what becomes of the projections. */
   private void requireMode(
@@ -503,7 +513,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
       Map<String, String> files,
       List<Alter.Command> commands,
       Consumer<TableEntry> then) {
-    table.store(create, files, context.tables().views().renames(this, commands), then);
+    table.store(create, files, context.tables().dependents().renames(this, commands), then);
     moves.look();
   }
 

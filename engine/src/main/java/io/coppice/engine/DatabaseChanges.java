@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import java.io.IOException;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Catalog;
@@ -16,8 +17,8 @@ record DatabaseChanges(
     CatalogLock lock,
     Catalog catalog,
     OpenTables open,
-    ViewFollowing following,
-    DetachingTables detaching) {
+    Dependents dependents,
+    DetachingTables detaching) implements Dependents.Change {
 
   void create(CreateDatabase create) {
     String engine = create.engine().map(e -> e.name()).orElse("Atomic");
@@ -90,7 +91,7 @@ record DatabaseChanges(
   }
 
   void rename(String from, String to) {
-    lock.change(
+    dependents.rename(
         "rename database " + from,
         () -> {
           if (catalog.requireDatabase(from).replicated()) {
@@ -103,14 +104,25 @@ record DatabaseChanges(
             throw EngineException.of(
                 ErrorCode.DATABASE_ALREADY_EXISTS, "database %s already exists", to);
           }
-          List<ViewFollowing.Change> followers = following.databaseRenamed(from, to);
-          List<TableEntry> moved = catalog.tables(from);
-          catalog.renameDatabase(from, to, ViewFollowing.rewrites(followers));
-          following.stored(followers);
           Map<TableName, TableName> names = new LinkedHashMap<>();
-          moved.forEach(entry -> names.put(entry.name(), TableName.of(to, entry.name().table())));
-          open.rename(names);
-          open.adoptEntries();
-        });
+          catalog
+              .tables(from)
+              .forEach(entry -> names.put(entry.name(), TableName.of(to, entry.name().table())));
+          return new Dependents.Renaming(names, Optional.of(Map.entry(from, to)));
+        },
+        true,
+        this);
+  }
+
+  @Override
+  public void store(Dependents.Renaming renaming, Catalog.Followers followers) throws IOException {
+    Map.Entry<String, String> names = renaming.database().orElseThrow();
+    catalog.renameDatabase(names.getKey(), names.getValue(), followers);
+  }
+
+  @Override
+  public void adopt(Dependents.Renaming renaming) {
+    open.rename(renaming.tables());
+    open.adoptEntries();
   }
 }

@@ -35,7 +35,7 @@ record DatabaseRecovery(
     Engine engine,
     StorageContext context,
     OpenTables open,
-    ViewFollowing following,
+    DefinitionRewrites following,
     String database) {
   private static final String BROKEN = "_broken_tables";
   private static final String BROKEN_REPLICATED = "_broken_replicated_tables";
@@ -223,8 +223,19 @@ record DatabaseRecovery(
                 open.adoptEntries();
               });
     }
-    engine.renameTable(table.name(), TableName.of(to, name));
+    move(table.name(), TableName.of(to, name));
     return TableName.of(to, name);
+  }
+
+  private void move(TableName from, TableName to) {
+    WaitingRows waiting = new WaitingRows(context.resources(), registry());
+    Predicate<TableName> names = List.of(from, to)::contains;
+    waiting.change(
+        names,
+        () -> {
+          waiting.sendTo(names);
+          registry().renames().moveAll(List.of(new Catalog.Move(from, to)));
+        });
   }
 
   /** Gives all tables their names at once, so that exchanged ones need no third name. */
@@ -248,7 +259,7 @@ record DatabaseRecovery(
   private void reclaim(Map<UUID, Wanted> wanted) {
     for (TableEntry table : tables(database + BROKEN_REPLICATED)) {
       if (wanted.containsKey(table.uuid())) {
-        engine.renameTable(table.name(), wanted.get(table.uuid()).entry().name());
+        move(table.name(), wanted.get(table.uuid()).entry().name());
       }
     }
     for (TableEntry table : tables(database + BROKEN)) {
@@ -329,7 +340,7 @@ record DatabaseRecovery(
             registry().newTables().registered(create, TableRestores.ALLOWING).orElseThrow().get(0));
   }
 
-  /** Views change in place, so that no insert misses them. */
+  /** Views and the other definitions that follow tables change in place, so that no insert misses them. */
   private void rewriteViews(Map<UUID, Wanted> wanted) {
     context
         .catalog()
@@ -339,7 +350,7 @@ record DatabaseRecovery(
               for (TableEntry view : catalog().tables(database)) {
                 Wanted one = wanted.get(view.uuid());
                 if (one != null
-                    && view.create().view().isPresent()
+                    && DefinitionRewrites.follows(view)
                     && (!Catalog.text(view).equals(Catalog.text(one.entry()))
                         || !following.of(view).equals(one.names()))) {
                   catalog().alterTable(view, one.entry().create(), one.names().file());

@@ -219,12 +219,8 @@ record DictionaryDefinition(TableName name, CreateTable create) {
     DictionaryClauses.Clause source = clauses().source();
     String structure =
         Identifiers.quoteString(
-            create.columns().stream()
-                .map(
-                    column ->
-                        Identifiers.backQuote(column.name())
-                            + " "
-                            + column.type().orElseThrow().text())
+            shape().columns().stream() // the keys come first, as in ClickHouse
+                .map(column -> Identifiers.backQuote(column.name()) + " " + column.type().text())
                 .collect(Collectors.joining(", ")));
     return switch (source.name()) {
       case "NULL" -> parsed("SELECT * FROM null(" + structure + ")");

@@ -1,5 +1,8 @@
 package io.coppice.engine;
 
+import io.coppice.engine.alter.ViewRules;
+import java.util.Set;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.DistributedInsert;
@@ -154,6 +157,17 @@ record DistributedDefinition(
     DistributedDefinition altered =
         of(changed.with(create.engine().orElseThrow()).with(newSettings), durable);
     altered.checkKey();
+    Set<String> key = TableDependencies.of(columns).named(shardingKey.stream().toList());
+    for (Alter.Command command : ofColumns) {
+      if (ViewRules.removed(command).filter(key::contains).isPresent()) {
+        // Another column has taken the name, and would send rows to other shards.
+        throw EngineException.of(
+            ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+            "table %s: %s: the sharding key uses the column",
+            create.table(),
+            command.text());
+      }
+    }
     return altered;
   }
 }

@@ -296,11 +296,11 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
         throw unsupported(command.text());
       }
     }
-    context.tables().views().checkAlter(this, alter.commands());
+    context.tables().dependents().checkAlter(this, alter.commands());
     if (alter.commands().stream().anyMatch(command -> ViewRules.removed(command).isPresent())) {
       requireSent("drop or rename a column of");
     }
-    ViewDefinitions.Renames renames = context.tables().views().renames(this, alter.commands());
+    ViewDefinitions.Renames renames = context.tables().dependents().renames(this, alter.commands());
     context
         .catalog()
         .change(

@@ -21,13 +21,15 @@ final class DroppedTables {
 
   private final StorageContext context;
   private final OpenTables open;
+  private final DefinitionRewrites following;
   private final DetachingTables detaching;
   private final List<Kept> kept = new CopyOnWriteArrayList<>();
 
   /** A table, or a view and its inner table. */
   private record Kept(List<TableEntry> entries, long untilMillis) {}
 
-  DroppedTables(StorageContext context, OpenTables open, DetachingTables detaching) {
+  DroppedTables(StorageContext context, OpenTables open, DefinitionRewrites following, DetachingTables detaching) {
+    this.following = following;
     this.context = context;
     this.open = open;
     this.detaching = detaching;
@@ -89,7 +91,11 @@ final class DroppedTables {
                       entry.name().text());
                 }
               }
-              catalog.undrop(found.entries());
+              List<DefinitionRewrites.Change> followers =
+                  following.nameTaken(found.entries().get(0).name());
+              catalog.undrop(found.entries(), DefinitionRewrites.rewrites(followers));
+              following.stored(followers);
+              open.adoptEntries();
               kept.remove(found);
               for (TableEntry entry : found.entries()) {
                 open.serve(entry.name(), open.opened(catalog.table(entry.name()).orElseThrow()));

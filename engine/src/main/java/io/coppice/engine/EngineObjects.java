@@ -1,5 +1,7 @@
 package io.coppice.engine;
 
+import java.util.function.Function;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -156,17 +158,15 @@ public final class EngineObjects {
 
   /** The table that the first argument of {@code dictGet} names. */
   public static TableName name(String text, String database) {
-    if (text.contains("`")) {
-      return Parser.tableName(text).in(database);
-    }
-    int dot = text.indexOf('.');
-    return dot > 0
-        ? TableName.of(text.substring(0, dot), text.substring(dot + 1))
-        : TableName.of(database, text);
+    return TableReferences.name(text, database);
   }
 
   /** What names mean in a database. */
   public StoredObjects in(String database) {
+    return in(database, lookups::rows);
+  }
+
+  private StoredObjects in(String database, Function<Storage, LookupRows> rowsOf) {
     return new StoredObjects() {
       @Override
       public Lookup lookup(String name, boolean join) {
@@ -179,7 +179,7 @@ public final class EngineObjects {
 
           @Override
           public LookupRows rows() {
-            return lookups.rows(table);
+            return rowsOf.apply(table);
           }
         };
       }
@@ -193,9 +193,26 @@ public final class EngineObjects {
 
   /** A call of {@code dictGet} or its like that finds its dictionary wherever it is compiled. */
   public FunctionCall bound(FunctionCall call, TableName name) {
+    return bound(call, name, in(name.database().orElseThrow()));
+  }
+
+  /**
+   * Loads a dictionary or a Join table for one query, and returns the scope of its calls there. A
+   * DIRECT dictionary is read now, and not again by each of those calls.
+   */
+  public StoredObjects loaded(TableName name, boolean join) {
+    Storage table = lookups.find(name, join);
+    LookupRows rows = lookups.rows(table);
+    String database = name.database().orElseThrow();
+    return Lookups.isDirect(table)
+        ? in(database, found -> found.equals(table) ? rows : lookups.rows(found))
+        : in(database);
+  }
+
+  /** As the other {@code bound}, with a scope that {@link #loaded} has given. */
+  public FunctionCall bound(FunctionCall call, TableName name, StoredObjects scope) {
     List<Expression> arguments = new ArrayList<>(call.arguments());
-    arguments.set(
-        0, new Literal.StringLiteral(name.text(), Optional.of(in(name.database().orElseThrow()))));
+    arguments.set(0, new Literal.StringLiteral(name.text(), Optional.of(scope)));
     return new FunctionCall(call.name(), call.parameters(), arguments, false);
   }
 
@@ -248,6 +265,25 @@ public final class EngineObjects {
         : create;
   }
 
+  /** As {@link #bound(CreateTable, TableName)}, to check a table before its dictionaries exist. */
+  CreateTable boundAmong(CreateTable create, Map<TableName, CreateTable> coming) {
+    if (create.source().isPresent() || !LOOKUP.matcher(create.text()).find()) {
+      return create;
+    }
+    String database = create.name().database().orElseThrow();
+    return (CreateTable)
+        Parser.replacingCalls(
+            create,
+            call ->
+                named(call, database)
+                    .map(
+                        name ->
+                            coming.containsKey(name) && tables.findAnywhere(name).isEmpty()
+                                ? bound(call, name, new PlannedLookup(coming.get(name)))
+                                : bound(call, name))
+                    .orElse(call));
+  }
+
   /** In a view, a name that is no table may be one of WITH. */
   private Statement bound(Statement statement, String database) {
     return Parser.replacingCalls(
@@ -265,17 +301,11 @@ public final class EngineObjects {
 
   /** Refuses to take a dictionary away from a table whose columns or constraints need it. */
   public void requireUnused(TableName name, Collection<TableName> going) {
-    String quoted = "(" + Identifiers.quoteString(name.text()) + ",";
-    for (Storage table : tables.storages()) {
-      if (table.create().source().isEmpty()
-          && !going.contains(table.name())
-          && table.create().text().contains(quoted)) {
-        throw EngineException.of(
-            ErrorCode.HAVE_DEPENDENT_OBJECTS,
-            "can't drop or rename %s: table %s uses it",
-            name.text(),
-            table.name().text());
-      }
-    }
+    tables.dependents().requireDroppable(List.of(name), going);
+  }
+
+  /** Refuses to drop tables that the definitions or mutations of others look up. */
+  public void requireUnused(Collection<TableName> going) {
+    tables.dependents().requireDroppable(going, going);
   }
 }

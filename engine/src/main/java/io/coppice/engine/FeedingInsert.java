@@ -1,5 +1,9 @@
 package io.coppice.engine;
 
+import java.util.ArrayList;
+import io.coppice.parts.write.PassedRows;
+import java.util.List;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.parts.write.GatheredBlock;
@@ -15,6 +19,10 @@ import java.util.Optional;
 abstract class FeedingInsert implements StorageInsert {
   private Optional<ViewFeed> views = Optional.empty();
   private Optional<RunningInserts.Entry> counted = Optional.empty();
+
+  /** The Buffer tables that the rows pass on their way here, in order. */
+  private final List<PassedRows> buffers = new ArrayList<>();
+
   private boolean prepared;
 
   /** What becomes of a block that is inserted again. */
@@ -74,6 +82,25 @@ abstract class FeedingInsert implements StorageInsert {
   final void feed(ViewFeed feed) {
     views = Optional.of(feed);
     observe(feed);
+  }
+
+  /** Makes the rows pass a Buffer table, after those given before. Before the first batch. */
+  final void through(PassedRows buffer) {
+    buffers.add(buffer);
+  }
+
+  /** Gives a receiver a batch as it comes out of the Buffer tables. */
+  final void passed(VectorSchemaRoot batch, PassedRows.Receiver to) throws IOException {
+    passed(0, batch, to);
+  }
+
+  private void passed(int place, VectorSchemaRoot batch, PassedRows.Receiver to)
+      throws IOException {
+    if (place == buffers.size()) {
+      to.add(batch);
+    } else {
+      buffers.get(place).pass(batch, rows -> passed(place + 1, rows, to));
+    }
   }
 
   /** Takes over what counts this insert as running. */

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a materialized view remembers of renames.
+ * The renames that a view, a dictionary or a Buffer table has followed.
  *
  * <pre>
  * former_names.txt, in the view's directory

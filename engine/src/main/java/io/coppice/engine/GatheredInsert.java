@@ -106,7 +106,7 @@ abstract class GatheredInsert extends FeedingInsert {
 
   @Override
   public final void add(VectorSchemaRoot batch, boolean ends) throws IOException {
-    blocks.add(batch, ends);
+    passed(batch, rows -> blocks.add(rows, ends));
   }
 
   /** A block is identified by the columns that its batches have. */

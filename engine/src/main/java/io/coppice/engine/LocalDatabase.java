@@ -99,9 +99,7 @@ record LocalDatabase(
   @Override
   public Set<String> views() {
     return tables()
-        .filter(
-            table ->
-                table.create().view().filter(CreateTable.Source.View::materialized).isPresent())
+        .filter(DefinitionRewrites::follows)
         .map(table -> table.name().table())
         .collect(Collectors.toSet());
   }
@@ -124,7 +122,7 @@ record LocalDatabase(
                     entry ->
                         new StoredDefinition(
                             Catalog.text(entry),
-                            entry.create().view().isPresent()
+                            DefinitionRewrites.follows(entry)
                                 ? registry.formerNames(entry).stored()
                                 : "")));
   }

@@ -29,7 +29,6 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 public final class Lookups {
   private static final long RETRY_MILLIS = 5000;
-  private static final long DIRECT_MILLIS = 1000;
   private static final long WAIT_MILLIS = 50;
   private static final System.Logger LOG = System.getLogger(Lookups.class.getName());
 
@@ -113,13 +112,19 @@ public final class Lookups {
 
   /** The rows for a query that begins now. A DIRECT dictionary is read again. */
   public LookupRows forQuery(Storage table) {
-    return table instanceof DictionaryStorage dictionary && dictionary.dictionary().direct()
-        ? reload(table)
-        : rows(table);
+    return rows(table);
+  }
+
+  /** Whether a table is a dictionary that keeps no rows from one use to the next. */
+  static boolean isDirect(Storage table) {
+    return table instanceof DictionaryStorage dictionary && dictionary.dictionary().direct();
   }
 
   /** While a dictionary is loaded again, or if that fails, others get the rows that it has. */
   LookupRows rows(Storage table) {
+    if (isDirect(table)) {
+      return reload(table);
+    }
     Optional<LookupRows> current = current(table);
     if (current.isPresent()) {
       return current.get();
@@ -181,7 +186,7 @@ public final class Lookups {
               .lifetime()
               .map(one -> one.least() > 0 ? one.least() : one.most())
               .orElse(0L);
-      long lifeMillis = dictionary.direct() ? DIRECT_MILLIS : TimeUnit.SECONDS.toMillis(seconds);
+      long lifeMillis = TimeUnit.SECONDS.toMillis(seconds);
       long limit =
           now.status().failure().isPresent() ? Math.min(lifeMillis, RETRY_MILLIS) : lifeMillis;
       if (limit > 0
@@ -231,6 +236,7 @@ public final class Lookups {
       kept = true;
       return rows;
     } catch (EngineException e) {
+      Cancellation.current().check(); // the end of a statement says nothing about the source
       Held before = held.getOrDefault(table, new Held(Status.NEW, List.of(), Optional.empty()));
       Status old = before.status();
       held.put(
@@ -284,7 +290,8 @@ public final class Lookups {
                       .filter(
                           any -> dictionary.filter(DictionaryDefinition::readsOutside).isEmpty()),
                   settings,
-                  names),
+                  names,
+                  shape.columns().size() - shape.attributes().size()),
               shape.columns().stream()
                   .map(column -> ColumnDefinition.of(column.name(), column.type()))
                   .toList(),

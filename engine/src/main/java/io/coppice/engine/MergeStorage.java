@@ -48,20 +48,6 @@ final class MergeStorage extends PartlessStorage implements MergeTable {
     return new Definition(written.name(), arguments);
   }
 
-  /** The definition in a renamed database, if it is that of a Merge table over that database. */
-  static Optional<CreateTable> inRenamed(CreateTable create, String from, String to) {
-    return create
-        .engine()
-        .filter(engine -> engine.name().equals("Merge") && engine.arguments().size() == 2)
-        .filter(engine -> engine.arguments().get(0).equals(new Literal.StringLiteral(from)))
-        .map(
-            engine ->
-                create.with(
-                    new Definition(
-                        engine.name(),
-                        List.of(new Literal.StringLiteral(to), engine.arguments().get(1)))));
-  }
-
   /** Matches the names of its members. */
   Predicate<TableName> pattern() {
     return pattern(entry().create(), name());

@@ -199,6 +199,27 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   @Override
+  void dropIgnoredRows() throws IOException {
+    if (!SmallEngines.isAnyJoin(create())) {
+      return;
+    }
+    table.refuseIfReadOnly("change rows of");
+    mutating.finishAll(); // a row that an earlier DELETE takes away hides no other
+    if (context.tables().objects().lookups().rows(this).count() < rowCount()) {
+      OptimizeOptions all =
+          OptimizeOptions.of(SmallEngines.deduplication(this), table.definition(), table.allocator());
+      Optional<String> obstacle = merge(all, Map.of());
+      if (obstacle.isPresent()) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "can't delete from %s before its ignored rows are merged away: %s",
+            name().text(),
+            obstacle.get());
+      }
+    }
+  }
+
+  @Override
   List<MergeInfo> runningMerges() {
     List<MergeInfo> all = new ArrayList<>(merges.now());
     all.addAll(mutating.inProgress());

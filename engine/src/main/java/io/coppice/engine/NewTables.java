@@ -27,7 +27,7 @@ record NewTables(
     CatalogLock lock,
     Catalog catalog,
     OpenTables open,
-    ViewFollowing following,
+    DefinitionRewrites following,
     AbandonedReplicas abandoned) {
 
   /** Creates a table; with IF NOT EXISTS it returns the one that exists. */
@@ -58,7 +58,7 @@ record NewTables(
           lock.reading(
               () ->
                   wanted(create, name)
-                      ? Optional.of(planned(create, name, allowing))
+                      ? Optional.of(planned(registry.objects().bound(create, name), name, allowing))
                       : Optional.empty());
     } catch (IOException e) {
       throw IoFailures.ofWrite("create table " + name.text(), e);
@@ -199,17 +199,22 @@ record NewTables(
     return true;
   }
 
-  /** The definition that a new table would get. Throws what CREATE would, and changes nothing. */
-  TableEntry plan(CreateTable create, Map<String, Literal> allowing) {
-    return planned(create, create.name(), allowing);
+  /**
+   * The definition that a new table would get. Throws what CREATE would, and changes nothing.
+   *
+   * @param coming the tables that will be created before it
+   */
+  TableEntry plan(
+      CreateTable create, Map<String, Literal> allowing, Map<TableName, CreateTable> coming) {
+    return planned(registry.objects().boundAmong(create, coming), create.name(), allowing);
   }
 
-  /** The complete definition of a new table, checked. */
+  /** The complete definition of a new table, checked. Its lookups are bound. */
   private TableEntry planned(CreateTable create, TableName name, Map<String, Literal> allowing) {
     CreateTable complete =
         registry
             .factory(create)
-            .define(registry.objects().bound(create, name), name, allowing, context);
+            .define(create, name, allowing, context);
     if (create.attach() && create.uuid().isEmpty()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY,
@@ -266,8 +271,8 @@ record NewTables(
     List<TableEntry> entries = made.stream().map(ManagedStorage::entry).toList();
     entries.forEach(entry -> requireFree(name, entry));
     List<TableEntry> old = catalog.table(name).map(open::withInner).orElse(List.of());
-    List<ViewFollowing.Change> followers = following.created(entries.get(entries.size() - 1));
-    catalog.change(old, entries, ViewFollowing.rewrites(followers));
+    List<DefinitionRewrites.Change> followers = following.created(entries.get(entries.size() - 1));
+    catalog.change(old, entries, DefinitionRewrites.rewrites(followers));
     following.stored(followers);
     return old;
   }

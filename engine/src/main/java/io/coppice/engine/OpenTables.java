@@ -35,7 +35,7 @@ final class OpenTables {
   private final CatalogLock lock;
   private final Catalog catalog;
   private final Disk disk;
-  private final ViewFollowing following;
+  private final DefinitionRewrites following;
   private final DetachingTables detaching;
   private final AbandonedReplicas abandoned;
   private final Map<TableName, ManagedStorage> tables = new LinkedHashMap<>();
@@ -54,7 +54,7 @@ final class OpenTables {
 
   OpenTables(
       StorageContext context,
-      ViewFollowing following,
+      DefinitionRewrites following,
       DetachingTables detaching,
       AbandonedReplicas abandoned) {
     this.context = context;

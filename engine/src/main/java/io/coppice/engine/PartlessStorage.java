@@ -121,8 +121,8 @@ abstract class PartlessStorage implements ManagedStorage {
         throw unsupported(command.text());
       }
     }
-    context.tables().views().checkAlter(this, alter.commands());
-    ViewDefinitions.Renames renames = context.tables().views().renames(this, alter.commands());
+    context.tables().dependents().checkAlter(this, alter.commands());
+    ViewDefinitions.Renames renames = context.tables().dependents().renames(this, alter.commands());
 
     context
         .catalog()

@@ -32,9 +32,10 @@ final class Routes {
    *     of their sources, but do not have their names yet
    */
   Routes(Collection<ManagedStorage> served, Collection<ManagedStorage> staged) {
+    served.stream().map(ManagedStorage::version).forEach(one -> byName.put(one.name(), one));
+    Set<TableName> fitted = new HashSet<>();
     for (ManagedStorage storage : served) {
-      TableVersion version = storage.version();
-      byName.put(version.name(), version);
+      TableVersion version = fitted(storage.name(), fitted);
       byStorage.put(storage, version);
       addToSource(version);
     }
@@ -45,6 +46,16 @@ final class Routes {
       }
       addToSource(version);
     }
+  }
+
+  /** The version of a name, fitted to its target once that is fitted to its own. */
+  private TableVersion fitted(TableName name, Set<TableName> done) {
+    TableVersion version = byName.get(name);
+    Optional<TableName> target = version.target().filter(byName::containsKey);
+    if (target.isPresent() && done.add(name)) {
+      byName.put(name, version.fittedTo(fitted(target.get(), done).definition()));
+    }
+    return byName.get(name);
   }
 
   private void addToSource(TableVersion version) {

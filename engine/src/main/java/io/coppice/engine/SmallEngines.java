@@ -1,5 +1,9 @@
 package io.coppice.engine;
 
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.parse.Parser;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
@@ -124,8 +128,8 @@ public final class SmallEngines {
         && create.source().filter(CreateTable.Source.View.class::isInstance).isEmpty();
   }
 
-  private static List<String> key(Storage table) {
-    return table.definition().sortingKey().stream()
+  private static List<String> key(TableDefinition table) {
+    return table.sortingKey().stream()
         .map(
             column ->
                 column.bare() instanceof Expression.Identifier name ? name.name() : column.text())
@@ -133,19 +137,22 @@ public final class SmallEngines {
   }
 
   static LookupShape shape(Storage table) {
+    return shape(table.name(), table.definition());
+  }
+
+  static LookupShape shape(TableName named, TableDefinition table) {
     Set<String> order = new LinkedHashSet<>(key(table));
     table.columns().stream()
         .filter(ColumnDefinition::stored)
         .forEach(column -> order.add(column.name()));
     return new LookupShape(
-        table.name().text(),
+        named.text(),
         order.stream()
             .map(
                 name ->
                     new LookupShape.Column(
                         name,
                         table
-                            .definition()
                             .column(name)
                             .orElseThrow(
                                 () ->
@@ -159,6 +166,17 @@ public final class SmallEngines {
         key(table).size(),
         LookupShape.Kind.FIRST,
         Optional.empty());
+  }
+
+  /** The statement that leaves only the first row of each key. */
+  static OptimizeTable deduplication(Storage table) {
+    return (OptimizeTable)
+        Parser.statement(
+            key(table.definition()).stream()
+                .map(Identifiers::backQuote)
+                .collect(
+                    Collectors.joining(
+                        ", ", "OPTIMIZE TABLE " + table.name().text() + " FINAL DEDUPLICATE BY ", "")));
   }
 
   static Query.Body query(Storage table) {

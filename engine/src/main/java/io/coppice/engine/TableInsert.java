@@ -154,7 +154,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public void add(VectorSchemaRoot batch) throws IOException {
     Cancellation.current().check();
-    builder.add(batch);
+    passed(batch, builder::add);
   }
 
   /**
@@ -166,7 +166,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public void add(VectorSchemaRoot batch, boolean ends) throws IOException {
     Cancellation.current().check();
-    builder.add(batch, ends);
+    passed(batch, rows -> builder.add(rows, ends));
   }
 
   /** Adds the rows of a batch with dictionary-encoded columns. */

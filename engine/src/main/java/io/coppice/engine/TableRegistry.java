@@ -52,7 +52,7 @@ final class TableRegistry {
 
   // Guarded by the lock.
   private final Catalog catalog;
-  private final ViewFollowing following;
+  private final DefinitionRewrites following;
   private final OpenTables open;
 
   /** What there was after the last change; null when the engine is closed. */
@@ -104,7 +104,7 @@ final class TableRegistry {
       jointCommits.recover();
     }
     lock = new CatalogLock(catalog, this::publish);
-    following = new ViewFollowing(catalog, disk);
+    following = new DefinitionRewrites(catalog, disk, objects);
     Scheduler scheduler =
         config
             .replication()
@@ -116,7 +116,7 @@ final class TableRegistry {
     abandoned = new AbandonedReplicas(lock, resources.replication(), sharedDrops);
     context = new StorageContext(resources, lock, this);
     open = new OpenTables(context, following, detaching, abandoned);
-    dropped = new DroppedTables(context, open, detaching);
+    dropped = new DroppedTables(context, open, following, detaching);
     catalog.databases().forEach(open::openTables);
     publish();
   }
@@ -384,7 +384,7 @@ final class TableRegistry {
   // Changes
 
   DatabaseChanges databases() {
-    return new DatabaseChanges(lock, catalog, open, following, detaching);
+    return new DatabaseChanges(lock, catalog, open, dependents(), detaching);
   }
 
   NewTables newTables() {
@@ -404,7 +404,11 @@ final class TableRegistry {
   }
 
   TableRenames renames() {
-    return new TableRenames(this, lock, catalog, open, following);
+    return new TableRenames(this, catalog, open);
+  }
+
+  Dependents dependents() {
+    return new Dependents(this, lock, following, views.engine().access());
   }
 
   /** Creates a Memory table outside the catalog. */
@@ -441,7 +445,7 @@ final class TableRegistry {
   }
 
   /**
-   * Stores the definition of a table, files of its directory, and the views that follow its renamed
+   * Stores the definition of a table, files of its directory, and the dependents of its renamed
    * columns. Under the lock.
    */
   TableEntry store(
@@ -451,18 +455,16 @@ final class TableRegistry {
       ViewDefinitions.Renames renames)
       throws IOException {
     boolean named = open.staged().stream().noneMatch(table -> table.uuid().equals(entry.uuid()));
-    List<ViewFollowing.Change> followers =
-        named
-            ? following.columnsRenamed(entry.name(), renames.columns(), renames.results())
-            : List.of();
     TableEntry altered =
-        catalog.alterTable(
-            entry, objects.bound(create, entry.name()), files, ViewFollowing.rewrites(followers));
-    following.stored(followers);
-    for (ViewFollowing.Change follower : followers) {
-      TableName name = follower.before().name();
-      Optional.ofNullable(open.get(name))
-          .ifPresent(one -> one.become(catalog.table(name).orElseThrow()));
+        dependents()
+            .alter(
+                entry,
+                objects.bound(create, entry.name()),
+                files,
+                named ? renames : ViewDefinitions.Renames.NONE);
+    for (TableEntry view :
+        renames.columns().isEmpty() ? List.<TableEntry>of() : following.viewsInto(entry.name())) {
+      Optional.ofNullable(open.get(view.name())).ifPresent(one -> one.become(view));
     }
     return altered;
   }
@@ -476,7 +478,7 @@ final class TableRegistry {
     return altered;
   }
 
-  /** See {@link ViewFollowing#formerlyNamed}. */
+  /** See {@link DefinitionRewrites#formerlyNamed}. */
   Set<TableName> formerlyNamed(TableName name) {
     try {
       return lock.reading(() -> following.formerlyNamed(name));

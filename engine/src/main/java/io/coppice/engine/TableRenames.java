@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import java.util.function.Supplier;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Catalog;
@@ -16,14 +17,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Renames and exchanges tables, together with the views that follow them. Thread-safe. */
-record TableRenames(
-    TableRegistry registry,
-    CatalogLock lock,
-    Catalog catalog,
-    OpenTables open,
-    ViewFollowing following) {
-
+/** Renames and exchanges tables, together with their {@link Dependents}. Thread-safe. */
+record TableRenames(TableRegistry registry, Catalog catalog, OpenTables open)
+    implements Dependents.Change {
   /** Inner tables follow their views into another database. */
   private List<Catalog.Move> withInnerTables(List<Catalog.Move> asked) {
     List<Catalog.Move> moves = new ArrayList<>(asked);
@@ -42,8 +38,9 @@ record TableRenames(
 
   /** Renames tables one after the other, in one change. */
   void rename(List<Rename.Pair> pairs) {
-    lock.change(
+    move(
         "rename table " + pairs.get(0).from().text(),
+        true,
         () -> {
           Map<TableName, TableName> origins = new LinkedHashMap<>(); // by the new names
           Set<TableName> left = new HashSet<>();
@@ -68,52 +65,64 @@ record TableRenames(
             origins.put(pair.to(), Optional.ofNullable(origins.remove(from)).orElse(from));
             left.add(from);
           }
-          move(
-              origins.entrySet().stream()
-                  .map(one -> new Catalog.Move(one.getValue(), one.getKey()))
-                  .toList());
+          return origins.entrySet().stream()
+              .map(one -> new Catalog.Move(one.getValue(), one.getKey()))
+              .toList();
         });
   }
 
-  /** Gives tables other names, all at once. */
+  /** Gives tables other names for a recovery, all at once. */
   void moveAll(List<Catalog.Move> moves) {
-    lock.change("rename tables", () -> move(moves));
+    move("rename tables", false, () -> moves);
   }
 
   void exchange(TableName first, TableName second) {
-    lock.change(
+    move(
         "rename table " + first.text(),
+        true,
         () ->
-            move(
-                Stream.of(new Catalog.Move(first, second), new Catalog.Move(second, first))
-                    .distinct()
-                    .toList()));
+            Stream.of(new Catalog.Move(first, second), new Catalog.Move(second, first))
+                .distinct()
+                .toList());
   }
 
-  private void move(List<Catalog.Move> asked) throws IOException {
-    if (asked.isEmpty()) {
-      return;
-    }
-    List<Catalog.Move> moves = withInnerTables(asked);
-    Map<TableName, TableName> names = new LinkedHashMap<>();
-    moves.forEach(move -> names.put(move.from(), move.to()));
-    for (Catalog.Move move : moves) {
-      open.known(move.from(), false);
-      registry.storage(move.from());
-      catalog.requireDatabase(move.to().database().orElseThrow());
-      catalog.requireNotUnserved(move.to());
-      if (catalog.table(move.to()).isPresent() && !names.containsKey(move.to())) {
-        throw EngineException.of(
-            ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", move.to().text());
-      }
-    }
-    List<ViewFollowing.Change> followers = following.moved(names);
-    catalog.moveTables(moves, ViewFollowing.rewrites(followers));
-    following.stored(followers);
-    open.rename(names);
-    moves.stream()
-        .filter(move -> move.from().equals(move.to()))
-        .flatMap(move -> open.get(move.to()).table().stream())
+  private void move(String what, boolean refusing, Supplier<List<Catalog.Move>> asked) {
+    registry.dependents().rename(what, () -> checked(asked.get()), refusing, this);
+  }
+
+  private Dependents.Renaming checked(List<Catalog.Move> asked) {
+    Dependents.Renaming renaming = Dependents.Renaming.of(withInnerTables(asked));
+    renaming
+        .tables()
+        .forEach(
+            (from, to) -> {
+              open.known(from, false);
+              registry.storage(from);
+              catalog.requireDatabase(to.database().orElseThrow());
+              catalog.requireNotUnserved(to);
+              if (catalog.table(to).isPresent() && !renaming.tables().containsKey(to)) {
+                throw EngineException.of(
+                    ErrorCode.TABLE_ALREADY_EXISTS, "table %s already exists", to.text());
+              }
+            });
+    return renaming;
+  }
+
+  @Override
+  public void store(Dependents.Renaming renaming, Catalog.Followers followers) throws IOException {
+    catalog.moveTables(
+        renaming.tables().entrySet().stream()
+            .map(one -> new Catalog.Move(one.getKey(), one.getValue()))
+            .toList(),
+        followers);
+  }
+
+  @Override
+  public void adopt(Dependents.Renaming renaming) {
+    open.rename(renaming.tables());
+    renaming.tables().entrySet().stream()
+        .filter(one -> one.getKey().equals(one.getValue()))
+        .flatMap(one -> open.get(one.getKey()).table().stream())
         .forEach(table -> table.storage().state().renamedBack());
     open.adoptEntries();
   }

@@ -112,6 +112,12 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
 
   @Override
   public Optional<String> check(Wanted wanted) throws IOException {
+    return check(wanted, Map.of());
+  }
+
+  @Override
+  public Optional<String> check(Wanted wanted, Map<TableName, CreateTable> coming)
+      throws IOException {
     CreateTable create = wanted.create();
     if (has(create.name())) {
       ManagedStorage storage = registry.storage(create.name());
@@ -133,7 +139,7 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
       }
       return replicated(create.name()).map(one -> place(one.state().entry()).id());
     }
-    TableEntry planned = registry.newTables().plan(create, ALLOWING);
+    TableEntry planned = registry.newTables().plan(create, ALLOWING, coming);
     if (!Replication.of(create)) {
       return Optional.empty();
     }
@@ -275,6 +281,13 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
   @Override
   public void checkDatabase(CreateDatabase create) {
     engine.ddl().databases().checkRestored(create);
+  }
+
+  @Override
+  public void copyRestrictions(Map<TableName, TableName> names) {
+    if (!names.isEmpty()) {
+      registry.dependents().restoredAs(names);
+    }
   }
 
   @Override

@@ -1,5 +1,9 @@
 package io.coppice.engine;
 
+import io.coppice.parts.table.TableDependencies;
+import io.coppice.language.expression.Expression;
+import io.coppice.parts.table.ColumnDefinition;
+import java.util.List;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.TableDefinition;
 import java.util.Optional;
@@ -20,6 +24,34 @@ record TableVersion(
   /** That of a table without parts. */
   TableVersion(ManagedStorage storage) {
     this(storage, storage.name(), storage.definition(), Optional.empty(), Optional.empty());
+  }
+
+  /**
+   * A view or a Buffer table with the types of its target, which may have been altered since. Its
+   * own would narrow the values on their way. A column without a default gets the target's, for the
+   * formats that fill omitted fields.
+   */
+  TableVersion fittedTo(TableDefinition target) {
+    List<ColumnDefinition> columns =
+        definition.columns().stream()
+            .map(own -> target.column(own.name()).map(its -> fitted(own, its, target)).orElse(own))
+            .toList();
+    return columns.equals(definition.columns())
+        ? this
+        : new TableVersion(
+            storage, name, definition.with(columns, definition.indexes()), present, view);
+  }
+
+  private ColumnDefinition fitted(ColumnDefinition own, ColumnDefinition its, TableDefinition target) {
+    Optional<Expression> inherited =
+        its.expression()
+            .filter(any -> own.defaultKind() == its.defaultKind())
+            .filter(
+                value ->
+                    TableDependencies.of(target).named(value).stream()
+                        .allMatch(input -> definition.column(input).isPresent()));
+    return new ColumnDefinition(
+        own.name(), its.type(), own.codec(), own.defaultKind(), own.expression().or(() -> inherited));
   }
 
   /** The table that gets the rows of a materialized view. */

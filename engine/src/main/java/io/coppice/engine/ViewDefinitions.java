@@ -1,5 +1,7 @@
 package io.coppice.engine;
 
+import java.util.LinkedHashMap;
+import java.util.function.Predicate;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.ViewRules;
@@ -383,6 +385,7 @@ final class ViewDefinitions {
     ViewRules.check(table.name(), commands, tables.unserved());
     checkTypes(table, commands);
     refuseRemoving(table, commands);
+    refuseBreakingReaders(table, commands);
     List<Alter.Command> renames =
         commands.stream().filter(Alter.RenameColumn.class::isInstance).toList();
     for (ViewStorage filling : renames.isEmpty() ? List.<ViewStorage>of() : viewsInto(table)) {
@@ -393,7 +396,7 @@ final class ViewDefinitions {
   private void refuseRemoving(Storage table, List<Alter.Command> commands) {
     for (ViewStorage view : tables.materializedViewsOf(table.name())) {
       for (Alter.Command command : commands) {
-        if (ViewRules.removed(command).filter(column -> reads(view, table, column)).isPresent()) {
+        if (ViewRules.removed(command).filter(column -> reads(view.query(), table, column)).isPresent()) {
           throw EngineException.of(
               ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
               "table %s: %s: the materialized view %s reads the column; change the view with MODIFY QUERY first",
@@ -403,6 +406,60 @@ final class ViewDefinitions {
         }
       }
     }
+  }
+
+  /**
+   * Refuses to free the name of a column that a dictionary or a view reads beside its source. They
+   * keep the name, so the statement may give it to another column. A plain view shows its error to
+   * its reader, and so may lose a column that is dropped.
+   */
+  private void refuseBreakingReaders(Storage table, List<Alter.Command> commands) {
+    Map<String, Alter.Command> freed = new LinkedHashMap<>();
+    for (Alter.Command command : commands) {
+      ViewRules.removed(command).ifPresent(column -> freed.put(column, command));
+      if (command instanceof Alter.RenameColumn rename) {
+        freed.remove(rename.to());
+      } else if (command instanceof Alter.AddColumn add) {
+        freed.remove(add.column().name());
+      }
+    }
+    for (Storage reader : freed.isEmpty() ? List.<Storage>of() : tables.storages()) {
+      Optional<Query.Body> query = queryOver(reader, table.name());
+      boolean plain = reader.create().view().filter(view -> !view.materialized()).isPresent();
+      freed.forEach(
+          (column, command) -> {
+            if (query.isPresent()
+                && (!plain || command instanceof Alter.RenameColumn)
+                && needs(reader, query.get(), table, column)) {
+              throw EngineException.of(
+                  ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+                  "table %s: %s: %s reads the column; change or detach that first",
+                  table.name().text(),
+                  command.text(),
+                  reader.name().text());
+            }
+          });
+    }
+  }
+
+  /** The query of a view or a dictionary, if it reads a table other than for its new rows. */
+  private Optional<Query.Body> queryOver(Storage reader, TableName table) {
+    if (reader instanceof ViewStorage view) {
+      return Optional.of(view.query())
+          .filter(any -> !view.source().equals(Optional.of(table)))
+          .filter(any -> view.version().view().orElseThrow().reads().contains(table));
+    }
+    return reader instanceof DictionaryStorage storage && !storage.dictionary().readsOutside()
+        ? Optional.of(storage.dictionary().query())
+            .filter(query -> QueryTables.of(query).all().contains(table))
+        : Optional.empty();
+  }
+
+  /** A star may give columns that were added after the reader, and that it does not take. */
+  private boolean needs(Storage reader, Query.Body query, Storage table, String column) {
+    Set<String> taken =
+        reader.columns().stream().map(ColumnDefinition::name).collect(Collectors.toSet());
+    return reads(query, table, column, one -> taken.contains(one.name()));
   }
 
   /** The open materialized views that insert into a table, also through other views. */
@@ -521,7 +578,12 @@ final class ViewDefinitions {
   }
 
   /** Whether the view would fail without a column or a Nested, or give other columns. */
-  private boolean reads(ViewStorage view, Storage table, String column) {
+  private boolean reads(Query.Body query, Storage table, String column) {
+    return reads(query, table, column, any -> true);
+  }
+
+  private boolean reads(
+      Query.Body query, Storage table, String column, Predicate<ColumnDefinition> counted) {
     List<ColumnDefinition> left =
         table.columns().stream()
             .filter(one -> !one.name().equals(column) && !one.name().startsWith(column + "."))
@@ -531,14 +593,17 @@ final class ViewDefinitions {
     }
     List<ColumnDefinition> before;
     try {
-      before = columns(view.query(), Optional.of(noRows(table.name(), table.columns())), List.of());
+      before = columns(query, Optional.of(noRows(table.name(), table.columns())), List.of());
     } catch (EngineException e) {
-      return ViewRules.mentions(view.query().text(0), column); // its query does not run here
+      return ViewRules.mentions(query.text(0), column); // its query does not run here
     }
     try {
       ViewQueries.NewRows without =
           new ViewQueries.NewRows(table.name(), left, table.columns(), List.of());
-      return !before.equals(columns(view.query(), Optional.of(without), List.of()));
+      return !before.stream()
+          .filter(counted)
+          .toList()
+          .equals(columns(query, Optional.of(without), List.of()).stream().filter(counted).toList());
     } catch (EngineException e) {
       return true;
     }

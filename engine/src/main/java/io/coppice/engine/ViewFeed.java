@@ -1,5 +1,8 @@
 package io.coppice.engine;
 
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.write.PassedRows;
+import java.time.ZoneOffset;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -134,6 +137,7 @@ final class ViewFeed implements GatheredBlock.Observer {
     List<TableVersion> path = new ArrayList<>(before);
     List<Branch> branches = new ArrayList<>();
     InsertRoute table = resolve(named, path, branches, settings);
+    List<PassedRows> buffers = buffers(path.subList(before.size(), path.size()), table);
     ManagedStorage storage = table.version().storage();
     RunningInserts.Entry counted = table.context().tables().running().enter(storage);
     FeedingInsert insert;
@@ -144,10 +148,28 @@ final class ViewFeed implements GatheredBlock.Observer {
       throw e;
     }
     insert.counted(counted);
+    buffers.forEach(insert::through);
     if (!branches.isEmpty()) {
       insert.feed(new ViewFeed(insert, table, branches, path, settings, options));
     }
     return insert;
+  }
+
+  /** The Buffer tables on a path that have defaults or constraints of their own. */
+  private static List<PassedRows> buffers(List<TableVersion> path, InsertRoute table) {
+    EngineResources resources = table.context().resources();
+    List<PassedRows> buffers = new ArrayList<>();
+    for (int i = 0; i < path.size() - 1; i++) {
+      if (path.get(i).storage() instanceof BufferStorage) {
+        Surroundings now =
+            new Surroundings(resources.config().time(), Surroundings.system().random(), ZoneOffset.UTC)
+                .atThisMoment();
+        PassedRows.of(
+                path.get(i).definition(), path.get(i + 1).definition(), now, resources.allocator())
+            .ifPresent(buffers::add);
+      }
+    }
+    return buffers;
   }
 
   /** The table that stores the rows of a name. Adds the views that these rows feed. */

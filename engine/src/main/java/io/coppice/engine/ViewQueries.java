@@ -38,12 +38,23 @@ public interface ViewQueries {
    * @param owner if there is one, the query runs in its database, and reads no files and no other
    *     servers than those of clusters
    * @param names for the columns of the result, if it has as many and lacks one of these; else none
+   * @param keyCount how many columns of the target, from the first on, must not change a value
    */
   record Reading(
       Query.Body query,
       Optional<TableName> owner,
       Map<String, Literal> settings,
-      List<String> names) {}
+      List<String> names,
+      int keyCount) {
+    /** A query whose target has no keys. */
+    public Reading(
+        Query.Body query,
+        Optional<TableName> owner,
+        Map<String, Literal> settings,
+        List<String> names) {
+      this(query, owner, settings, names, 0);
+    }
+  }
 
   /** As {@link #run}, over the tables as they are. */
   default void read(Engine engine, Reading reading, List<ColumnDefinition> target, Receiver to)

@@ -1,5 +1,10 @@
 package io.coppice.engine;
 
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.LinkedHashSet;
+import java.util.Deque;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -44,10 +49,15 @@ public final class ViewRefresh {
 
   private final ViewStorage view;
   private final StorageContext context;
+  private final AtomicLong endedCount = new AtomicLong();
 
   // Guarded by this.
   private Optional<Cancellation> running = Optional.empty();
   private boolean requested;
+
+  /** Whether the request is that of CREATE, which also waits for views that do not exist yet. */
+  private boolean first;
+
   private boolean stopped;
   private boolean ended;
   private long nextMillis;
@@ -145,7 +155,9 @@ public final class ViewRefresh {
   /** How it stands. */
   public synchronized Status status() {
     return new Status(
-        running.isPresent() ? "Running" : stopped ? "Disabled" : "Scheduled",
+        running.isPresent()
+            ? "Running"
+            : requested ? "WaitingForDependencies" : stopped ? "Disabled" : "Scheduled",
         lastMillis,
         success,
         nextMillis,
@@ -153,11 +165,23 @@ public final class ViewRefresh {
         failure);
   }
 
-  /** Begins a refresh now, or when the running one has ended. */
-  public synchronized void request() {
+  /** Begins a refresh once the running one, and those of the views that it DEPENDS ON, have ended. */
+  public void request() {
+    request(false);
+  }
+
+  /** As {@link #request} for a new view, which also waits until those views exist. */
+  public void requestFirst() {
+    request(true);
+  }
+
+  private void request(boolean ofCreate) {
     view.requireWritable();
-    requested = true;
-    begin();
+    synchronized (this) {
+      requested = true;
+      first = ofCreate;
+    }
+    beginIfRequested();
   }
 
   /** Stops the schedule and the running refresh, or lets the schedule go on. */
@@ -170,24 +194,46 @@ public final class ViewRefresh {
 
   /** Ends the running refresh, if there is one. */
   public synchronized void cancel() {
+    requested &= running.isPresent();
     running.ifPresent(cancellation -> cancellation.cancel("the refresh was cancelled"));
   }
 
   synchronized void end() {
     ended = true;
+    requested = false;
     cancel();
   }
 
   /**
-   * Waits for the running refresh.
+   * Waits for the running refresh, and for a requested one whose dependencies are running.
    *
    * @throws EngineException REFRESH_FAILED if the last one has failed
    */
-  public synchronized void await() {
+  public void await() {
+    while (true) {
+      List<ViewRefresh> all = new ArrayList<>(dependencies());
+      all.add(this);
+      long before = endedCount(all);
+      all.forEach(ViewRefresh::beginIfRequested);
+      // A refresh that has ended meanwhile may let another begin.
+      boolean moving = all.stream().anyMatch(ViewRefresh::isRunning) || endedCount(all) != before;
+      if (!awaitBriefly(moving)) {
+        return;
+      }
+    }
+  }
+
+  private static long endedCount(List<ViewRefresh> views) {
+    return views.stream().mapToLong(one -> one.endedCount.get()).sum();
+  }
+
+  /** Returns whether there is more to wait for. */
+  private synchronized boolean awaitBriefly(boolean moving) {
     try {
-      while (running.isPresent()) {
+      if (running.isPresent() || (requested && moving)) {
         Cancellation.current().check();
         wait(WAIT_MILLIS);
+        return true;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -201,23 +247,71 @@ public final class ViewRefresh {
           view.name().text(),
           failure.get());
     }
+    return false;
   }
 
-  private synchronized boolean busy() {
-    return running.isPresent() || (!stopped && nextMillis <= millis());
+  private synchronized boolean isRunning() {
+    return running.isPresent();
+  }
+
+  private synchronized boolean active() {
+    return running.isPresent() || requested || (!stopped && retry > 0);
+  }
+
+  private synchronized boolean due() {
+    return !stopped && nextMillis <= millis();
+  }
+
+  /** The refreshable views that it DEPENDS ON, directly or through others. */
+  private Set<ViewRefresh> reached() {
+    Set<ViewRefresh> found = new LinkedHashSet<>();
+    Deque<ViewRefresh> open = new ArrayDeque<>(List.of(this));
+    while (!open.isEmpty()) {
+      open.remove().schedule().dependencies().stream()
+          .flatMap(name -> find(name).flatMap(ViewRefresh::of).stream())
+          .filter(found::add)
+          .forEach(open::add);
+    }
+    return found;
+  }
+
+  /** The views to wait for. In a cycle, each would wait for ever. */
+  private List<ViewRefresh> dependencies() {
+    return reached().stream().filter(other -> !other.reached().contains(this)).toList();
+  }
+
+  private Optional<ManagedStorage> find(TableName name) {
+    Routes routes = context.tables().routes(); // empty once the engine is closed
+    return routes.find(name.in(view.name().database().orElseThrow())).map(TableVersion::storage);
+  }
+
+  private static Optional<ViewRefresh> of(ManagedStorage table) {
+    return table instanceof ViewStorage other ? other.refresh() : Optional.empty();
   }
 
   /** A view waits for those that it DEPENDS ON while they run or are due. */
   void beginIfDue() {
-    boolean waits =
-        schedule().dependencies().stream()
-            .flatMap(name -> context.tables().findAnywhere(name).stream())
-            .anyMatch(
-                other ->
-                    other instanceof ViewStorage storage
-                        && storage.refresh().filter(ViewRefresh::busy).isPresent());
+    beginIfRequested();
+    if (due() && dependencies().stream().noneMatch(other -> other.active() || other.due())) {
+      synchronized (this) {
+        if (due()) {
+          begin();
+        }
+      }
+    }
+  }
+
+  /** No monitor is held while other views are asked. */
+  private void beginIfRequested() {
     synchronized (this) {
-      if (!waits && busy()) {
+      if (!requested) {
+        return;
+      }
+    }
+    boolean missing = schedule().dependencies().stream().anyMatch(name -> find(name).isEmpty());
+    boolean waits = dependencies().stream().anyMatch(ViewRefresh::active);
+    synchronized (this) {
+      if (requested && !waits && !(first && missing)) {
         begin();
       }
     }
@@ -245,11 +339,13 @@ public final class ViewRefresh {
       LOG.log(System.Logger.Level.DEBUG, "refresh of " + view.name().text(), e);
     } finally {
       finish(new Success(start, millis() - start, rows), error, cancellation.cancelled());
+      context.tables().open().forEach(table -> of(table).ifPresent(ViewRefresh::beginIfRequested));
     }
   }
 
   private synchronized void finish(Success attempt, Optional<String> error, boolean cancelled) {
     running = Optional.empty();
+    endedCount.incrementAndGet();
     failure = error;
     lastMillis = OptionalLong.of(millis());
     success = error.isEmpty() ? Optional.of(attempt) : success;
@@ -268,13 +364,30 @@ public final class ViewRefresh {
       nextMillis = next(schedule(), millis());
     }
     notifyAll();
-    if (requested) {
-      begin();
-    }
+  }
+
+  /** A table is often renamed to keep its rows, so a refresh does not write to it there. */
+  private TableName target() throws IOException {
+    return context
+        .catalog()
+        .reading(
+            () -> {
+              TableName target = view.target().orElseThrow();
+              List<TableName> former =
+                  context.tables().formerNames(view.entry()).tables().get(target);
+              if (former != null) {
+                throw EngineException.of(
+                    ErrorCode.UNKNOWN_TABLE,
+                    "its target %s was renamed to %s, which keeps its rows; give a table the former name, or replace the view",
+                    former.get(0).text(),
+                    target.text());
+              }
+              return target;
+            });
   }
 
   private long refresh() throws IOException {
-    TableName target = view.target().orElseThrow();
+    TableName target = target();
     if (schedule().append()) {
       return fill(context.tables().route(target)).rows();
     }

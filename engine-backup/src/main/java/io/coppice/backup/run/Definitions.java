@@ -1,5 +1,6 @@
 package io.coppice.backup.run;
 
+import io.coppice.language.parse.TableReferences;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -113,45 +114,24 @@ public final class Definitions {
         && !outline(head.group("rest")).matches("(?s)[^(]*\\bTO\\s+(?!INNER UUID).*");
   }
 
-  /** A table under its new name. Views, Distributed and Merge tables follow what they point to. */
+  /** Renames the tables that the definition or the mutations of a table name. */
+  static TableReferences references(TableName source, Selection.Renaming renaming) {
+    return new TableReferences(
+        source.database().orElseThrow(),
+        renaming.of(source).database().orElseThrow(),
+        renaming::of,
+        renaming::of);
+  }
+
+  /** A table under its new name. It follows the tables that are renamed with it. */
   static CreateTable renamed(CreateTable create, TableName source, Selection.Renaming renaming) {
-    CreateTable named = create.named(false, renaming.of(source), create.uuid());
-    if (named.view().isPresent()) {
-      CreateTable.Source.View view = named.view().get();
-      UnaryOperator<TableName> to = name -> renaming.of(name.in(source.database().orElseThrow()));
-      named =
-          named.from(
-              Optional.of(view.with(QueryTables.of(view.body()).renamed(to), view.to().map(to))));
-    }
-    Optional<String> read =
-        named
-            .dictionary()
-            .filter(one -> one.remoteAddress().isEmpty())
-            .flatMap(one -> one.source().option("TABLE"));
-    if (read.isPresent()) {
-      DictionaryClauses dictionary = named.dictionary().orElseThrow();
-      TableName before =
-          TableName.of(
-              dictionary.source().option("DB").orElse(source.database().orElseThrow()), read.get());
-      TableName after = renaming.of(before);
-      if (!after.equals(before) || !named.database().equals(source.database())) {
-        Map<String, Expression> options = new LinkedHashMap<>(dictionary.source().options());
-        options.put("DB", new Literal.StringLiteral(after.database().orElseThrow()));
-        options.put("TABLE", new Literal.StringLiteral(after.table()));
-        named = named.from(Optional.of(dictionary.withSourceOptions(options)));
-      }
-    }
-    if (create.engine().isEmpty()) {
+    CreateTable named =
+        references(source, renaming).renamed(create.named(false, renaming.of(source), create.uuid()));
+    if (named.engine().isEmpty()) {
       return named;
     }
-    Definition engine = create.engine().get();
+    Definition engine = named.engine().get();
     List<Expression> arguments = new ArrayList<>(engine.arguments());
-    if (engine.name().equals("Merge")
-        && !arguments.isEmpty()
-        && arguments.get(0) instanceof Literal.StringLiteral database) {
-      arguments.set(0, new Literal.StringLiteral(renaming.of(database.value())));
-      return named.with(new Definition(engine.name(), arguments));
-    }
     if (engine.name().equals("Distributed")
         && arguments.size() > 2
         && arguments.get(1) instanceof Literal.StringLiteral database

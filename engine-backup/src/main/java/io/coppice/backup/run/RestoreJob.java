@@ -103,6 +103,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       Map<TableName, List<RestoreTarget.StagedPart>> staged,
       Consumer<String> barrier)
       throws IOException {
+    target.copyRestrictions(plan.newNames());
     plan.databases.forEach(target::createDatabase);
     plan.tables.forEach(one -> target.createTable(one.table().create()));
     barrier.accept("creating tables");

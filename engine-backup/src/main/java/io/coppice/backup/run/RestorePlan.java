@@ -1,5 +1,6 @@
 package io.coppice.backup.run;
 
+import io.coppice.language.parse.TableReferences;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -67,6 +68,14 @@ final class RestorePlan {
     this.selection = Selection.of(operation.statement().elements(), backup);
   }
 
+  /** The tables that get other names than they have in the backup. */
+  Map<TableName, TableName> newNames() {
+    Map<TableName, TableName> names = new LinkedHashMap<>();
+    tables.forEach(one -> names.put(one.source(), one.table().create().name()));
+    names.entrySet().removeIf(one -> one.getKey().equals(one.getValue()));
+    return names;
+  }
+
   /** The UUIDs of the selected tables that exist and are replicated, by name. */
   Map<String, String> existingUuids() {
     Map<String, String> uuids = new TreeMap<>();
@@ -97,6 +106,50 @@ final class RestorePlan {
       } catch (EngineException e) {
         throw e.within(nothingRestored(item.name()));
       }
+    }
+    Map<TableName, CreateTable> coming = new HashMap<>();
+    tables.forEach(one -> coming.put(one.table().create().name(), one.table().create()));
+    List<TablePlan> unchecked = inOrder();
+    tables.clear();
+    for (TablePlan one : unchecked) {
+      try {
+        Optional<String> replicaOf = target.check(one.table(), coming);
+        tables.add(new TablePlan(one.source(), one.table(), replicaOf, one.parts(), one.producers()));
+      } catch (EngineException e) {
+        throw e.within(nothingRestored(one.source()));
+      }
+    }
+  }
+
+  /**
+   * The tables in the order in which they are created and filled. One that looks values up comes
+   * after all that do not, which may be its dictionaries or their sources, and after its Join tables.
+   */
+  private List<TablePlan> inOrder() {
+    Map<TableName, TablePlan> looking = new LinkedHashMap<>();
+    List<TablePlan> ordered = new ArrayList<>();
+    for (TablePlan one : tables) {
+      CreateTable create = one.table().create();
+      if ((create.source().isEmpty() && TableReferences.mayLookUp(create.text()))
+          || one.parts().stream()
+              .flatMap(part -> part.pending().stream())
+              .anyMatch(command -> TableReferences.mayLookUp(command.text()))) {
+        looking.put(create.name(), one);
+      } else {
+        ordered.add(one);
+      }
+    }
+    List.copyOf(looking.keySet()).forEach(name -> addAfterNeeded(name, looking, ordered));
+    return ordered;
+  }
+
+  private static void addAfterNeeded(
+      TableName name, Map<TableName, TablePlan> left, List<TablePlan> ordered) {
+    TablePlan plan = left.remove(name);
+    if (plan != null) {
+      TableReferences.in(plan.table().create(), name.database().orElseThrow())
+          .forEach(needed -> addAfterNeeded(needed, left, ordered));
+      ordered.add(plan);
     }
   }
 
@@ -200,7 +253,7 @@ final class RestorePlan {
             ? Optional.of(backup.producers(source).orElse(""))
             : Optional.empty();
     producers.ifPresent(target::checkProducers);
-    tables.add(new TablePlan(source, table, target.check(table), parts, producers));
+    tables.add(new TablePlan(source, table, Optional.empty(), parts, producers));
   }
 
   private List<Part> parts(Selection.Item item, CreateTable create) throws IOException {
@@ -213,7 +266,7 @@ final class RestorePlan {
         settings.skipMutations() ? List.<PendingMutation>of() : backup.mutations(item.name())) {
       List<PartName> behind = directories.keySet().stream().filter(mutation::concerns).toList();
       if (!behind.isEmpty()) {
-        List<Alter.Command> commands = commands(mutation);
+        List<Alter.Command> commands = renamed(commands(mutation), item.name());
         behind.forEach(
             part -> pending.computeIfAbsent(part, key -> new ArrayList<>()).addAll(commands));
       }
@@ -224,6 +277,13 @@ final class RestorePlan {
                 new Part(
                     one.getKey(), one.getValue(), pending.getOrDefault(one.getKey(), List.of())))
         .toList();
+  }
+
+  /** The commands of a table's mutation, with the new names of the dictionaries that they use. */
+  private List<Alter.Command> renamed(List<Alter.Command> commands, TableName source) {
+    return Definitions.references(source, selection.renaming())
+        .renamed(new Alter(source, commands, Map.of()))
+        .commands();
   }
 
   private List<Alter.Command> commands(PendingMutation mutation) {

@@ -1,5 +1,6 @@
 package io.coppice.backup.run;
 
+import java.util.Map;
 import io.coppice.backup.io.Scratch;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -82,6 +83,16 @@ public interface RestoreTarget {
    */
   Optional<String> check(Wanted table) throws IOException;
 
+  /**
+   * As {@link #check(Wanted)}, for a table that may use the dictionaries that are restored with it.
+   *
+   * @param coming the definitions of all restored tables by their new names
+   */
+  default Optional<String> check(Wanted table, Map<TableName, CreateTable> coming)
+      throws IOException {
+    return check(table);
+  }
+
   /** Throws unless commands can be applied to parts. */
   void checkMutation(List<Alter.Command> commands);
 
@@ -89,6 +100,13 @@ public interface RestoreTarget {
   default void checkDatabase(CreateDatabase create) {}
 
   void createDatabase(CreateDatabase create);
+
+  /**
+   * Gives the tables that are restored under other names the restrictions of their original names.
+   *
+   * @param names the new name of each
+   */
+  default void copyRestrictions(Map<TableName, TableName> names) {}
 
   /** Creates a table unless it exists. */
   void createTable(CreateTable create);

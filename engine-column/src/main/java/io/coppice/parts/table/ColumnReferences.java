@@ -1,5 +1,6 @@
 package io.coppice.parts.table;
 
+import java.util.function.Predicate;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -38,6 +39,33 @@ public final class ColumnReferences {
       return replaceInLambda(lambda, replacement);
     }
     return expression;
+  }
+
+  /**
+   * An expression with another name for a column, also in the names of its subcolumns.
+   *
+   * @param isColumn tells a column {@code a.b} from a subcolumn of {@code a}
+   */
+  public static Expression renamed(
+      Expression expression, String from, String to, Predicate<String> isColumn) {
+    return replace(
+        expression,
+        name -> {
+          if (!TableDependencies.owner(name.name(), isColumn.or(from::equals)).equals(from)) {
+            return name;
+          }
+          List<String> parts = new ArrayList<>(List.of(to));
+          int start = 0;
+          for (String part : name.parts()) {
+            if (start > from.length()) {
+              parts.add(part);
+            } else if (start + part.length() > from.length()) { // quoted as one name
+              parts.set(0, to + part.substring(from.length() - start));
+            }
+            start += part.length() + 1;
+          }
+          return new Identifier(parts);
+        });
   }
 
   /** A parameter that would capture a name of the replacement is renamed first. */

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.bytes.Heap;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -73,6 +74,7 @@ final class Hierarchy {
     int[] offsets = Heap.ints(count + 1);
     LongStream.Builder all = LongStream.builder();
     for (int row = 0; row < count; row++) {
+      Cancellation.current().check();
       List<Long> keys = ofRow.apply(row);
       Heap.taking(16L * keys.size());
       keys.forEach(all::add);

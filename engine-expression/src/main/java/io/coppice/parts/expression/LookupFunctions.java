@@ -255,9 +255,10 @@ final class LookupFunctions {
   /** A column of the row that a key finds; for the place -1, whether there is such a row. */
   private TypedExpression found(List<Expression> given, int place, boolean orNull) {
     List<TypedExpression> keys = keys(given);
+    int keyCount = shape.keyCount() + (shape.ranged() ? 1 : 0);
     // NULL may be an element of a complex key.
     int[] passing =
-        IntStream.range(0, keys.size())
+        IntStream.range(0, keyCount)
             .filter(
                 i ->
                     keys.get(i).type().nullable()
@@ -275,6 +276,9 @@ final class LookupFunctions {
         (args, count) -> {
           LookupRows all = rows();
           int[] picked = all.find(args, count);
+          for (int row = 0; row < count && args.length > keyCount; row++) {
+            picked[row] = changed(args, keyCount, row) ? all.absent() : picked[row];
+          }
           boolean[] nulls =
               FunctionRegistry.eitherNull(
                   Arrays.stream(passing).mapToObj(i -> args[i].full(count)).toArray(Values[]::new),
@@ -295,7 +299,20 @@ final class LookupFunctions {
         });
   }
 
-  /** The elements of the key and the point, with the types of their columns. */
+  /** Whether a row's key is not the given one, by the flags that follow the keys. */
+  private static boolean changed(Values[] arguments, int firstFlag, int row) {
+    for (int i = firstFlag; i < arguments.length; i++) {
+      if (((Values.Longs) arguments[i]).get(row) == 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * The elements of the key with the types of their columns, the point, and then a flag for each
+   * conversion that may change a value: 0 where it has.
+   */
   private List<TypedExpression> keys(List<Expression> given) {
     List<Expression> keys = new ArrayList<>(given);
     DataType first = compiler.typeOf(given.get(0));
@@ -323,15 +340,23 @@ final class LookupFunctions {
           first.text());
     }
     List<TypedExpression> compiled = new ArrayList<>();
+    List<TypedExpression> flags = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
       DataType found = compiler.typeOf(keys.get(i));
       DataType type =
           shape.kind() == LookupShape.Kind.PREFIX
               ? addressType(found.bare())
               : shape.columns().get(i).type().bare();
-      compiled.add(
-          compiler.compile(converted(keys.get(i), found.nullable() ? Types.nullable(type) : type)));
+      if (i == shape.keyCount()) {
+        compiled.add(compiler.compile(KeyConversion.point(compiler, keys.get(i), type)));
+        continue;
+      }
+      KeyConversion key =
+          KeyConversion.of(compiler, keys.get(i), found.nullable() ? Types.nullable(type) : type);
+      compiled.add(compiler.compile(key.value()));
+      key.exact().map(compiler::compile).ifPresent(flags::add);
     }
+    compiled.addAll(flags);
     return compiled;
   }
 
@@ -371,10 +396,8 @@ final class LookupFunctions {
         arguments.size() > 2
             ? arguments.get(2)
             : Literal.IntegerLiteral.of(name.equals("dictGetChildren") ? 1 : 0);
-    List<TypedExpression> compiled =
-        List.of(
-            keys(arguments.subList(1, 2)).get(0),
-            compiler.compile(converted(levels, PlainType.UINT64)));
+    List<TypedExpression> compiled = keys(arguments.subList(1, 2));
+    compiled.add(1, compiler.compile(converted(levels, PlainType.UINT64)));
     boolean up = name.equals("dictGetHierarchy");
     return result(
         compiled,
@@ -385,7 +408,7 @@ final class LookupFunctions {
           return Hierarchy.arrays(
               count,
               row ->
-                  args[0].isNull(row)
+                  args[0].isNull(row) || changed(args, 2, row)
                       ? List.of()
                       : up
                           ? tree.upwards(((Values.Longs) args[0]).get(row))

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
@@ -12,6 +13,7 @@ import java.util.stream.IntStream;
  */
 final class LookupKeys {
   private static final int AHEAD = 64;
+  private static final int CHECKED_ROWS = 1 << 16;
   private static final int MOST_GAP = 8;
 
   private final List<DataType> types;
@@ -41,6 +43,9 @@ final class LookupKeys {
     int[] numbers = Heap.ints(rows);
     ByteWriter scratch = new ByteWriter();
     for (int row = 0; row < rows; row++) {
+      if (row % CHECKED_ROWS == 0) {
+        Cancellation.current().check();
+      }
       if (keys.length == 1 && keys[0] instanceof Values.Longs longs) {
         numbers[row] = add(longs.get(row));
       } else if (keys.length == 1 && keys[0] instanceof Values.Strings text) {

@@ -1,5 +1,14 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
+import java.util.regex.Pattern;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import io.coppice.language.text.ByteText;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.math.RoundingMode;
+import java.math.BigDecimal;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -23,6 +32,9 @@ import org.apache.arrow.vector.FieldVector;
 public final class LookupRows {
   private static final int ADDRESS_BYTES = 16;
   private static final int MAPPED_BITS = 96;
+  private static final int MAX_POINT_DIGITS = 40;
+  private static final int CHECKED_ROWS = 1 << 16;
+  private static final Pattern NETWORK = Pattern.compile("[^/]*(?:/ *(\\d{1,3}) *)?");
 
   private final LookupShape shape;
 
@@ -32,10 +44,14 @@ public final class LookupRows {
   private final int size;
   private final LookupKeys keys;
 
-  /** The row of each key. With ranges the first, from which {@link #next} leads to the others. */
+  /** The row of each key; none if the rows have ranges. */
   private final int[] rowOfKey;
 
-  private final int[] next;
+  private final Optional<RangeIndex> ranges;
+
+  /** The rows that can be found, if a key that is NULL leaves some out. */
+  private final Optional<int[]> listed;
+
   private final BitSet prefixLengths = new BitSet();
   private final LongAdder asked = new LongAdder();
   private final LongAdder found = new LongAdder();
@@ -59,6 +75,7 @@ public final class LookupRows {
 
     /** Copies a batch: a vector for each column of the shape. */
     public void add(List<FieldVector> vectors) {
+      Cancellation.current().check();
       Values[] chunk = new Values[vectors.size()];
       for (int i = 0; i < chunk.length; i++) {
         FieldVector vector = vectors.get(i);
@@ -82,6 +99,7 @@ public final class LookupRows {
       Values[] columns = new Values[shape.columns().size()];
       for (int i = 0; i < columns.length; i++) {
         Values[] pieces = new Values[chunks.size()];
+        Cancellation.current().check();
         for (int c = 0; c < pieces.length; c++) {
           pieces[c] = chunks.get(c)[i];
           chunks.get(c)[i] = null;
@@ -115,45 +133,93 @@ public final class LookupRows {
             ? addNetworks()
             : keys.add(Arrays.copyOf(columns, shape.keyCount()), size);
     keys.finish();
-    rowOfKey = Heap.ints(keys.count());
-    Arrays.fill(rowOfKey, size);
-    next = Heap.ints(shape.ranged() ? size : 0);
-    for (int i = 0; i < size; i++) {
-      int row = shape.kind() == LookupShape.Kind.LAST ? i : size - 1 - i;
-      if (shape.keyCount() == 1 && columns[0].isNull(row)) {
-        continue;
-      }
-      if (shape.ranged()) {
-        next[row] = rowOfKey[numbers[row]];
-      }
-      rowOfKey[numbers[row]] = row;
+    for (int row = 0; row < size && shape.keyCount() == 1 && columns[0].nulls() != null; row++) {
+      numbers[row] = columns[0].isNull(row) ? -1 : numbers[row];
     }
+    rowOfKey = Heap.ints(shape.ranged() ? 0 : keys.count());
+    Arrays.fill(rowOfKey, size);
+    for (int i = 0; i < size && !shape.ranged(); i++) {
+      int row = shape.kind() == LookupShape.Kind.LAST ? i : size - 1 - i;
+      if (numbers[row] >= 0) {
+        rowOfKey[numbers[row]] = row;
+      }
+    }
+    ranges = shape.ranged() ? Optional.of(ranges(numbers)) : Optional.empty();
+    listed =
+        Arrays.stream(rowOfKey).anyMatch(row -> row == size)
+            ? Optional.of(Arrays.stream(rowOfKey).filter(row -> row != size).toArray())
+            : Optional.empty();
+  }
+
+  /** A bound that is NULL is open, and a range with a NaN holds nothing. */
+  private RangeIndex ranges(int[] keyOfRow) {
+    Values low = columns[shape.keyCount()];
+    Values high = columns[shape.keyCount() + 1];
+    for (int row = 0; row < size; row++) {
+      keyOfRow[row] = isNan(low, row) || isNan(high, row) ? -1 : keyOfRow[row];
+    }
+    boolean highest = shape.kind() == LookupShape.Kind.HIGHEST_RANGE;
+    return new RangeIndex(keyOfRow, keys.count(), ends(low), ends(high), highest, size);
+  }
+
+  private RangeIndex.Ends ends(Values bounds) {
+    return new RangeIndex.Ends() {
+      @Override
+      public boolean open(int row) {
+        return bounds.isNull(row);
+      }
+
+      @Override
+      public long value(int row) {
+        return ordered(bounds, row);
+      }
+    };
+  }
+
+  private static boolean isNan(Values values, int row) {
+    return values instanceof Values.Doubles doubles
+        && !values.isNull(row)
+        && Double.isNaN(doubles.values()[values.at(row)]);
   }
 
   /** The key of a network is its first address as IPv6, and the length of its prefix. */
   private int[] addNetworks() {
-    ExpressionCompiler compiler = ExpressionCompiler.of(Map.of("net", PlainType.STRING));
-    TypedExpression.Batch batch =
-        new TypedExpression.Batch(Map.of("net", columns[0].pick(Offsets.first(size), size)), size);
+    Values.Strings networks = (Values.Strings) columns[0].pick(Offsets.first(size), size);
     Values addresses =
-        compiler.compile(Parser.expression("toIPv6(splitByChar('/', net)[1])")).values(batch);
-    Values.Longs lengths =
-        (Values.Longs)
-            compiler
-                .compile(
-                    Parser.expression(
-                        "if(net LIKE '%/%', toUInt16OrZero(splitByChar('/', net)[2]) + if(net LIKE '%:%', 0, 96), 128)"))
-                .values(batch);
+        ExpressionCompiler.of(Map.of("net", PlainType.STRING))
+            .compile(Parser.expression("toIPv6(splitByChar('/', net)[1])"))
+            .values(new TypedExpression.Batch(Map.of("net", networks), size));
     int[] numbers = Heap.ints(size);
     byte[] key = new byte[ADDRESS_BYTES + 1];
     for (int row = 0; row < size; row++) {
-      int length = (int) Math.min(lengths.get(row), 8 * ADDRESS_BYTES);
+      if (row % CHECKED_ROWS == 0) {
+        Cancellation.current().check();
+      }
+      int length = prefixLength(ByteText.of(networks.get(row)));
       prefixLengths.set(length);
       address(addresses, row, key);
       cut(key, length);
       numbers[row] = keys.add(key, 0, key.length);
     }
     return numbers;
+  }
+
+  /** The length of a network's prefix in IPv6. */
+  private static int prefixLength(String network) {
+    Matcher parts = NETWORK.matcher(network);
+    int before = network.contains(":") ? 0 : MAPPED_BITS;
+    int length =
+        !parts.matches()
+            ? Integer.MAX_VALUE
+            : parts.group(1) == null ? 8 * ADDRESS_BYTES : before + Integer.parseInt(parts.group(1));
+    if (length > 8 * ADDRESS_BYTES) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
+          "the prefix of network '%s' is no number from 0 to %d",
+          network,
+          8 * ADDRESS_BYTES - before);
+    }
+    return length;
   }
 
   private static void address(Values addresses, int row, byte[] to) {
@@ -184,17 +250,19 @@ public final class LookupRows {
         shape.kind() == LookupShape.Kind.PREFIX
             ? findNetworks(arguments[0], rows)
             : keys.find(Arrays.copyOf(arguments, shape.keyCount()), rows);
-    // Where each row has a key of its own, the numbers of the keys are those of the rows.
-    boolean distinct = rowOfKey.length == size && columns[0].nulls() == null;
-    for (int row = 0; row < rows; row++) {
-      result[row] =
-          distinct
-              ? (int) Math.min(result[row] & 0xFFFF_FFFFL, size)
-              : result[row] < 0 ? size : rowOfKey[result[row]];
-    }
-    if (shape.ranged()) {
+    if (ranges.isPresent()) {
+      Values points = arguments[shape.keyCount()];
       for (int row = 0; row < rows; row++) {
-        result[row] = holding(result[row], ordered(arguments[shape.keyCount()], row, 0));
+        result[row] = result[row] < 0 ? size : holding(result[row], points, row);
+      }
+    } else {
+      // Where each row has a key of its own, the numbers of the keys are those of the rows.
+      boolean distinct = rowOfKey.length == size && columns[0].nulls() == null;
+      for (int row = 0; row < rows; row++) {
+        result[row] =
+            distinct
+                ? (int) Math.min(result[row] & 0xFFFF_FFFFL, size)
+                : result[row] < 0 ? size : rowOfKey[result[row]];
       }
     }
     int hits = 0;
@@ -223,30 +291,49 @@ public final class LookupRows {
     return numbers;
   }
 
-  /** Among the rows of a key, the one whose range holds a point. A bound that is NULL is open. */
-  private int holding(int first, long point) {
-    int sign = shape.kind() == LookupShape.Kind.LOWEST_RANGE ? -1 : 1;
-    int best = size;
-    long bestLow = 0;
-    long bestHigh = 0;
-    for (int row = first; row != size; row = next[row]) {
-      long low = ordered(columns[shape.keyCount()], row, Long.MIN_VALUE);
-      long high = ordered(columns[shape.keyCount() + 1], row, Long.MAX_VALUE);
-      int order = low != bestLow ? Long.compare(low, bestLow) : Long.compare(high, bestHigh);
-      if (low <= point && point <= high && (best == size || sign * order > 0)) {
-        best = row;
-        bestLow = low;
-        bestHigh = high;
-      }
+  /** Among the rows of a key, the one whose range holds a point. */
+  private int holding(int key, Values points, int row) {
+    if (points.isNull(row) || isNan(points, row)) {
+      return size;
     }
-    return best;
+    return points instanceof Values.Strings text
+        ? holding(key, ByteText.of(text.get(row)))
+        : ranges.orElseThrow().find(key, ordered(points, row), 0);
+  }
+
+  /** As the other {@code holding}, for a number that the type of the bounds may not hold. */
+  private int holding(int key, String number) {
+    RangeIndex index = ranges.orElseThrow();
+    DataType type = shape.columns().get(shape.keyCount()).type().bare();
+    if (number.matches("-?nan")) {
+      return size;
+    }
+    BigDecimal point;
+    try {
+      point = new BigDecimal(number.replace("inf", "1e99"));
+    } catch (NumberFormatException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_PARSE_TEXT, "the point '" + number + "' is no number", e);
+    }
+    // Scaling a number such as 1e999999999 would take all memory.
+    int digits = point.precision() - point.scale();
+    if (Math.abs(digits) > MAX_POINT_DIGITS) {
+      point = BigDecimal.valueOf(point.signum(), digits > 0 ? -MAX_POINT_DIGITS : MAX_POINT_DIGITS);
+    }
+    point = point.movePointRight(type instanceof DataType.DecimalType decimal ? decimal.scale() : 0);
+    if (type == PlainType.UINT64) {
+      point = point.add(BigDecimal.valueOf(Long.MIN_VALUE));
+    }
+    BigDecimal near =
+        point
+            .setScale(0, RoundingMode.FLOOR)
+            .max(BigDecimal.valueOf(Long.MIN_VALUE))
+            .min(BigDecimal.valueOf(Long.MAX_VALUE));
+    return index.find(key, near.longValue(), point.compareTo(near));
   }
 
   /** A bound or a point as a number with the same order. */
-  private long ordered(Values values, int row, long ifNull) {
-    if (values.isNull(row)) {
-      return ifNull;
-    }
+  private long ordered(Values values, int row) {
     if (values instanceof Values.Doubles doubles) {
       long bits = Double.doubleToLongBits(doubles.values()[values.at(row)] + 0.0);
       return bits < 0 ? bits ^ Long.MAX_VALUE : bits;
@@ -274,12 +361,12 @@ public final class LookupRows {
 
   /** The number of rows that can be found. */
   public int count() {
-    return shape.ranged() ? size : rowOfKey.length;
+    return shape.ranged() ? size : listed.orElse(rowOfKey).length;
   }
 
   /** One of the rows that can be found, by a number below {@link #count}. */
   int row(int number) {
-    return shape.ranged() ? number : rowOfKey[number];
+    return shape.ranged() ? number : listed.orElse(rowOfKey)[number];
   }
 
   /**
@@ -309,7 +396,8 @@ public final class LookupRows {
     return Arrays.stream(columns).mapToLong(ValueSizes::of).sum()
         + keys.heapBytes()
         + 4L * rowOfKey.length
-        + 4L * next.length;
+        + 4L * listed.map(rows -> rows.length).orElse(0)
+ + ranges.map(RangeIndex::heapBytes).orElse(0L);
   }
 
   /** How many keys were looked for. */

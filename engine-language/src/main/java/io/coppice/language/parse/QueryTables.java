@@ -168,6 +168,20 @@ public final class QueryTables {
         });
   }
 
+  /** The query with other calls in the place of its table functions. */
+  Query.Body withTableFunctions(UnaryOperator<Expression.FunctionCall> to) {
+    return rewritten(
+        node -> {
+          if (!(node instanceof ClickHouseParser.TableFunctionContext function)) {
+            return Optional.empty();
+          }
+          Expression.FunctionCall call = new QueryBuilder(new TreeBuilder(text)).function(function);
+          return Optional.of(to.apply(call))
+              .filter(other -> !other.equals(call))
+              .map(Expression::text);
+        });
+  }
+
   /** The query with expressions in the place of some plain names. */
   public Query.Body withValues(Map<String, Expression> values) {
     return rewritten(

@@ -1,5 +1,6 @@
 package io.coppice.language.statement;
 
+import java.util.function.UnaryOperator;
 import io.coppice.language.expression.Literal;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,15 +56,24 @@ public record Refresh(
 
   /** As a view of a database stores it. */
   public Refresh storedIn(String database) {
+    return with(name -> name.in(database), false);
+  }
+
+  /** The clause with other names for the views that it depends on. */
+  public Refresh renamed(UnaryOperator<TableName> to) {
+    return with(to, empty);
+  }
+
+  private Refresh with(UnaryOperator<TableName> to, boolean leftEmpty) {
     return new Refresh(
         every,
         period,
         offset,
         spread,
-        dependencies.stream().map(name -> name.in(database)).toList(),
+        dependencies.stream().map(to).toList(),
         settings,
         append,
-        false);
+        leftEmpty);
   }
 
   String text() {

@@ -39,6 +39,31 @@ class DatabaseStatementsTest {
   }
 
   @Test
+  void dependentsAndRestrictionsFollowARenameOnEachReplica() {
+    db.sql(
+        db.a,
+        TABLE,
+        "INSERT INTO t VALUES (1, 10)",
+        "CREATE VIEW seen AS SELECT k FROM t",
+        "CREATE TABLE buffered (k UInt64) ENGINE = Buffer(r, t, 1, 1, 1, 1, 1, 1, 1)",
+        "CREATE DICTIONARY known (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 't')) LAYOUT(DIRECT())");
+    db.machines.forEach(
+        machine -> db.sql(machine, "CREATE ROW POLICY p ON t USING v > 0 TO ALL"));
+    db.takeAway(db.b);
+    db.sql(db.a, "ALTER TABLE t RENAME COLUMN v TO w", "RENAME TABLE t TO former");
+    db.assertSame("the definitions follow");
+    assertThat(everywhere("SELECT table, select_filter FROM system.row_policies ORDER BY table"))
+        .containsOnly("former\tw > 0,t\tw > 0");
+    String counts =
+        "SELECT (SELECT count() FROM seen) AS a, (SELECT count() FROM buffered) AS b, (SELECT count() FROM known) AS c";
+    assertThat(everywhere(counts)).containsExactly("1\t1\t1", "1\t1\t1", "0\t0\t0");
+    db.cluster.sql(db.add("d", 3), DatabaseWorld.CREATE);
+    db.sql(db.a, TABLE);
+    db.assertSame("they return to the name, also on a new replica");
+    assertThat(everywhere(counts)).containsOnly("0\t0\t0");
+  }
+
+  @Test
   void definitionsOfEveryKindReachTheReplicasAndOneThatComesLater() {
     List<String> statements =
         List.of(

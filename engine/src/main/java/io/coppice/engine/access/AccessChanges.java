@@ -75,6 +75,12 @@ final class AccessChanges {
     return changes;
   }
 
+  /** The new entities with which restrictions follow a rename. */
+  Map<UUID, Optional<Entity>> of(Restrictions restrictions, boolean shared) {
+    restrictions.changes(state, shared, ids).forEach(this::put);
+    return changes;
+  }
+
   /** A stored text that is not understood would stop all users, so it is read back first. */
   private void put(Entity entity) {
     String text = EntityText.of(entity);

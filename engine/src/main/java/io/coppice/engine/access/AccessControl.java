@@ -1,5 +1,7 @@
 package io.coppice.engine.access;
 
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.TreeMap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.error.EngineException;
@@ -33,6 +35,10 @@ public final class AccessControl {
   private final Quotas quotas;
   private final UserLimits limits = new UserLimits();
   private volatile List<String> customSettingsPrefixes = List.of("SQL_");
+
+  /** Counts the renames that restrictions have followed. */
+  private final AtomicLong renames = new AtomicLong();
+
   private volatile AccessStore store;
   private volatile Map<UUID, Entity> configured = Map.of();
   private volatile AccessState state = new AccessState(configured, Stored.NOTHING, "");
@@ -102,12 +108,18 @@ public final class AccessControl {
 
   /** The entities of this moment. */
   public AccessState state() {
+    long renamed = renames.get();
     AccessState known = state;
     Map<UUID, Entity> ofConfiguration = configured;
     AccessStore from = store;
     Stored stored = from.current();
     if (!known.isOf(ofConfiguration, stored)) {
-      known = new AccessState(ofConfiguration, stored, from.name());
+      known =
+          new AccessState(
+              ofConfiguration,
+              stored,
+              from.name(),
+              () -> renames.get() == renamed ? Optional.empty() : Optional.of(state()));
       state = known;
     }
     return known;
@@ -204,6 +216,47 @@ public final class AccessControl {
           now.unreadable().get(0));
     }
     return access;
+  }
+
+  /**
+   * Changed entities that are stored in one step with a rename.
+   *
+   * @param files their contents by path
+   * @param stored to be run once the files are written
+   */
+  public record Followed(Map<String, String> files, Runnable stored) {}
+
+  /** The files with which restrictions follow a rename; none if ZooKeeper has the entities. */
+  public Followed follow(Restrictions restrictions) {
+    Map<UUID, Optional<Entity>> changes =
+        replicated() ? Map.of() : changes(restrictions, directory.current());
+    if (changes.isEmpty()) {
+      return new Followed(Map.of(), () -> {});
+    }
+    Map<String, String> files = new TreeMap<>();
+    directory.texts(changes).forEach((path, text) -> files.put(path, text.orElseThrow()));
+    return new Followed(
+        files,
+        () -> {
+          directory.stored(changes);
+          renames.incrementAndGet();
+        });
+  }
+
+  /** Makes restrictions follow in a step of their own, before the new names exist. */
+  public void change(Restrictions restrictions) {
+    store.change("restrict a new name", stored -> changes(restrictions, stored));
+    renames.incrementAndGet();
+  }
+
+  /** Refuses a change that restrictions could not follow. */
+  public void check(Restrictions restrictions) {
+    changes(restrictions, store.current());
+  }
+
+  private Map<UUID, Optional<Entity>> changes(Restrictions restrictions, Stored stored) {
+    return new AccessChanges(new AccessState(configured, stored, storage()), storage(), ids, random)
+        .of(restrictions, replicated());
   }
 
   /** A statement with its passwords salted and hashed. */

@@ -1,5 +1,6 @@
 package io.coppice.engine.access;
 
+import java.util.function.Supplier;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.access.Clause;
 import io.coppice.language.access.EntityKind;
@@ -33,12 +34,25 @@ public final class AccessState {
   private final Map<UUID, Entity> configured;
   private final Stored stored;
   private final String storage;
+  private final Supplier<Optional<AccessState>> afterRenames;
   private final Map<EntityKind, Map<EntityName, Entity>> named = new EnumMap<>(EntityKind.class);
   private final Map<Subject, UserAccess> users = new ConcurrentHashMap<>();
 
   private record Subject(UUID user, Optional<Set<UUID>> roles) {}
 
   AccessState(Map<UUID, Entity> configured, Stored stored, String storage) {
+    this(configured, stored, storage, Optional::empty);
+  }
+
+  /**
+   * @param afterRenames gives the present state, if restrictions have followed a rename since this
+   */
+  AccessState(
+      Map<UUID, Entity> configured,
+      Stored stored,
+      String storage,
+      Supplier<Optional<AccessState>> afterRenames) {
+    this.afterRenames = afterRenames;
     this.configured = configured;
     this.stored = stored;
     this.storage = storage;
@@ -69,6 +83,11 @@ public final class AccessState {
   @SuppressWarnings("ReferenceEquality") // both are replaced, never changed
   boolean isOf(Map<UUID, Entity> otherConfigured, Stored otherStored) {
     return configured == otherConfigured && stored == otherStored;
+  }
+
+  /** The present state, if restrictions have followed a rename since this one. */
+  Optional<AccessState> afterRenames() {
+    return afterRenames.get().filter(now -> !now.equals(this));
   }
 
   List<String> unreadable() {

@@ -109,14 +109,25 @@ final class DiskStore implements AccessStore {
           if (changes.isEmpty() && !always) {
             return;
           }
-          Map<String, Optional<String>> texts = new TreeMap<>(Map.of(MARK, Optional.of("")));
-          changes.forEach(
-              (id, entity) -> texts.put(DIRECTORY + "/" + id + SQL, entity.map(EntityText::of)));
+          Map<String, Optional<String>> texts = texts(changes);
           disk.createDirectories(DIRECTORY);
           disk.syncDirectory("");
           files.change(texts);
-          marked = true;
-          known = before.with(changes);
+          stored(changes);
         });
+  }
+
+  /** The files of changed entities by path, and an empty one for each drop. */
+  Map<String, Optional<String>> texts(Map<UUID, Optional<Entity>> changes) {
+    Map<String, Optional<String>> texts = new TreeMap<>(Map.of(MARK, Optional.of("")));
+    changes.forEach(
+        (id, entity) -> texts.put(DIRECTORY + "/" + id + SQL, entity.map(EntityText::of)));
+    return texts;
+  }
+
+  /** Notes changes whose files are written. The writer's lock is held. */
+  void stored(Map<UUID, Optional<Entity>> changes) {
+    marked = true;
+    known = current().with(changes);
   }
 }

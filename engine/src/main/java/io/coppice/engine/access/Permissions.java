@@ -152,6 +152,8 @@ public final class Permissions {
 
   /** The condition that the rows of a table must meet, if a policy applies. */
   public Optional<Expression> rowFilter(List<String> table) {
+    user.ifPresent(one -> one.requireNotRenamed(table));
+    withPolicies.forEach(one -> one.requireNotRenamed(table));
     if (withPolicies.isEmpty()) {
       return Optional.empty();
     }

@@ -1,5 +1,6 @@
 package io.coppice.engine.access;
 
+import java.util.Objects;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
 import io.coppice.language.statement.AccessStatement;
@@ -118,12 +119,94 @@ public final class Rights {
         : children.isEmpty() ? this : new Rights(granted, grantable, NONE.children);
   }
 
-  private Rights at(List<String> path) {
+  /** The rights on something, as if that were everything. */
+  Rights at(List<String> path) {
     Rights node = this;
     for (String name : path) {
       node = node.child(name);
     }
     return node;
+  }
+
+  /** These rights with others on something. */
+  private Rights with(List<String> path, Rights node) {
+    if (path.isEmpty()) {
+      return node;
+    }
+    NavigableMap<String, Rights> below = new TreeMap<>(children);
+    below.put(path.get(0), child(path.get(0)).with(path.subList(1, path.size()), node));
+    return new Rights(granted, grantable, below);
+  }
+
+  /**
+   * The privileges that are withheld on a database or table and within it: those revoked from a
+   * wider grant, and those granted on only some columns of a table.
+   */
+  Rights withheld(List<String> path) {
+    BitSet grants = new BitSet();
+    BitSet options = new BitSet();
+    for (int depth = 0; depth < path.size(); depth++) {
+      Rights above = at(path.subList(0, depth));
+      grants.or(above.granted);
+      options.or(above.grantable);
+    }
+    BitSet possible = Privilege.ALL.bits(path.size());
+    return at(path).withheld(grants, options, possible, path.size());
+  }
+
+  private Rights withheld(BitSet grantsAbove, BitSet optionsAbove, BitSet possible, int depth) {
+    BitSet grants = (BitSet) grantsAbove.clone();
+    BitSet options = (BitSet) optionsAbove.clone();
+    grants.or(granted);
+    options.or(grantable);
+    if (depth + 1 == Privilege.COLUMN_DEPTH) {
+      children.values().forEach(column -> grants.or(column.granted));
+    }
+    NavigableMap<String, Rights> below = new TreeMap<>();
+    children.forEach(
+        (name, child) -> below.put(name, child.withheld(grants, options, possible, depth + 1)));
+    BitSet lacking = without(grants, granted);
+    BitSet lackingOptions = without(options, grantable);
+    lackingOptions.or(lacking);
+    lacking.and(possible);
+    lackingOptions.and(possible);
+    return new Rights(lacking, lackingOptions, below);
+  }
+
+  /** These rights without those that {@link #withheld} has found, on something. */
+  Rights without(List<String> path, Rights withheld) {
+    return withheld.equals(NONE)
+        ? this
+        : with(path, at(path).combine(withheld, BitSet::andNot, BitSet::andNot, false));
+  }
+
+  /**
+   * These rights after RENAME COLUMN. The new name has at most the rights that the column had.
+   *
+   * @param granting whether a name without rights of its own gets the column's grants
+   */
+  Rights withColumnRenamed(List<String> table, String from, String to, boolean granting) {
+    Rights node = at(table);
+    if (node.children.isEmpty()) {
+      return this;
+    }
+    NavigableMap<String, Rights> columns = new TreeMap<>(node.children);
+    boolean free = granting && !columns.containsKey(to);
+    columns.put(to, free ? node.child(from) : node.child(from).common(node.child(to)));
+    return with(table, new Rights(node.granted, node.grantable, columns));
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Rights rights
+        && granted.equals(rights.granted)
+        && grantable.equals(rights.grantable)
+        && children.equals(rights.children);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(granted, grantable, children);
   }
 
   /** Whether a privilege is granted on something and on all that is in it. */

@@ -1,5 +1,7 @@
 package io.coppice.engine.access;
 
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.EngineException;
 import io.coppice.language.access.Clause;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
@@ -199,6 +201,30 @@ public final class UserAccess {
         "and",
         Stream.concat(any.stream(), conditions.get(true).stream().filter(one -> !isTrue(one)))
             .toList());
+  }
+
+  /**
+   * Refuses a table that has got its name, and with it restrictions, since this moment. A statement
+   * keeps the rights that it began with, but finds its tables later.
+   */
+  void requireNotRenamed(List<String> table) {
+    Optional<UserAccess> later =
+        state
+            .afterRenames()
+            .flatMap(
+                now ->
+                    now.access(
+                        user.id(),
+                        Optional.of(
+                            currentRoles.stream().map(Entity::id).collect(Collectors.toSet()))));
+    if (later.isPresent()
+        && !(later.get().rights.at(table).equals(rights.at(table))
+            && later.get().rowFilter(table).equals(rowFilter(table)))) {
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "%s or a column of it was renamed while the statement ran; run it again",
+          String.join(".", table));
+    }
   }
 
   private static boolean isTrue(Expression condition) {

@@ -1,5 +1,6 @@
 package io.coppice.engine.alter;
 
+import java.util.function.Predicate;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -11,11 +12,11 @@ import java.util.List;
  *
  * @param from the name it had
  * @param to the name it gets
+ * @param isColumn whether the table has a column of a name
  */
-record ColumnRenaming(String from, String to) {
+record ColumnRenaming(String from, String to, Predicate<String> isColumn) {
   Expression in(Expression expression) {
-    return ColumnReferences.replace(
-        expression, name -> name.name().equals(from) ? Expression.Identifier.of(to) : name);
+    return ColumnReferences.renamed(expression, from, to, isColumn);
   }
 
   private List<Expression> in(List<Expression> expressions) {

@@ -100,7 +100,8 @@ final class Draft {
 
   /** Says what a column uses by another name wherever it is used. */
   void rename(String from, String to) {
-    ColumnRenaming renaming = new ColumnRenaming(from, to);
+    Set<String> names = columns.stream().map(Column::name).collect(Collectors.toSet());
+    ColumnRenaming renaming = new ColumnRenaming(from, to, names::contains);
     columns.replaceAll(
         c ->
             new Column(

@@ -292,9 +292,14 @@ public final class Catalog {
 
   /** Takes the drop of tables back, whose data {@link #finishDrop} has not deleted. */
   public void undrop(List<TableEntry> dropped) throws IOException {
+    undrop(dropped, List.of());
+  }
+
+  /** As {@link #undrop(List)}, together with rewrites. */
+  public void undrop(List<TableEntry> dropped, List<Rewrite> rewrites) throws IOException {
     dropped.forEach(table -> staged.add(table.uuid()));
     try {
-      change(List.of(), dropped);
+      change(List.of(), dropped, rewrites);
     } finally {
       dropped.forEach(this::unstageTable);
     }
@@ -624,6 +629,11 @@ public final class Catalog {
 
   /** Gives a database another name, together with rewrites. */
   public void renameDatabase(String from, String to, List<Rewrite> rewrites) throws IOException {
+    renameDatabase(from, to, new Followers(rewrites, Map.of()));
+  }
+
+  /** Gives a database another name, together with what follows it. */
+  public void renameDatabase(String from, String to, Followers followers) throws IOException {
     requireNotUnserved(to);
     detached.refuseName(to);
     DatabaseEntry database = requireDatabase(from);
@@ -632,7 +642,7 @@ public final class Catalog {
         List.of(
             Journal.Change.write(Layout.databaseFile(to), text(renamed)),
             Journal.Change.delete(Layout.databaseFile(from))),
-        rewrites,
+        followers,
         Map.of());
     tidy(() -> links.remove(Layout.databaseLink(from)));
     tidy(() -> links.make(Layout.databaseLink(to), Layout.store(database.uuid())));
@@ -777,14 +787,23 @@ public final class Catalog {
   }
 
   /**
-   * Applies changes together with rewrites.
+   * The definitions and files that change in the same step as a table that they depend on.
+   *
+   * @param files their contents by path
+   */
+  public record Followers(List<Rewrite> rewrites, Map<String, String> files) {}
+
+  /**
+   * Applies changes together with their followers.
    *
    * @param moved the names that the changes give to tables
    */
   private void apply(
-      List<Journal.Change> changes, List<Rewrite> rewrites, Map<TableName, TableName> moved)
+      List<Journal.Change> changes, Followers followers, Map<TableName, TableName> moved)
       throws IOException {
+    List<Rewrite> rewrites = followers.rewrites();
     List<Journal.Change> all = new ArrayList<>(changes);
+    followers.files().forEach((path, content) -> all.add(Journal.Change.write(path, content)));
     for (Rewrite rewrite : rewrites) {
       TableEntry before = rewrite.table();
       if (!rewrite.files().isEmpty() && !disk.exists(Layout.store(before.uuid()))) {
@@ -835,7 +854,7 @@ public final class Catalog {
         changes.add(Journal.Change.delete(droppedFile(one)));
       }
     }
-    apply(changes, rewrites, Map.of());
+    apply(changes, new Followers(rewrites, Map.of()), Map.of());
     made.forEach(this::unstageTable);
     for (TableEntry old : gone) {
       forget(old);
@@ -859,8 +878,16 @@ public final class Catalog {
   public TableEntry alterTable(
       TableEntry table, CreateTable create, Map<String, String> files, List<Rewrite> rewrites)
       throws IOException {
+    return alterTable(table, create, files, new Followers(rewrites, Map.of()));
+  }
+
+  /** As the other {@code alterTable}, together with what follows the table. */
+  public TableEntry alterTable(
+      TableEntry table, CreateTable create, Map<String, String> files, Followers followers)
+      throws IOException {
     Rewrite own = new Rewrite(table, create, files);
-    apply(List.of(), Stream.concat(Stream.of(own), rewrites.stream()).toList(), Map.of());
+    List<Rewrite> all = Stream.concat(Stream.of(own), followers.rewrites().stream()).toList();
+    apply(List.of(), new Followers(all, followers.files()), Map.of());
     return own.under(table.name());
   }
 
@@ -1058,6 +1085,11 @@ public final class Catalog {
 
   /** As {@link #moveTables(List)}, together with rewrites. */
   public void moveTables(List<Move> moves, List<Rewrite> rewrites) throws IOException {
+    moveTables(moves, new Followers(rewrites, Map.of()));
+  }
+
+  /** As {@link #moveTables(List)}, together with what follows the tables. */
+  public void moveTables(List<Move> moves, Followers followers) throws IOException {
     List<Journal.Change> changes = new ArrayList<>();
     List<TableName> targets = moves.stream().map(Move::to).toList();
     for (Move move : moves) {
@@ -1070,7 +1102,7 @@ public final class Catalog {
     }
     apply(
         changes,
-        rewrites,
+        followers,
         moves.stream().collect(Collectors.toMap(Move::from, Move::to, (first, same) -> first)));
     List<TableEntry> moved =
         moves.stream().map(move -> under(table(move.from()).orElseThrow(), move.to())).toList();

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.language.parse.TableReferences;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.alter.ViewColumns;
@@ -26,27 +27,29 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Makes views follow renamed tables, databases and columns, in the same change of the catalog.
+ * Makes definitions follow renamed tables, databases and columns, for {@link Dependents}.
  *
- * <p>A materialized view follows a table whose name becomes free. It returns to a former name as
- * soon as a table has that again, so tables can be swapped under it in several steps. The
- * definitions within a renamed database follow that for good.
+ * <p>A view, a dictionary or a Buffer table follows a table whose name becomes free. It returns to
+ * a former name as soon as a table has that again, so tables can be swapped under it in several
+ * steps. All definitions within a renamed database follow that for good.
  *
  * <p>Guarded by the {@link CatalogLock}.
  */
-final class ViewFollowing {
-  private static final System.Logger LOG = System.getLogger(ViewFollowing.class.getName());
+final class DefinitionRewrites {
+  private static final System.Logger LOG = System.getLogger(DefinitionRewrites.class.getName());
 
   private final Catalog catalog;
   private final Disk disk;
+  private final EngineObjects objects;
   private final Map<UUID, FormerNames> remembered = new HashMap<>();
 
-  ViewFollowing(Catalog catalog, Disk disk) {
+  DefinitionRewrites(Catalog catalog, Disk disk, EngineObjects objects) {
+    this.objects = objects;
     this.catalog = catalog;
     this.disk = disk;
   }
 
-  /** A new definition of a view or Merge table, and what it is to remember. */
+  /** A new definition, and what it is to remember. */
   record Change(TableEntry before, CreateTable create, Optional<FormerNames> names) {
     Catalog.Rewrite rewrite() {
       return new Catalog.Rewrite(before, create, names.map(FormerNames::file).orElse(Map.of()));
@@ -61,10 +64,10 @@ final class ViewFollowing {
   void stored(List<Change> changes) {
     for (Change change : changes) {
       change.names().ifPresent(names -> remember(change.before(), names));
-      if (!change.create().source().equals(change.before().create().source())) {
+      if (!change.create().equals(change.before().create())) {
         LOG.log(
             System.Logger.Level.INFO,
-            "the view {0} is rewritten, because a table or column that it names was renamed or has its name again",
+            "the definition of {0} is rewritten, because a table or column that it names was renamed or has its name again",
             change.before().name().text());
       }
     }
@@ -91,18 +94,31 @@ final class ViewFollowing {
     }
   }
 
-  private List<TableEntry> entries() {
+  /** The definitions of all databases, also those of detached tables. */
+  List<TableEntry> entries() {
     return catalog.databases().stream()
         .flatMap(one -> catalog.tables(one.name()).stream())
         .toList();
   }
 
   private List<TableEntry> materialized() {
-    return entries().stream().filter(ViewFollowing::isMaterialized).toList();
+    return entries().stream().filter(DefinitionRewrites::isMaterialized).toList();
   }
 
   private static boolean isMaterialized(TableEntry entry) {
     return entry.create().view().filter(CreateTable.Source.View::materialized).isPresent();
+  }
+
+  /** Whether a definition follows single tables, and remembers their former names. */
+  static boolean follows(TableEntry entry) {
+    CreateTable create = entry.create();
+    return create.view().isPresent()
+        || create.dictionary().isPresent()
+        || create.engineName().equals(BufferStorage.ENGINE);
+  }
+
+  private List<TableEntry> followers() {
+    return entries().stream().filter(DefinitionRewrites::follows).toList();
   }
 
   /** The renamed tables that materialized views would leave for a new table with this name. */
@@ -121,9 +137,24 @@ final class ViewFollowing {
     return renamed;
   }
 
+  /** The changes of the definitions that return to a name, because a table has it again. */
+  List<Change> nameTaken(TableName name) throws IOException {
+    List<Change> changes = new ArrayList<>();
+    for (TableEntry entry : followers()) {
+      if (!entry.name().equals(name) && hasHad(entry, name::equals)) {
+        follow(entry, Map.of(), name::equals, UnaryOperator.identity()).ifPresent(changes::add);
+      }
+    }
+    return changes;
+  }
+
+  private boolean hasHad(TableEntry entry, Predicate<TableName> names) throws IOException {
+    return ofAny(entry).tables().values().stream().flatMap(List::stream).anyMatch(names);
+  }
+
   /** The changes for a new table or view, which may replace one. */
   List<Change> created(TableEntry made) throws IOException {
-    List<Change> changes = new ArrayList<>();
+    List<Change> changes = nameTaken(made.name());
     Set<String> labels = new HashSet<>();
     String label = made.name().text();
     for (TableEntry view : materialized()) {
@@ -133,10 +164,6 @@ final class ViewFollowing {
         continue;
       }
       labels.add(names.labelOf(view.name()));
-      if (names.tables().values().stream().anyMatch(former -> former.contains(made.name()))) {
-        follow(view, Map.of(), made.name()::equals, UnaryOperator.identity())
-            .ifPresent(changes::add);
-      }
     }
     for (int number = 2; labels.contains(label); number++) {
       label = made.name().text() + "#" + number;
@@ -152,77 +179,90 @@ final class ViewFollowing {
   /** The changes for tables that get other names. */
   List<Change> moved(Map<TableName, TableName> moves) throws IOException {
     List<Change> changes = new ArrayList<>();
-    for (TableEntry view : materialized()) {
-      follow(view, moves, moves::containsValue, UnaryOperator.identity()).ifPresent(changes::add);
-    }
-    return changes;
-  }
-
-  /** The changes for a database that gets another name. */
-  List<Change> databaseRenamed(String from, String to) throws IOException {
-    UnaryOperator<TableName> within =
-        name -> name.database().equals(Optional.of(from)) ? TableName.of(to, name.table()) : name;
-    Map<TableName, TableName> moves = new HashMap<>();
-    catalog.tables(from).forEach(table -> moves.put(table.name(), within.apply(table.name())));
-    List<Change> changes = new ArrayList<>();
-    for (TableEntry entry : entries()) {
-      boolean inside = moves.containsKey(entry.name());
-      if (isMaterialized(entry) || (inside && entry.create().view().isPresent())) {
-        follow(entry, moves, moves::containsValue, inside ? within : UnaryOperator.identity())
+    for (TableEntry entry : followers()) {
+      if (concerns(entry, moves)) {
+        follow(entry, moves, moves::containsValue, UnaryOperator.identity())
             .ifPresent(changes::add);
-      } else if (inside) {
-        MergeStorage.inRenamed(entry.create(), from, to)
-            .ifPresent(create -> changes.add(new Change(entry, create, Optional.empty())));
       }
     }
     return changes;
   }
 
+  /** The changes for a database that gets another name, as do its tables. */
+  List<Change> databaseRenamed(String from, String to, Map<TableName, TableName> moves)
+      throws IOException {
+    UnaryOperator<String> within = database -> database.equals(from) ? to : database;
+    List<Change> changes = new ArrayList<>();
+    for (TableEntry entry : entries()) {
+      boolean inside = moves.containsKey(entry.name());
+      if (inside || (follows(entry) && concerns(entry, moves))) {
+        follow(entry, moves, moves::containsValue, inside ? within : UnaryOperator.identity())
+            .ifPresent(changes::add);
+      }
+    }
+    return changes;
+  }
+
+  /** Whether a rename may change a definition. The test spares parsing most of them. */
+  private boolean concerns(TableEntry entry, Map<TableName, TableName> moves) throws IOException {
+    String text = entry.create().text();
+    return moves.containsKey(entry.name())
+        || hasHad(entry, moves::containsValue)
+        || moves.keySet().stream()
+            .map(TableName::table)
+            .anyMatch(table -> text.contains(table) || !table.matches("[\\w.-]+"));
+  }
+
   /**
-   * The change of one view, if it needs one.
+   * The change of one definition, if it needs one.
    *
    * @param given whether the statement gives a table this name
-   * @param forGood renames that the view never undoes
+   * @param forGood renames of databases, which the definition never undoes
    */
   private Optional<Change> follow(
       TableEntry entry,
       Map<TableName, TableName> moves,
       Predicate<TableName> given,
-      UnaryOperator<TableName> forGood)
+      UnaryOperator<String> forGood)
       throws IOException {
-    CreateTable.Source.View view = entry.create().view().orElseThrow();
-    FormerNames before = ofAny(entry);
-    QueryTables query = QueryTables.of(view.body());
-    Set<TableName> read = query.all();
-    Map<TableName, TableName> renamed = new HashMap<>();
+    FormerNames before = follows(entry) ? ofAny(entry) : FormerNames.NONE;
+    TableName own = moves.getOrDefault(entry.name(), entry.name());
     Map<TableName, List<TableName>> former = new LinkedHashMap<>();
-    for (TableName name : Stream.concat(read.stream(), view.to().stream()).toList()) {
-      List<TableName> names =
-          Stream.concat(before.tables().getOrDefault(name, List.of()).stream(), Stream.of(name))
-              .map(forGood)
-              .collect(Collectors.toCollection(ArrayList::new));
-      TableName now = next(names, moves, given);
-      renamed.put(name, now);
-      if (!names.isEmpty()) {
-        former.put(now, List.copyOf(names));
-      }
+    UnaryOperator<TableName> renaming =
+        name -> {
+          List<TableName> names =
+              Stream.concat(before.tables().getOrDefault(name, List.of()).stream(), Stream.of(name))
+                  .map(one -> TableName.of(forGood.apply(one.database().orElseThrow()), one.table()))
+                  .collect(Collectors.toCollection(ArrayList::new));
+          // A view that takes the name of its table must not read itself.
+          TableName now = next(names, moves, given.and(other -> !other.equals(own)));
+          if (!names.isEmpty()) {
+            former.put(now, List.copyOf(names));
+          }
+          return now;
+        };
+    CreateTable create;
+    try {
+      create =
+          new TableReferences(
+                  entry.name().database().orElseThrow(),
+                  own.database().orElseThrow(),
+                  renaming,
+                  forGood)
+              .renamed(entry.create());
+    } catch (EngineException notUnderstood) {
+      return Optional.empty(); // such a dictionary of ClickHouse is not served either
     }
     FormerNames after =
         new FormerNames(
-            view.materialized() && moves.containsKey(entry.name())
+            isMaterialized(entry) && moves.containsKey(entry.name())
                 ? Optional.of(before.labelOf(entry.name()))
                 : before.label(),
             former);
-    CreateTable.Source.View followed =
-        view.with(
-            read.stream().allMatch(name -> name.equals(renamed.get(name)))
-                ? view.body()
-                : query.following(name -> renamed.getOrDefault(name, name)),
-            view.to().map(renamed::get));
     Optional<FormerNames> changed = Optional.of(after).filter(any -> !after.equals(before));
-    return followed.equals(view) && changed.isEmpty()
+    return create.equals(entry.create()) && changed.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Change(entry, entry.create().from(Optional.of(followed)), changed));
+        : Optional.of(new Change(entry, objects.bound(create, own), changed));
   }
 
   /**
@@ -266,21 +306,30 @@ final class ViewFollowing {
   List<Change> columnsRenamed(
       TableName table, List<Alter.RenameColumn> renames, Map<UUID, List<String>> results) {
     List<Change> changes = new ArrayList<>();
-    List<TableName> filled = new ArrayList<>(renames.isEmpty() ? List.of() : List.of(table));
+    for (TableEntry view : renames.isEmpty() ? List.<TableEntry>of() : viewsInto(table)) {
+      CreateTable create =
+          ViewColumns.renamed(
+              view.create(), Optional.ofNullable(results.get(view.uuid())), renames);
+      if (!create.equals(view.create())) {
+        changes.add(new Change(view, create, Optional.empty()));
+      }
+    }
+    return changes;
+  }
+
+  /** The materialized views that insert into a table, also through other views. */
+  List<TableEntry> viewsInto(TableName table) {
+    List<TableEntry> views = new ArrayList<>();
+    List<TableName> filled = new ArrayList<>(List.of(table));
     for (int i = 0; i < filled.size(); i++) {
       for (TableEntry view : materialized()) {
         if (ViewStorage.targetOf(view).equals(Optional.of(filled.get(i)))
             && !filled.contains(view.name())) {
-          filled.add(view.name()); // another view may insert into this one
-          CreateTable create =
-              ViewColumns.renamed(
-                  view.create(), Optional.ofNullable(results.get(view.uuid())), renames);
-          if (!create.equals(view.create())) {
-            changes.add(new Change(view, create, Optional.empty()));
-          }
+          filled.add(view.name());
+          views.add(view);
         }
       }
     }
-    return changes;
+    return views;
   }
 }

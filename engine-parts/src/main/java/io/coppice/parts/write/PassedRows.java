@@ -1,0 +1,99 @@
+package io.coppice.parts.write;
+
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.type.DataType;
+import java.util.LinkedHashMap;
+import io.coppice.parts.table.TableDefinition;
+import java.io.IOException;
+import io.coppice.parts.expression.Surroundings;
+import java.util.ArrayList;
+import java.util.Optional;
+import io.coppice.parts.table.ColumnDefinition;
+import java.util.List;
+import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.Map;
+import org.apache.arrow.vector.dictionary.DictionaryProvider;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.memory.BufferAllocator;
+/**
+ * Applies the defaults and constraints of a table that passes its rows on to another.
+ *
+ * <p>Internal. Confined to one thread.
+ */
+public final class PassedRows {
+  private final TableDefinition own;
+  private final TableDefinition target;
+  private final InputColumns input;
+  private final RowChecks checks;
+  private final List<String> computed;
+  private long rowCount;
+
+  /** Takes the rows for the target, which are borrowed for the call. */
+  public interface Receiver {
+    void add(VectorSchemaRoot batch) throws IOException;
+  }
+
+  private PassedRows(
+      TableDefinition own,
+      TableDefinition target,
+      List<String> computed,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    this.own = own;
+    this.target = target;
+    this.computed = computed;
+    this.input = new InputColumns(own, surroundings, allocator);
+    Map<String, DataType> schema = new LinkedHashMap<>();
+    own.storedColumns().forEach(column -> schema.put(column.name(), column.type()));
+    this.checks = new RowChecks(own, ExpressionCompiler.of(schema).in(surroundings));
+  }
+
+  /** For one insert; empty if the target would do the same to the rows by itself. */
+  public static Optional<PassedRows> of(
+      TableDefinition own,
+      TableDefinition target,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    List<String> computed =
+        own.storedColumns().stream()
+            .filter(column -> column.expression().isPresent())
+            .filter(
+                column ->
+                    target
+                        .column(column.name())
+                        .filter(its -> its.defaultKind() == DefaultKind.DEFAULT)
+                        .filter(its -> !its.expression().equals(column.expression()))
+                        .isPresent())
+            .map(ColumnDefinition::name)
+            .toList();
+    return computed.isEmpty() && target.constraints().containsAll(own.constraints())
+        ? Optional.empty()
+        : Optional.of(new PassedRows(own, target, computed, surroundings, allocator));
+  }
+
+  /** Checks a batch, which is borrowed, and passes it on with the defaults that it lacks. */
+  public void pass(VectorSchemaRoot batch, Receiver to) throws IOException {
+    int count = batch.getRowCount();
+    try (InputColumns.Rows rows =
+        input.of(batch, new DictionaryProvider.MapDictionaryProvider(), rowCount)) {
+      checks.check(rows.stored(), count, rowCount);
+      rowCount += count;
+      List<FieldVector> vectors = new ArrayList<>(batch.getFieldVectors());
+      vectors.removeIf(vector -> onlyFeedsDefaults(vector.getName()));
+      List<ColumnDefinition> stored = own.storedColumns();
+      for (int i = 0; i < stored.size(); i++) {
+        if (computed.contains(stored.get(i).name()) && !rows.isGiven(stored.get(i))) {
+          vectors.add(rows.stored().get(i));
+        }
+      }
+      to.add(
+          new VectorSchemaRoot(vectors.stream().map(FieldVector::getField).toList(), vectors, count));
+    }
+  }
+
+  private boolean onlyFeedsDefaults(String column) {
+    return target.column(column).isEmpty()
+        && own.column(column).filter(one -> one.defaultKind() == DefaultKind.EPHEMERAL).isPresent();
+  }
+}

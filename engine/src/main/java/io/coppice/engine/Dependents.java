@@ -1,0 +1,295 @@
+package io.coppice.engine;
+
+import java.io.IOException;
+import io.coppice.engine.catalog.TableEntry;
+import java.util.Set;
+import io.coppice.engine.access.AccessControl;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import io.coppice.language.statement.TableName;
+import java.util.HashSet;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.parse.TableReferences;
+import io.coppice.base.error.EngineException;
+import io.coppice.language.statement.Alter;
+import io.coppice.parts.table.ColumnDefinition;
+import java.util.function.Predicate;
+import io.coppice.engine.alter.ViewRules;
+import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
+import io.coppice.base.error.IoFailures;
+import java.util.Optional;
+import java.util.Map;
+import io.coppice.base.error.ErrorCode;
+import java.util.Collection;
+import io.coppice.language.parse.Parser;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.language.statement.Statement;
+import io.coppice.engine.access.ColumnRestrictions;
+import io.coppice.engine.access.MovedRestrictions;
+import io.coppice.engine.access.Restrictions;
+/**
+ * Everything that knows a database, a table or a column by its name. Each rename and each drop asks
+ * this class, which makes a dependent follow or refuses the statement.
+ *
+ * <table>
+ *   <caption>The dependents</caption>
+ *   <tr><th>dependent<th>after a rename
+ *   <tr><td>views, dictionaries, Buffer tables<td>follow, by {@link DefinitionRewrites}
+ *   <tr><td>row policies, revokes, column grants<td>follow, by {@link Restrictions}
+ *   <tr><td>lookups in a table's definition or mutation<td>follow only their own database
+ *   <tr><td>queries that read a column<td>refuse, by {@link ViewDefinitions#checkAlter}
+ * </table>
+ *
+ * <p>A table's own indexes, defaults and TTLs change with its definition, in {@code Alteration}.
+ * The followers are stored in the same step of the catalog as the rename. Only users in ZooKeeper
+ * cannot be: they are restricted first, so that a crash leaves too many restrictions, never too
+ * few. Thread-safe.
+ */
+record Dependents(
+    TableRegistry registry, CatalogLock lock, DefinitionRewrites definitions, AccessControl access) {
+  /** Stores a change of the catalog together with its followers. */
+  interface Commit<T> {
+    T run(Catalog.Followers followers) throws IOException;
+  }
+
+  private Catalog catalog() {
+    return lock.get();
+  }
+
+  private <T> T reading(String what, CatalogLock.Step<T> step) {
+    try {
+      return lock.reading(step);
+    } catch (IOException e) {
+      throw IoFailures.ofWrite(what, e);
+    }
+  }
+
+  private <T> T commit(
+      List<DefinitionRewrites.Change> changes, Restrictions restrictions, Commit<T> commit)
+      throws IOException {
+    AccessControl.Followed followed = access.follow(restrictions);
+    T result =
+        commit.run(new Catalog.Followers(DefinitionRewrites.rewrites(changes), followed.files()));
+    followed.stored().run();
+    definitions.stored(changes);
+    return result;
+  }
+
+  // Tables and databases
+
+  /** Tables that get other names at once, alone or with their database. */
+  record Renaming(Map<TableName, TableName> tables, Optional<Map.Entry<String, String>> database) {
+    static Renaming of(List<Catalog.Move> moves) {
+      Map<TableName, TableName> names = new LinkedHashMap<>();
+      moves.forEach(move -> names.put(move.from(), move.to()));
+      return new Renaming(names, Optional.empty());
+    }
+
+    /** The names that no table has afterwards. */
+    Set<TableName> freed() {
+      Set<TableName> freed = new LinkedHashSet<>(tables.keySet());
+      freed.removeAll(new HashSet<>(tables.values()));
+      return freed;
+    }
+  }
+
+  /**
+   * Runs a rename with all that follows it.
+   *
+   * @param plan says under the lock what is renamed, or throws why nothing can be
+   * @param refusing false for a recovery, which must reach its names whatever depends on them
+   * @param change changes the catalog and the open tables, under the lock
+   */
+  void rename(String what, CatalogLock.Step<Renaming> plan, boolean refusing, Change change) {
+    Renaming planned = reading(what, plan);
+    if (refusing) {
+      requireNoMutations(planned.freed());
+    }
+    if (access.replicated()) {
+      access.change(reading(what, () -> restrictions(planned, refusing)));
+    }
+    lock.change(
+        what,
+        () -> {
+          Renaming renaming = plan.run();
+          if (access.replicated() && !renaming.equals(planned)) {
+            throw EngineException.of(
+                ErrorCode.ABORTED, "can't %s: the tables were changed meanwhile; try again", what);
+          }
+          if (renaming.tables().isEmpty() && renaming.database().isEmpty()) {
+            return;
+          }
+          Optional<Map.Entry<String, String>> database = renaming.database();
+          commit(
+              database.isPresent()
+                  ? definitions.databaseRenamed(
+                      database.get().getKey(), database.get().getValue(), renaming.tables())
+                  : definitions.moved(renaming.tables()),
+              restrictions(renaming, refusing),
+              followers -> {
+                change.store(renaming, followers);
+                return renaming;
+              });
+          change.adopt(renaming);
+        });
+  }
+
+  /** The two steps of a rename that its followers surround. */
+  interface Change {
+    void store(Renaming renaming, Catalog.Followers followers) throws IOException;
+
+    void adopt(Renaming renaming);
+  }
+
+  /** The restrictions that follow a rename. It first refuses what could not follow. */
+  private Restrictions restrictions(Renaming renaming, boolean refusing) {
+    if (refusing) {
+      // A replicated table shares its defaults with replicas whose databases keep their names.
+      requireNoLookups(
+          renaming.freed(),
+          user ->
+              renaming.database().isPresent()
+                  && renaming.tables().containsKey(user.name())
+                  && !Replication.of(user.create()));
+    }
+    return new MovedRestrictions(
+        renaming.tables(), renaming.database(), refusing ? renaming.freed() : Set.of(), this::columns);
+  }
+
+  private Optional<Set<String>> columns(TableName table) {
+    return registry
+        .findAnywhere(table)
+        .map(one -> one.columns().stream().map(ColumnDefinition::name).collect(Collectors.toSet()));
+  }
+
+  /** Restricts the tables that a RESTORE creates as those that they are copies of. */
+  void restoredAs(Map<TableName, TableName> names) {
+    access.change(new MovedRestrictions(names, Optional.empty(), Set.of(), this::columns));
+  }
+
+  /** Refuses to drop dictionaries and Join tables that the tables which stay look up. */
+  void requireDroppable(Collection<TableName> names, Collection<TableName> going) {
+    requireNoMutations(names, going::contains);
+    reading(
+        "drop tables",
+        () -> {
+          requireNoLookups(names, user -> going.contains(user.name()));
+          return names;
+        });
+  }
+
+  /** The dictionaries and Join tables among some names. */
+  private Set<TableName> lookedUp(Collection<TableName> names) {
+    return names.stream()
+        .filter(
+            name ->
+                registry
+                    .findAnywhere(name)
+                    .map(Storage::create)
+                    .filter(one -> one.dictionary().isPresent() || SmallEngines.isAnyJoin(one))
+                    .isPresent())
+        .collect(Collectors.toSet());
+  }
+
+  private void requireNoLookups(Collection<TableName> names, Predicate<TableEntry> exempt) {
+    Set<TableName> needed = lookedUp(names);
+    for (TableEntry user : needed.isEmpty() ? List.<TableEntry>of() : definitions.entries()) {
+      if (user.create().source().isEmpty()
+          && TableReferences.mayLookUp(user.create().text())
+          && !exempt.test(user)) {
+        requireUnused(needed, user.create(), user.name(), "table " + user.name().text());
+      }
+    }
+  }
+
+  private void requireNoMutations(Collection<TableName> names) {
+    requireNoMutations(names, any -> false);
+  }
+
+  private void requireNoMutations(Collection<TableName> names, Predicate<TableName> exempt) {
+    Set<TableName> needed = lookedUp(names);
+    for (Storage user : needed.isEmpty() ? List.<Storage>of() : registry.storages()) {
+      for (MutationInfo mutation :
+          user.table()
+              .filter(any -> !exempt.test(user.name()))
+              .map(Table::mutations)
+              .orElse(List.of())) {
+        String commands = String.join(", ", mutation.commands());
+        if (!mutation.toDo().isEmpty() && TableReferences.mayLookUp(commands)) {
+          requireUnused(
+              needed,
+              Parser.statement("ALTER TABLE " + user.name().text() + " " + commands),
+              user.name(),
+              "the unfinished mutation " + mutation.id() + " of table " + user.name().text());
+        }
+      }
+    }
+  }
+
+  private static void requireUnused(
+      Set<TableName> needed, Statement text, TableName owner, String user) {
+    for (TableName name : TableReferences.in(text, owner.database().orElseThrow())) {
+      if (needed.contains(name)) {
+        throw EngineException.of(
+            ErrorCode.HAVE_DEPENDENT_OBJECTS,
+            "can't drop or rename %s: %s uses it",
+            name.text(),
+            user);
+      }
+    }
+  }
+
+  // Columns
+
+  /** Refuses the commands of an ALTER that a dependent could not follow. No lock is held. */
+  void checkAlter(Storage table, List<Alter.Command> commands) {
+    registry.views().checkAlter(table, commands);
+    if (commands.stream().anyMatch(command -> ViewRules.removed(command).isPresent())) {
+      access.check(reading("alter table", () -> restrictions(table.name(), table.columns(), commands)));
+    }
+  }
+
+  /**
+   * The renames of an ALTER that is about to be stored. The catalog's lock is not held, because
+   * users in ZooKeeper are restricted here.
+   */
+  ViewDefinitions.Renames renames(Storage table, List<Alter.Command> commands) {
+    ViewDefinitions.Renames renames = registry.views().renames(table, commands);
+    if (!renames.columns().isEmpty() && access.replicated()) {
+      access.change(
+          reading("alter table", () -> restrictions(table.name(), table.columns(), renames.columns())));
+    }
+    return renames;
+  }
+
+  /** Stores an ALTER with all that follows its renamed columns. Under the lock. */
+  TableEntry alter(
+      TableEntry entry,
+      CreateTable create,
+      Map<String, String> files,
+      ViewDefinitions.Renames renames)
+      throws IOException {
+    if (renames.columns().isEmpty()) {
+      return catalog().alterTable(entry, create, files);
+    }
+    return commit(
+        definitions.columnsRenamed(entry.name(), renames.columns(), renames.results()),
+        restrictions(
+            entry.name(),
+            registry.findAnywhere(entry.name()).map(Storage::columns).orElse(List.of()),
+            renames.columns()),
+        followers -> catalog().alterTable(entry, create, files, followers));
+  }
+
+  /** The views that insert into a table rename their columns with it. */
+  private Restrictions restrictions(
+      TableName table, List<ColumnDefinition> columns, List<? extends Alter.Command> commands) {
+    return new ColumnRestrictions(
+        Stream.concat(Stream.of(table), definitions.viewsInto(table).stream().map(TableEntry::name))
+            .toList(),
+        columns.stream().map(ColumnDefinition::name).collect(Collectors.toSet()),
+        List.copyOf(commands));
+  }
+}

@@ -1,0 +1,43 @@
+package io.coppice.engine;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.expression.Expression;
+import io.coppice.base.error.EngineException;
+import io.coppice.parts.expression.StoredObjects;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.expression.LookupRows;
+import io.coppice.parts.expression.LookupShape;
+import java.util.Optional;
+import io.coppice.parts.table.TableSettings.Profile;
+/** A dictionary or a Join table that a RESTORE will create. It has its columns, and no rows. */
+record PlannedLookup(CreateTable create) implements StoredObjects, StoredObjects.Lookup {
+  @Override
+  public Lookup lookup(String name, boolean join) {
+    if (join ? !SmallEngines.isAnyJoin(create) : create.dictionary().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s is no %s in the backup",
+          create.name().text(),
+          join ? "Join table" : "dictionary");
+    }
+    return this;
+  }
+
+  @Override
+  public Optional<Expression.Lambda> function(String name) {
+    return Optional.empty();
+  }
+
+  @Override
+  public LookupShape shape() {
+    return create.dictionary().isPresent()
+        ? new DictionaryDefinition(create.name(), create).shape()
+        : SmallEngines.shape(create.name(), TableDefinition.ofStored(create, Profile.MODERN));
+  }
+
+  @Override
+  public LookupRows rows() {
+    return new LookupRows.Builder(shape(), sizeBytes -> {}).build();
+  }
+}

@@ -1,0 +1,64 @@
+package io.coppice.engine.access;
+
+import io.coppice.language.statement.TableName;
+import java.util.function.Supplier;
+import java.util.ArrayList;
+import io.coppice.base.error.EngineException;
+import io.coppice.language.access.EntityKind;
+import java.util.UUID;
+import java.util.List;
+import io.coppice.base.error.ErrorCode;
+import java.util.function.Function;
+/**
+ * The changes of grants and row policies that keep a restriction in force when a table or a column
+ * gets another name. Immutable.
+ */
+public abstract sealed class Restrictions permits MovedRestrictions, ColumnRestrictions {
+  Restrictions() {}
+
+  /**
+   * The new versions of the entities that change.
+   *
+   * @param shared whether other servers use the same entities. Each of them applies the change, at
+   *     a time of its own, so a repetition must change nothing
+   * @throws EngineException HAVE_DEPENDENT_OBJECTS if a restriction cannot follow
+   */
+  abstract List<Entity> changes(AccessState state, boolean shared, Supplier<UUID> ids);
+
+  static List<String> path(TableName table) {
+    return List.of(table.database().orElseThrow(), table.table());
+  }
+
+  /** The row policies that restrict something. */
+  static List<Entity> policies(AccessState state) {
+    return state.all(EntityKind.ROW_POLICY).stream()
+        .filter(policy -> policy.condition().isPresent())
+        .toList();
+  }
+
+  /** The users and roles with other rights. Those of the configuration must need no change. */
+  static List<Entity> withRights(
+      AccessState state, String what, Function<Entity, Rights> newRights) {
+    List<Entity> changed = new ArrayList<>();
+    for (EntityKind kind : AccessChanges.GRANTEES) {
+      for (Entity holder : state.all(kind)) {
+        Rights rights = newRights.apply(holder);
+        if (rights.equals(holder.rights())) {
+          continue;
+        }
+        if (state.isConfigured(holder)) {
+          throw refusal(
+              what,
+              holder.described()
+                  + " of the configuration would lose a restriction; first revoke the same for the new name there");
+        }
+        changed.add(holder.withGrants(rights, holder.roles()));
+      }
+    }
+    return changed;
+  }
+
+  static EngineException refusal(String what, String why) {
+    return EngineException.of(ErrorCode.HAVE_DEPENDENT_OBJECTS, "can't %s: %s", what, why);
+  }
+}
