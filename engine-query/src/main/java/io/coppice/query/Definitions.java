@@ -6,7 +6,6 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.FirstRows;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
-import io.coppice.engine.SmallEngines;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;

@@ -1,16 +1,14 @@
 package io.coppice.query;
 
-import java.util.Map;
-import io.coppice.parts.expression.StoredObjects;
-import java.util.HashMap;
 import io.coppice.engine.EngineObjects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.SqlFunctions;
-import java.util.HashSet;
+import io.coppice.parts.expression.StoredObjects;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /** The calls of SQL functions and of dictionaries in one SELECT. */
 final class ObjectCalls {

@@ -1,8 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.expression.KeyConversion;
-import io.coppice.parts.expression.ExpressionCompiler;
-import java.util.stream.IntStream;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -20,6 +17,8 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.KeyConversion;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.stream.DirectMemory;
@@ -41,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -208,7 +208,12 @@ public final class SqlViewQueries implements ViewQueries {
           Context context =
               reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());
           try (Rows result = planner(context).plan(reading.query())) {
-            pass(context, named(result, reading.names(), target), target, reading.keyCount(), outside);
+            pass(
+                context,
+                named(result, reading.names(), target),
+                target,
+                reading.keyCount(),
+                outside);
           }
           return Optional.empty();
         });
@@ -240,7 +245,8 @@ public final class SqlViewQueries implements ViewQueries {
   }
 
   /** The columns of some rows that a table has, with its types. It holds nothing before a batch. */
-  private static Rows converted(Context context, Rows rows, List<ColumnDefinition> target, int keyCount) {
+  private static Rows converted(
+      Context context, Rows rows, List<ColumnDefinition> target, int keyCount) {
     Map<String, DataType> given = rows.types();
     List<OutputColumn> columns = new ArrayList<>();
     List<TypedExpression> values = new ArrayList<>();

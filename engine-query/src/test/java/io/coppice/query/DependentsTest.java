@@ -2,45 +2,46 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
-import java.io.UncheckedIOException;
-import io.coppice.base.time.TimeSource;
+
 import io.coppice.backup.BackupConfig;
-import io.coppice.coordination.Ensemble;
-import java.util.Map;
-import java.util.ArrayList;
-import io.coppice.coordination.sim.SimKeeper;
-import io.coppice.base.seed.Seeds;
-import java.util.Collections;
-import io.coppice.replicated.exchange.InProcessTransport;
-import io.coppice.engine.Engine;
-import io.coppice.base.error.EngineException;
-import io.coppice.distributed.cluster.DdlConfig;
-import java.util.TreeMap;
-import io.coppice.engine.access.AccessControl;
-import io.coppice.engine.ReplicationConfig;
-import io.coppice.engine.access.Permissions;
-import java.io.IOException;
-import java.util.Random;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.base.disk.sim.SimDisk;
-import java.util.List;
-import io.coppice.engine.EngineConfig;
-import java.util.UUID;
 import io.coppice.backup.store.Destinations;
-import io.coppice.fixtures.Sweep;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.engine.access.AccessControl;
+import io.coppice.engine.access.Permissions;
+import io.coppice.fixtures.Sweep;
+import io.coppice.replicated.exchange.InProcessTransport;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 /**
  * Walks each kind of dependent through each change of a name. A dependent answers as before, also
  * after a restart or a crash, and a restricted user sees no more than before under any name.
@@ -84,14 +85,16 @@ class DependentsTest {
           Dependent.of(
               "SELECT card FROM {db}.buffered",
               "CREATE TABLE d.buffered " + COLUMNS + " ENGINE = Buffer(d, t, 1, 1, 1, 1, 1, 1, 1)"),
-          Dependent.of("SELECT card FROM {db}.of_table", DICTIONARY.formatted("of_table", "TABLE 't'")),
+          Dependent.of(
+              "SELECT card FROM {db}.of_table", DICTIONARY.formatted("of_table", "TABLE 't'")),
           Dependent.of(
               "SELECT card FROM {db}.of_query",
               DICTIONARY.formatted("of_query", "DB 'd' QUERY 'SELECT id, card FROM t'")),
           Dependent.of(
               "SELECT card FROM {db}.filtered",
               DICTIONARY.formatted(
-                  "filtered", "TABLE 't' WHERE 'dictHas(''d.of_table'', id) AND id IN (SELECT id FROM d.t)'")),
+                  "filtered",
+                  "TABLE 't' WHERE 'dictHas(''d.of_table'', id) AND id IN (SELECT id FROM d.t)'")),
           Dependent.of(
               "SELECT card FROM {db}.looking",
               "CREATE VIEW d.looking AS SELECT dictGet('of_query', 'card', id) AS card FROM dictionary('d.of_table')"),
@@ -155,10 +158,15 @@ class DependentsTest {
           Change.of(SUCCESSOR + FILLED + "EXCHANGE TABLES d.n AND d.t; DROP TABLE d.n", "d.t"),
           Change.of(SUCCESSOR + FILLED + "RENAME TABLE d.t TO d.o, d.n TO d.t", "d.t", "d.o"),
           Change.of(
-              SUCCESSOR + FILLED + "RENAME TABLE d.t TO d.o; RENAME TABLE d.n TO d.t; TRUNCATE TABLE d.o",
+              SUCCESSOR
+                  + FILLED
+                  + "RENAME TABLE d.t TO d.o; RENAME TABLE d.n TO d.t; TRUNCATE TABLE d.o",
               "d.t"),
           Change.of(
-              "CREATE OR REPLACE TABLE d.t " + COLUMNS + " ENGINE = {engine} ORDER BY id; INSERT INTO d.t " + ROWS,
+              "CREATE OR REPLACE TABLE d.t "
+                  + COLUMNS
+                  + " ENGINE = {engine} ORDER BY id; INSERT INTO d.t "
+                  + ROWS,
               "d.t"),
           Change.of(
               "DROP TABLE d.t SETTINGS database_atomic_wait_for_drop_and_detach_synchronously = 0; UNDROP TABLE d.t",
@@ -262,14 +270,16 @@ class DependentsTest {
     }
 
     List<String> run(String statements) {
-      return run(new Session(engine), (engine.databases().contains("d") ? "USE d; " : "") + statements);
+      return run(
+          new Session(engine), (engine.databases().contains("d") ? "USE d; " : "") + statements);
     }
 
     /** A Replicated database takes no refreshable views. */
     private List<Dependent> dependents() {
       return DEPENDENTS.stream()
           .filter(
-              one -> place != Place.REPLICATED_DATABASE || !one.setup().toString().contains("REFRESH"))
+              one ->
+                  place != Place.REPLICATED_DATABASE || !one.setup().toString().contains("REFRESH"))
           .toList();
     }
 
@@ -307,6 +317,12 @@ class DependentsTest {
       }
     }
 
+    void requireFollowed(Change change, String when) {
+      String what = change.statements() + ", " + when;
+      requireAnswers(change.database(), what);
+      change.tables().forEach(table -> requireRestricted(table, "card", what));
+    }
+
     void refuses(ErrorCode code, String statements) {
       assertThatThrownBy(() -> run(statements), "%s", statements)
           .isInstanceOfSatisfying(
@@ -332,17 +348,14 @@ class DependentsTest {
       changes.removeIf(change -> change.statements().contains("UNDROP")); // it keeps no replicas
     }
     Collections.shuffle(changes, random);
-    int count = place == Place.PLAIN ? changes.size() : Sweep.size(2, changes.size());
+    int count = place == Place.PLAIN ? changes.size() : Sweep.size(1, changes.size());
     for (Change change : changes.subList(0, count)) {
       try (World world = new World(place, random.nextLong())) {
         world.addDependents();
         world.run(change.statements());
-        for (String when : List.of("at once", "after a restart")) {
-          String what = change.statements() + ", " + when;
-          world.requireAnswers(change.database(), what);
-          change.tables().forEach(table -> world.requireRestricted(table, "card", what));
-          world.restart();
-        }
+        world.requireFollowed(change, "at once");
+        world.restart();
+        world.requireFollowed(change, "after a restart");
       }
     }
   }
@@ -384,13 +397,11 @@ class DependentsTest {
         try (World world = new World(Place.PLAIN, random.nextLong())) {
           world.addDependents();
           world.disk.crashAt(world.disk.operations() + cut);
-          try {
-            world.run(statement);
+          try (Engine running = world.engine) {
+            world.run(new Session(running), statement);
             done = true;
-            world.engine.close();
           } catch (EngineException | UncheckedIOException e) {
             assertThat(world.disk.crashed()).as("%s", e).isTrue();
-            catchThrowable(world.engine::close);
           }
           world.disk.crash();
           world.disk = world.disk.reboot();
@@ -410,7 +421,9 @@ class DependentsTest {
     try (World world = new World(Place.PLAIN, SEED)) {
       world.addDependents();
       world.run(
-          "CREATE TABLE e.other " + COLUMNS + " ENGINE = MergeTree ORDER BY id; CREATE ROW POLICY p ON e.other USING 1 TO by_subquery");
+          "CREATE TABLE e.other "
+              + COLUMNS
+              + " ENGINE = MergeTree ORDER BY id; CREATE ROW POLICY p ON e.other USING 1 TO by_subquery");
       world.run(
           "CREATE TABLE e.outside (id UInt64, card String DEFAULT dictGet('d.of_table', 'card', id)) ENGINE = Memory");
       world.run("CREATE ROLE wide; GRANT SELECT ON e.wide TO wide; GRANT wide TO by_revoke");
@@ -430,7 +443,8 @@ class DependentsTest {
               "DROP DATABASE d")) {
         world.refuses(ErrorCode.HAVE_DEPENDENT_OBJECTS, statement);
       }
-      world.refuses(ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN, "ALTER TABLE d.t RENAME COLUMN card TO pan");
+      world.refuses(
+          ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN, "ALTER TABLE d.t RENAME COLUMN card TO pan");
       world.refuses(ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN, "ALTER TABLE d.t DROP COLUMN card");
       world.requireAnswers("d", "after the refusals");
       world.requireRestricted("d.t", "card", "after the refusals");
@@ -442,7 +456,8 @@ class DependentsTest {
     try (World world = new World(Place.PLAIN, SEED)) {
       world.run(
           "DROP ROW POLICY q ON d.t; CREATE USER ann; GRANT SELECT ON *.* TO ann; CREATE ROW POLICY own ON d.* USING id = 1 TO ann");
-      world.run("CREATE USER bob; GRANT SELECT(id, card) ON d.t TO bob; GRANT SELECT ON e.* TO bob");
+      world.run(
+          "CREATE USER bob; GRANT SELECT(id, card) ON d.t TO bob; GRANT SELECT ON e.* TO bob");
       world.refuses(ErrorCode.HAVE_DEPENDENT_OBJECTS, "ALTER TABLE d.t RENAME COLUMN id TO k");
       world.run("ALTER TABLE d.t RENAME COLUMN card TO pan");
       assertThat(world.read("bob", "SELECT pan FROM d.t")).containsExactly("c1", "c2");

@@ -52,8 +52,8 @@ import java.util.stream.Stream;
  *
  * <p>A table that is swapped out keeps its rows under another name. So a row belongs once into each
  * family of tables, which their comment names. The seed chooses the engine of the tables, and
- * whether clients insert on threads of their own or between the statements. A row policy and a revoke
- * restrict a user on {@code live}, and must hold for each table that has had this name.
+ * whether clients insert on threads of their own or between the statements. A row policy and a
+ * revoke restrict a user on {@code live}, and must hold for each table that has had this name.
  */
 final class LedgerWorld implements AutoCloseable {
   private static final List<String> ENGINES =

@@ -1,19 +1,21 @@
 package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.ArrayList;
-import io.coppice.fixtures.Sweep;
-import io.coppice.base.seed.Seeds;
-import java.io.IOException;
-import java.util.Collections;
-import java.util.Random;
-import java.util.List;
+
 import io.coppice.base.disk.sim.SimDisk;
-import io.coppice.engine.EngineConfig;
-import io.coppice.engine.Engine;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.Sweep;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
 /**
  * Random lightweight UPDATEs, mutations and ALTERs pile up on parts while merges are stopped. The
  * rows must then be those of a table that carried out each statement at once.

@@ -2,21 +2,23 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.stream.IntStream;
-import io.coppice.base.seed.Seeds;
-import java.io.IOException;
-import io.coppice.base.error.ErrorCode;
-import java.util.Random;
+
 import io.coppice.base.disk.sim.SimDisk;
-import java.util.List;
-import io.coppice.engine.EngineConfig;
-import io.coppice.engine.Engine;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import java.io.IOException;
+import java.util.List;
+import java.util.Random;
 import java.util.stream.Collectors;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 /** A range dictionary against a search of all ranges, at size, and under a time limit. */
 class RangeLookupsTest {
   private final Random random = new Random(Seeds.seed());
@@ -39,7 +41,8 @@ class RangeLookupsTest {
   @ParameterizedTest
   @CsvSource({"min, ASC", "max, DESC"})
   void aPointFindsTheFirstRangeThatHoldsIt(String strategy, String order) throws IOException {
-    sql("CREATE TABLE ranges (k UInt64, a Nullable(Int8), b Nullable(Int8), v UInt32) ENGINE = Memory");
+    sql(
+        "CREATE TABLE ranges (k UInt64, a Nullable(Int8), b Nullable(Int8), v UInt32) ENGINE = Memory");
     sql(
         IntStream.rangeClosed(1, 120)
             .mapToObj(v -> "(%d, %s, %s, %d)".formatted(random.nextInt(25), bound(), bound(), v))
@@ -47,7 +50,8 @@ class RangeLookupsTest {
     sql(
         "CREATE DICTIONARY d (k UInt64, a Nullable(Int8), b Nullable(Int8), v UInt32) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'ranges')) LAYOUT(RANGE_HASHED(RANGE_LOOKUP_STRATEGY '%s')) RANGE(MIN a MAX b) LIFETIME(0)"
             .formatted(strategy));
-    for (String point : List.of("n - 30", "n * 16 - 256", "n / 2 - 15", "toDecimal32(n, 1) / 2 - 15", "n * 1e30")) {
+    for (String point :
+        List.of("n - 30", "n * 16 - 256", "n / 2 - 15", "toDecimal32(n, 1) / 2 - 15", "n * 1e30")) {
       String points =
           "(SELECT intDiv(number, 60) AS key, toInt64(number %% 60) AS n, %s AS p FROM numbers(1560))"
               .formatted(point);
@@ -69,7 +73,9 @@ class RangeLookupsTest {
   void oneKeyMayHaveManyRanges() throws IOException {
     sql(
         "CREATE DICTIONARY d (k UInt64, a Int64, b Int64, v Int64) PRIMARY KEY k LAYOUT(RANGE_HASHED(RANGE_LOOKUP_STRATEGY 'max')) RANGE(MIN a MAX b) LIFETIME(0) SOURCE(CLICKHOUSE(QUERY 'SELECT 1 AS k, number * 10 AS a, 9000000 AS b, number AS v FROM numbers(300000)'))");
-    assertThat(sql("SELECT countIf(dictGet('d', 'v', 1, number * 10 + 3) = number) FROM numbers(300000)"))
+    assertThat(
+            sql(
+                "SELECT countIf(dictGet('d', 'v', 1, number * 10 + 3) = number) FROM numbers(300000)"))
         .isEqualTo("300000");
   }
 

@@ -1,12 +1,12 @@
 package io.coppice.engine;
 
-import java.io.IOException;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.TableName;
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,8 @@ record DatabaseChanges(
     Catalog catalog,
     OpenTables open,
     Dependents dependents,
-    DetachingTables detaching) implements Dependents.Change {
+    DetachingTables detaching)
+    implements Dependents.Change {
 
   void create(CreateDatabase create) {
     String engine = create.engine().map(e -> e.name()).orElse("Atomic");

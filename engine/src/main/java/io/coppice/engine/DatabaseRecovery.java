@@ -340,7 +340,10 @@ record DatabaseRecovery(
             registry().newTables().registered(create, TableRestores.ALLOWING).orElseThrow().get(0));
   }
 
-  /** Views and the other definitions that follow tables change in place, so that no insert misses them. */
+  /**
+   * Views and the other definitions that follow tables change in place, so that no insert misses
+   * them.
+   */
   private void rewriteViews(Map<UUID, Wanted> wanted) {
     context
         .catalog()

@@ -1,13 +1,12 @@
 package io.coppice.engine;
 
-import io.coppice.language.parse.TableReferences;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.alter.ViewColumns;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
-import io.coppice.language.parse.QueryTables;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
@@ -232,7 +231,8 @@ final class DefinitionRewrites {
         name -> {
           List<TableName> names =
               Stream.concat(before.tables().getOrDefault(name, List.of()).stream(), Stream.of(name))
-                  .map(one -> TableName.of(forGood.apply(one.database().orElseThrow()), one.table()))
+                  .map(
+                      one -> TableName.of(forGood.apply(one.database().orElseThrow()), one.table()))
                   .collect(Collectors.toCollection(ArrayList::new));
           // A view that takes the name of its table must not read itself.
           TableName now = next(names, moves, given.and(other -> !other.equals(own)));

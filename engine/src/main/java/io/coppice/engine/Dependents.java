@@ -1,34 +1,35 @@
 package io.coppice.engine;
 
-import java.io.IOException;
-import io.coppice.engine.catalog.TableEntry;
-import java.util.Set;
-import io.coppice.engine.access.AccessControl;
-import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import io.coppice.language.statement.TableName;
-import java.util.HashSet;
-import io.coppice.language.statement.CreateTable;
-import io.coppice.language.parse.TableReferences;
 import io.coppice.base.error.EngineException;
-import io.coppice.language.statement.Alter;
-import io.coppice.parts.table.ColumnDefinition;
-import java.util.function.Predicate;
-import io.coppice.engine.alter.ViewRules;
-import java.util.LinkedHashSet;
-import java.util.LinkedHashMap;
-import io.coppice.base.error.IoFailures;
-import java.util.Optional;
-import java.util.Map;
 import io.coppice.base.error.ErrorCode;
-import java.util.Collection;
-import io.coppice.language.parse.Parser;
-import io.coppice.engine.catalog.Catalog;
-import io.coppice.language.statement.Statement;
+import io.coppice.base.error.IoFailures;
+import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.ColumnRestrictions;
 import io.coppice.engine.access.MovedRestrictions;
 import io.coppice.engine.access.Restrictions;
+import io.coppice.engine.alter.ViewRules;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.TableReferences;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Everything that knows a database, a table or a column by its name. Each rename and each drop asks
  * this class, which makes a dependent follow or refuses the statement.
@@ -48,7 +49,10 @@ import io.coppice.engine.access.Restrictions;
  * few. Thread-safe.
  */
 record Dependents(
-    TableRegistry registry, CatalogLock lock, DefinitionRewrites definitions, AccessControl access) {
+    TableRegistry registry,
+    CatalogLock lock,
+    DefinitionRewrites definitions,
+    AccessControl access) {
   /** Stores a change of the catalog together with its followers. */
   interface Commit<T> {
     T run(Catalog.Followers followers) throws IOException;
@@ -155,7 +159,10 @@ record Dependents(
                   && !Replication.of(user.create()));
     }
     return new MovedRestrictions(
-        renaming.tables(), renaming.database(), refusing ? renaming.freed() : Set.of(), this::columns);
+        renaming.tables(),
+        renaming.database(),
+        refusing ? renaming.freed() : Set.of(),
+        this::columns);
   }
 
   private Optional<Set<String>> columns(TableName table) {
@@ -247,7 +254,8 @@ record Dependents(
   void checkAlter(Storage table, List<Alter.Command> commands) {
     registry.views().checkAlter(table, commands);
     if (commands.stream().anyMatch(command -> ViewRules.removed(command).isPresent())) {
-      access.check(reading("alter table", () -> restrictions(table.name(), table.columns(), commands)));
+      access.check(
+          reading("alter table", () -> restrictions(table.name(), table.columns(), commands)));
     }
   }
 
@@ -259,7 +267,8 @@ record Dependents(
     ViewDefinitions.Renames renames = registry.views().renames(table, commands);
     if (!renames.columns().isEmpty() && access.replicated()) {
       access.change(
-          reading("alter table", () -> restrictions(table.name(), table.columns(), renames.columns())));
+          reading(
+              "alter table", () -> restrictions(table.name(), table.columns(), renames.columns())));
     }
     return renames;
   }

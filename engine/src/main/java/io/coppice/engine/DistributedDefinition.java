@@ -1,13 +1,11 @@
 package io.coppice.engine;
 
-import io.coppice.engine.alter.ViewRules;
-import java.util.Set;
-import io.coppice.parts.table.TableDependencies;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.DistributedInsert;
 import io.coppice.distributed.send.SpoolSettings;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.ViewRules;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -16,12 +14,14 @@ import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What {@code ENGINE = Distributed(cluster, database, table[, key[, policy]])} says. Immutable.

@@ -28,7 +28,11 @@ final class DroppedTables {
   /** A table, or a view and its inner table. */
   private record Kept(List<TableEntry> entries, long untilMillis) {}
 
-  DroppedTables(StorageContext context, OpenTables open, DefinitionRewrites following, DetachingTables detaching) {
+  DroppedTables(
+      StorageContext context,
+      OpenTables open,
+      DefinitionRewrites following,
+      DetachingTables detaching) {
     this.following = following;
     this.context = context;
     this.open = open;

@@ -1,7 +1,5 @@
 package io.coppice.engine;
 
-import java.util.function.Function;
-import io.coppice.language.parse.TableReferences;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -9,12 +7,12 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.CreateFunction;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DropFunction;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.text.Identifiers;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.LookupRows;
@@ -33,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**

@@ -1,15 +1,15 @@
 package io.coppice.engine;
 
-import java.util.ArrayList;
-import io.coppice.parts.write.PassedRows;
-import java.util.List;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.parts.write.GatheredBlock;
+import io.coppice.parts.write.PassedRows;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * An insert whose blocks may also go to materialized views. It ends in two steps: {@link #prepare}

@@ -207,7 +207,8 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     mutating.finishAll(); // a row that an earlier DELETE takes away hides no other
     if (context.tables().objects().lookups().rows(this).count() < rowCount()) {
       OptimizeOptions all =
-          OptimizeOptions.of(SmallEngines.deduplication(this), table.definition(), table.allocator());
+          OptimizeOptions.of(
+              SmallEngines.deduplication(this), table.definition(), table.allocator());
       Optional<String> obstacle = merge(all, Map.of());
       if (obstacle.isPresent()) {
         throw EngineException.of(

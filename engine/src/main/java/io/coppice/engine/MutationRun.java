@@ -1,8 +1,8 @@
 package io.coppice.engine;
 
-import io.coppice.merge.mutate.MutationChain;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.disks.TableDisks;
+import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.select.MergeKind;

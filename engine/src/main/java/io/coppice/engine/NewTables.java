@@ -211,10 +211,7 @@ record NewTables(
 
   /** The complete definition of a new table, checked. Its lookups are bound. */
   private TableEntry planned(CreateTable create, TableName name, Map<String, Literal> allowing) {
-    CreateTable complete =
-        registry
-            .factory(create)
-            .define(create, name, allowing, context);
+    CreateTable complete = registry.factory(create).define(create, name, allowing, context);
     if (create.attach() && create.uuid().isEmpty()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY,

@@ -1,15 +1,16 @@
 package io.coppice.engine;
 
-import io.coppice.base.error.ErrorCode;
-import io.coppice.language.statement.CreateTable;
-import io.coppice.language.expression.Expression;
 import io.coppice.base.error.EngineException;
-import io.coppice.parts.expression.StoredObjects;
-import io.coppice.parts.table.TableDefinition;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.expression.LookupRows;
 import io.coppice.parts.expression.LookupShape;
-import java.util.Optional;
+import io.coppice.parts.expression.StoredObjects;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
+import java.util.Optional;
+
 /** A dictionary or a Join table that a RESTORE will create. It has its columns, and no rows. */
 record PlannedLookup(CreateTable create) implements StoredObjects, StoredObjects.Lookup {
   @Override

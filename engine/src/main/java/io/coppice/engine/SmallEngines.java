@@ -1,22 +1,22 @@
 package io.coppice.engine;
 
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.language.statement.TableName;
-import io.coppice.language.statement.OptimizeTable;
-import io.coppice.language.parse.Parser;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import io.coppice.parts.expression.LookupShape;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -176,7 +176,9 @@ public final class SmallEngines {
                 .map(Identifiers::backQuote)
                 .collect(
                     Collectors.joining(
-                        ", ", "OPTIMIZE TABLE " + table.name().text() + " FINAL DEDUPLICATE BY ", "")));
+                        ", ",
+                        "OPTIMIZE TABLE " + table.name().text() + " FINAL DEDUPLICATE BY ",
+                        "")));
   }
 
   static Query.Body query(Storage table) {

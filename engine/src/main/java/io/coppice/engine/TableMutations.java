@@ -1,7 +1,5 @@
 package io.coppice.engine;
 
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.merge.mutate.MutationChain;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -19,6 +17,7 @@ import io.coppice.engine.store.Patches;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
@@ -26,6 +25,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -103,8 +103,8 @@ final class TableMutations {
   /**
    * A part and the mutations that it can go through.
    *
-   * @param patches that are written into it. If the part has no ALTER to follow, they are older than
-   *     its first mutation, and its mutations have to wait
+   * @param patches that are written into it. If the part has no ALTER to follow, they are older
+   *     than its first mutation, and its mutations have to wait
    */
   private record Due(PartName part, List<Mutation> mutations, List<Part> patches) {
     static Due of(PartName part, List<Mutation> todo, List<Part> active) {

@@ -1,6 +1,5 @@
 package io.coppice.engine;
 
-import java.util.function.Supplier;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Catalog;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Renames and exchanges tables, together with their {@link Dependents}. Thread-safe. */

@@ -1,11 +1,11 @@
 package io.coppice.engine;
 
-import io.coppice.parts.table.TableDependencies;
 import io.coppice.language.expression.Expression;
-import io.coppice.parts.table.ColumnDefinition;
-import java.util.List;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -42,7 +42,8 @@ record TableVersion(
             storage, name, definition.with(columns, definition.indexes()), present, view);
   }
 
-  private ColumnDefinition fitted(ColumnDefinition own, ColumnDefinition its, TableDefinition target) {
+  private ColumnDefinition fitted(
+      ColumnDefinition own, ColumnDefinition its, TableDefinition target) {
     Optional<Expression> inherited =
         its.expression()
             .filter(any -> own.defaultKind() == its.defaultKind())
@@ -51,7 +52,11 @@ record TableVersion(
                     TableDependencies.of(target).named(value).stream()
                         .allMatch(input -> definition.column(input).isPresent()));
     return new ColumnDefinition(
-        own.name(), its.type(), own.codec(), own.defaultKind(), own.expression().or(() -> inherited));
+        own.name(),
+        its.type(),
+        own.codec(),
+        own.defaultKind(),
+        own.expression().or(() -> inherited));
   }
 
   /** The table that gets the rows of a materialized view. */

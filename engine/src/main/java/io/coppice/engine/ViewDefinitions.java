@@ -1,7 +1,5 @@
 package io.coppice.engine;
 
-import java.util.LinkedHashMap;
-import java.util.function.Predicate;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.ViewRules;
@@ -24,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +30,7 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -396,7 +396,9 @@ final class ViewDefinitions {
   private void refuseRemoving(Storage table, List<Alter.Command> commands) {
     for (ViewStorage view : tables.materializedViewsOf(table.name())) {
       for (Alter.Command command : commands) {
-        if (ViewRules.removed(command).filter(column -> reads(view.query(), table, column)).isPresent()) {
+        if (ViewRules.removed(command)
+            .filter(column -> reads(view.query(), table, column))
+            .isPresent()) {
           throw EngineException.of(
               ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
               "table %s: %s: the materialized view %s reads the column; change the view with MODIFY QUERY first",
@@ -603,7 +605,8 @@ final class ViewDefinitions {
       return !before.stream()
           .filter(counted)
           .toList()
-          .equals(columns(query, Optional.of(without), List.of()).stream().filter(counted).toList());
+          .equals(
+              columns(query, Optional.of(without), List.of()).stream().filter(counted).toList());
     } catch (EngineException e) {
       return true;
     }

@@ -1,8 +1,5 @@
 package io.coppice.engine;
 
-import io.coppice.parts.expression.Surroundings;
-import io.coppice.parts.write.PassedRows;
-import java.time.ZoneOffset;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -11,9 +8,12 @@ import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.GatheredBlock;
+import io.coppice.parts.write.PassedRows;
 import io.coppice.replicated.producer.MarkChange;
 import java.io.IOException;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -162,7 +162,8 @@ final class ViewFeed implements GatheredBlock.Observer {
     for (int i = 0; i < path.size() - 1; i++) {
       if (path.get(i).storage() instanceof BufferStorage) {
         Surroundings now =
-            new Surroundings(resources.config().time(), Surroundings.system().random(), ZoneOffset.UTC)
+            new Surroundings(
+                    resources.config().time(), Surroundings.system().random(), ZoneOffset.UTC)
                 .atThisMoment();
         PassedRows.of(
                 path.get(i).definition(), path.get(i + 1).definition(), now, resources.allocator())

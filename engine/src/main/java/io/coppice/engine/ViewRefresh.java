@@ -1,10 +1,5 @@
 package io.coppice.engine;
 
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.LinkedHashSet;
-import java.util.Deque;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -19,12 +14,17 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Runs the query of a materialized view with REFRESH when it is due, on a thread of the engine. The
@@ -165,7 +165,9 @@ public final class ViewRefresh {
         failure);
   }
 
-  /** Begins a refresh once the running one, and those of the views that it DEPENDS ON, have ended. */
+  /**
+   * Begins a refresh once the running one, and those of the views that it DEPENDS ON, have ended.
+   */
   public void request() {
     request(false);
   }
@@ -228,6 +230,7 @@ public final class ViewRefresh {
   }
 
   /** Returns whether there is more to wait for. */
+  @SuppressWarnings("WaitNotInLoop") // the caller loops, without the monitor
   private synchronized boolean awaitBriefly(boolean moving) {
     try {
       if (running.isPresent() || (requested && moving)) {

@@ -1,24 +1,20 @@
 package io.coppice.backup.run;
 
-import io.coppice.language.parse.TableReferences;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.QueryTables;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
-import io.coppice.language.statement.DictionaryClauses;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.FileNames;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -126,7 +122,8 @@ public final class Definitions {
   /** A table under its new name. It follows the tables that are renamed with it. */
   static CreateTable renamed(CreateTable create, TableName source, Selection.Renaming renaming) {
     CreateTable named =
-        references(source, renaming).renamed(create.named(false, renaming.of(source), create.uuid()));
+        references(source, renaming)
+            .renamed(create.named(false, renaming.of(source), create.uuid()));
     if (named.engine().isEmpty()) {
       return named;
     }

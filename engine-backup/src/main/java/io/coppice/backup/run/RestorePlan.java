@@ -1,10 +1,10 @@
 package io.coppice.backup.run;
 
-import io.coppice.language.parse.TableReferences;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -114,7 +114,8 @@ final class RestorePlan {
     for (TablePlan one : unchecked) {
       try {
         Optional<String> replicaOf = target.check(one.table(), coming);
-        tables.add(new TablePlan(one.source(), one.table(), replicaOf, one.parts(), one.producers()));
+        tables.add(
+            new TablePlan(one.source(), one.table(), replicaOf, one.parts(), one.producers()));
       } catch (EngineException e) {
         throw e.within(nothingRestored(one.source()));
       }
@@ -123,7 +124,8 @@ final class RestorePlan {
 
   /**
    * The tables in the order in which they are created and filled. One that looks values up comes
-   * after all that do not, which may be its dictionaries or their sources, and after its Join tables.
+   * after all that do not, which may be its dictionaries or their sources, and after its Join
+   * tables.
    */
   private List<TablePlan> inOrder() {
     Map<TableName, TablePlan> looking = new LinkedHashMap<>();

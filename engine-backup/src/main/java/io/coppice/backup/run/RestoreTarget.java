@@ -1,6 +1,5 @@
 package io.coppice.backup.run;
 
-import java.util.Map;
 import io.coppice.backup.io.Scratch;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -14,6 +13,7 @@ import io.coppice.parts.name.PartName;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;

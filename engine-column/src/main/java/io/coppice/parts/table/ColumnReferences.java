@@ -1,6 +1,5 @@
 package io.coppice.parts.table;
 
-import java.util.function.Predicate;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Rewrites the places where an expression names a column. Internal; stateless. */
 public final class ColumnReferences {

@@ -1,15 +1,16 @@
 package io.coppice.parts.expression;
 
-import io.coppice.language.type.DataType;
 import io.coppice.base.error.EngineException;
-import java.util.Optional;
-import java.util.ArrayList;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Expression;
-import java.util.List;
-import io.coppice.language.type.PlainType;
-import io.coppice.language.parse.Parser;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
 /**
  * Converts values to the type of a dictionary's key or range, and tells which of them it changes. A
  * time may lose its time of day or its fraction, as in ClickHouse; nothing else may be lost.
@@ -34,7 +35,8 @@ public record KeyConversion(Expression value, Optional<Expression> exact) {
             ? cast("CAST", cast("accurateCastOrDefault", given, type.bare()), type)
             : cast("CAST", given, type);
     if (numbers && from.nullable()) {
-      value = FunctionCall.of("if", FunctionCall.of("isNull", given), new Literal.NullLiteral(), value);
+      value =
+          FunctionCall.of("if", FunctionCall.of("isNull", given), new Literal.NullLiteral(), value);
     }
     return new KeyConversion(value, exact(compiler, given, value, type.bare()));
   }
@@ -140,7 +142,10 @@ public record KeyConversion(Expression value, Optional<Expression> exact) {
   private static DataType widest(DataType type) {
     String text = type.text();
     if (text.matches("DateTime(\\(.*)?")) {
-      return Parser.type(text.equals("DateTime") ? "DateTime64(0)" : "DateTime64(0, " + text.substring("DateTime(".length()));
+      return Parser.type(
+          text.equals("DateTime")
+              ? "DateTime64(0)"
+              : "DateTime64(0, " + text.substring("DateTime(".length()));
     }
     return type == PlainType.DATE ? PlainType.DATE32 : type;
   }
@@ -161,7 +166,9 @@ public record KeyConversion(Expression value, Optional<Expression> exact) {
     return type.isIntegerOrBool() || isFraction(type);
   }
 
-  /** Whether the values of a type are integers of at most 64 bits, or times that convert to such. */
+  /**
+   * Whether the values of a type are integers of at most 64 bits, or times that convert to such.
+   */
   private static boolean isWord(DataType type) {
     return isTime(type) || (type.isIntegerOrBool() && type.widthBytes() <= Long.BYTES);
   }

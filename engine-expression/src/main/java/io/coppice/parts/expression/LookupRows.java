@@ -1,28 +1,28 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
-import java.util.regex.Pattern;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import io.coppice.language.text.ByteText;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.math.RoundingMode;
-import java.math.BigDecimal;
-import io.coppice.base.bytes.Heap;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -211,7 +211,9 @@ public final class LookupRows {
     int length =
         !parts.matches()
             ? Integer.MAX_VALUE
-            : parts.group(1) == null ? 8 * ADDRESS_BYTES : before + Integer.parseInt(parts.group(1));
+            : parts.group(1) == null
+                ? 8 * ADDRESS_BYTES
+                : before + Integer.parseInt(parts.group(1));
     if (length > 8 * ADDRESS_BYTES) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
@@ -320,7 +322,8 @@ public final class LookupRows {
     if (Math.abs(digits) > MAX_POINT_DIGITS) {
       point = BigDecimal.valueOf(point.signum(), digits > 0 ? -MAX_POINT_DIGITS : MAX_POINT_DIGITS);
     }
-    point = point.movePointRight(type instanceof DataType.DecimalType decimal ? decimal.scale() : 0);
+    point =
+        point.movePointRight(type instanceof DataType.DecimalType decimal ? decimal.scale() : 0);
     if (type == PlainType.UINT64) {
       point = point.add(BigDecimal.valueOf(Long.MIN_VALUE));
     }
@@ -397,7 +400,7 @@ public final class LookupRows {
         + keys.heapBytes()
         + 4L * rowOfKey.length
         + 4L * listed.map(rows -> rows.length).orElse(0)
- + ranges.map(RangeIndex::heapBytes).orElse(0L);
+        + ranges.map(RangeIndex::heapBytes).orElse(0L);
   }
 
   /** How many keys were looked for. */

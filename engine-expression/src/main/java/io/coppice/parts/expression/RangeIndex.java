@@ -3,6 +3,7 @@ package io.coppice.parts.expression;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import java.util.Arrays;
+
 /**
  * Finds, among the ranges of one key, the row whose range holds a point, by binary search.
  * Immutable.

@@ -1,29 +1,30 @@
 package io.coppice.language.parse;
 
-import io.coppice.language.statement.Alter;
-import java.util.regex.Pattern;
-import io.coppice.language.expression.Literal;
-import io.coppice.language.statement.CreateTable;
-import java.util.ArrayList;
 import io.coppice.base.error.EngineException;
-import io.coppice.language.statement.DictionaryClauses;
-import io.coppice.language.statement.TableName;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
-import java.util.function.UnaryOperator;
-import java.util.HashMap;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
-import java.util.Set;
-import java.util.function.Predicate;
-import java.util.List;
+import io.coppice.language.statement.DictionaryClauses;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.language.statement.Statement;
-import io.coppice.language.statement.Select;
-import io.coppice.language.statement.Query;
-import io.coppice.language.expression.Expression.FunctionCall;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
 /**
  * The places where a definition or an expression names tables of its own server. One walk finds
  * them and renames them, so RENAME, DROP and RESTORE agree on what depends on a table.
@@ -198,7 +199,10 @@ public final class TableReferences {
         .map(
             name ->
                 new FunctionCall(
-                    name.database().orElseThrow() + "." + name.table(), List.of(), arguments, false))
+                    name.database().orElseThrow() + "." + name.table(),
+                    List.of(),
+                    arguments,
+                    false))
         .orElse(call);
   }
 

@@ -1,10 +1,10 @@
 package io.coppice.language.statement;
 
-import java.util.function.UnaryOperator;
 import io.coppice.language.expression.Literal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**

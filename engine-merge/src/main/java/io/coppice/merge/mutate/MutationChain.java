@@ -1,17 +1,18 @@
 package io.coppice.merge.mutate;
 
-import java.util.OptionalLong;
 import io.coppice.base.disk.Disk;
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.scan.LoadedPart;
-import java.io.IOException;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartChange;
-import java.util.Optional;
+import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import io.coppice.language.statement.Alter.Command;
+
 /**
  * Takes a part through several {@link MutationTask}s, each of which reads the result of the one
  * before. Only the last result is kept.
@@ -52,9 +53,7 @@ public final class MutationChain implements AutoCloseable {
 
   /** Makes the task of a step. */
   public interface Tasks {
-    /**
-     * @param name for the task's directory
-     */
+    /** Prepares a task, whose directory is called after {@code name}. */
     MutationTask of(MutationTask.Source source, Step step, String name);
   }
 
@@ -103,7 +102,8 @@ public final class MutationChain implements AutoCloseable {
 
   private MutationTask begin(MutationTask.Source source) {
     String last = steps.get(steps.size() - 1).result();
-    return tasks.of(source, steps.get(place), place == steps.size() - 1 ? last : last + "." + place);
+    return tasks.of(
+        source, steps.get(place), place == steps.size() - 1 ? last : last + "." + place);
   }
 
   /** As {@link MutationTask#advance}. */

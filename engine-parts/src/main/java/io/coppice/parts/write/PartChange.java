@@ -1,6 +1,5 @@
 package io.coppice.parts.write;
 
-import java.util.Collection;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.type.DataType;
@@ -13,6 +12,7 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -134,7 +134,8 @@ public record PartChange(
   private PartChange renamed(String from, String to) {
     Map<String, Column> changed = new LinkedHashMap<>();
     columns.forEach((name, column) -> changed.put(name.equals(from) ? to : name, column));
-    return new PartChange(changed, gone, withImplicitIndexes(List.of(from, to)), ttl, droppedProjections);
+    return new PartChange(
+        changed, gone, withImplicitIndexes(List.of(from, to)), ttl, droppedProjections);
   }
 
   /** An implicit index is named after its column, and must not serve another of that name. */

@@ -2,20 +2,21 @@ package io.coppice.parts.write;
 
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
-import java.util.LinkedHashMap;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
-import io.coppice.parts.expression.Surroundings;
 import java.util.ArrayList;
-import java.util.Optional;
-import io.coppice.parts.table.ColumnDefinition;
+import java.util.LinkedHashMap;
 import java.util.List;
-import io.coppice.parts.expression.ExpressionCompiler;
 import java.util.Map;
-import org.apache.arrow.vector.dictionary.DictionaryProvider;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.FieldVector;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.dictionary.DictionaryProvider;
+
 /**
  * Applies the defaults and constraints of a table that passes its rows on to another.
  *
@@ -88,7 +89,8 @@ public final class PassedRows {
         }
       }
       to.add(
-          new VectorSchemaRoot(vectors.stream().map(FieldVector::getField).toList(), vectors, count));
+          new VectorSchemaRoot(
+              vectors.stream().map(FieldVector::getField).toList(), vectors, count));
     }
   }
 

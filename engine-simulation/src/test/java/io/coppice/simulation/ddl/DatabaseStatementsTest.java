@@ -47,8 +47,7 @@ class DatabaseStatementsTest {
         "CREATE VIEW seen AS SELECT k FROM t",
         "CREATE TABLE buffered (k UInt64) ENGINE = Buffer(r, t, 1, 1, 1, 1, 1, 1, 1)",
         "CREATE DICTIONARY known (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 't')) LAYOUT(DIRECT())");
-    db.machines.forEach(
-        machine -> db.sql(machine, "CREATE ROW POLICY p ON t USING v > 0 TO ALL"));
+    db.machines.forEach(machine -> db.sql(machine, "CREATE ROW POLICY p ON t USING v > 0 TO ALL"));
     db.takeAway(db.b);
     db.sql(db.a, "ALTER TABLE t RENAME COLUMN v TO w", "RENAME TABLE t TO former");
     db.assertSame("the definitions follow");

@@ -1,7 +1,5 @@
 package io.coppice.engine.access;
 
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.TreeMap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.error.EngineException;
@@ -18,7 +16,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;

@@ -1,6 +1,5 @@
 package io.coppice.engine.access;
 
-import java.util.function.Supplier;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.access.Clause;
 import io.coppice.language.access.EntityKind;
@@ -21,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 

@@ -1,19 +1,20 @@
 package io.coppice.engine.access;
 
-import io.coppice.language.statement.TableName;
-import java.util.HashSet;
+import io.coppice.engine.alter.ViewRules;
+import io.coppice.language.access.Clause;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.TableReferences;
-import java.util.function.Supplier;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.ColumnReferences;
 import io.coppice.parts.table.TableDependencies;
-import io.coppice.language.expression.Expression;
-import io.coppice.language.statement.Alter;
-import java.util.Set;
-import java.util.UUID;
-import io.coppice.engine.alter.ViewRules;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import io.coppice.language.access.Clause;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+
 /**
  * Makes the grants and revokes of a column, and the row policies that use it, follow RENAME COLUMN.
  * The old name keeps its grants and revokes. A name that another column had keeps its revokes too.
@@ -79,7 +80,8 @@ public final class ColumnRestrictions extends Restrictions {
       String column = removed.get();
       String what = command.text() + " in " + tables.get(0).text();
       if (readsInSubquery(policy, column)) {
-        throw refusal(what, "a subquery of " + policy.described() + " reads it; change the policy first");
+        throw refusal(
+            what, "a subquery of " + policy.described() + " reads it; change the policy first");
       }
       if (own.isPresent() && uses(condition, column, present)) {
         if (!(command instanceof Alter.RenameColumn rename) || on.size() < 2 || shared) {

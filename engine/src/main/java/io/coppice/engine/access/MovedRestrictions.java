@@ -1,28 +1,29 @@
 package io.coppice.engine.access;
 
+import io.coppice.language.access.Clause;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.EntityName;
+import io.coppice.language.access.Privilege;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.TableReferences;
+import io.coppice.language.statement.TableName;
 import java.util.ArrayList;
-import java.util.function.UnaryOperator;
+import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import io.coppice.language.statement.TableName;
-import java.util.BitSet;
-import java.util.HashSet;
-import io.coppice.language.parse.TableReferences;
-import java.util.function.Supplier;
-import io.coppice.language.expression.Expression;
-import io.coppice.language.access.EntityName;
-import io.coppice.language.access.EntityKind;
-import java.util.LinkedHashMap;
-import java.util.Optional;
-import java.util.Map;
-import io.coppice.language.access.Privilege;
-import io.coppice.language.access.Clause;
-import io.coppice.language.parse.Parser;
-import java.util.function.Function;
+
 /**
  * Copies the row policies and partial revokes of tables and databases to their new names. The old
  * name keeps its own, because it is often given to a successor of the table. Grants stay with their
@@ -234,7 +235,8 @@ public final class MovedRestrictions extends Restrictions {
                       // A restored copy of a table of users stands in only for a lost original.
                       tables.containsKey(name) && !exists(name)
                           ? tables.get(name)
-                          : TableName.of(databases.apply(name.database().orElseThrow()), name.table()),
+                          : TableName.of(
+                              databases.apply(name.database().orElseThrow()), name.table()),
                   databases)
               .renamed(condition, name -> exists(name) || tables.containsKey(name));
     }

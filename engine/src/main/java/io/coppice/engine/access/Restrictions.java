@@ -1,14 +1,15 @@
 package io.coppice.engine.access;
 
-import io.coppice.language.statement.TableName;
-import java.util.function.Supplier;
-import java.util.ArrayList;
 import io.coppice.base.error.EngineException;
-import io.coppice.language.access.EntityKind;
-import java.util.UUID;
-import java.util.List;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.statement.TableName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
+
 /**
  * The changes of grants and row policies that keep a restriction in force when a table or a column
  * gets another name. Immutable.

@@ -1,6 +1,5 @@
 package io.coppice.engine.access;
 
-import java.util.Objects;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
 import io.coppice.language.statement.AccessStatement;
@@ -10,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;

@@ -1,7 +1,7 @@
 package io.coppice.engine.access;
 
-import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.access.Clause;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;

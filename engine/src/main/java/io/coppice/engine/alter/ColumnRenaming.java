@@ -1,11 +1,11 @@
 package io.coppice.engine.alter;
 
-import java.util.function.Predicate;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.parts.table.ColumnReferences;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * A column under another name in the expressions that use it.
