@@ -208,6 +208,14 @@ SELECT * FROM t ORDER BY id;
 -- 3	4	8	7
 -- 4	7	14	8
 
+-- case buffer_knows_the_user: its own default may use currentUser()
+CREATE TABLE t (id UInt8, owner String) ENGINE = MergeTree ORDER BY id;
+CREATE TABLE b (id UInt8, owner String DEFAULT currentUser()) ENGINE = Buffer(currentDatabase(), t, 1, 1, 1, 1, 1, 1, 1);
+INSERT INTO b (id) VALUES (1);
+SELECT owner FROM t;
+-- expect:
+-- default
+
 -- case join_table_deletes: DELETE FROM, ignored rows of one insert, a row that follows a waiting DELETE, and a NULL key
 CREATE TABLE j (id Nullable(UInt32), name String) ENGINE = Join(ANY, LEFT, id);
 INSERT INTO j VALUES (1, 'a'), (1, 'b'), (2, 'c'), (3, 'x'), (NULL, 'n');

@@ -137,7 +137,7 @@ final class ViewFeed implements GatheredBlock.Observer {
     List<TableVersion> path = new ArrayList<>(before);
     List<Branch> branches = new ArrayList<>();
     InsertRoute table = resolve(named, path, branches, settings);
-    List<PassedRows> buffers = buffers(path.subList(before.size(), path.size()), table);
+    List<PassedRows> buffers = buffers(path.subList(before.size(), path.size()), table, settings);
     ManagedStorage storage = table.version().storage();
     RunningInserts.Entry counted = table.context().tables().running().enter(storage);
     FeedingInsert insert;
@@ -156,7 +156,8 @@ final class ViewFeed implements GatheredBlock.Observer {
   }
 
   /** The Buffer tables on a path that have defaults or constraints of their own. */
-  private static List<PassedRows> buffers(List<TableVersion> path, InsertRoute table) {
+  private static List<PassedRows> buffers(
+      List<TableVersion> path, InsertRoute table, InsertSettings settings) {
     EngineResources resources = table.context().resources();
     List<PassedRows> buffers = new ArrayList<>();
     for (int i = 0; i < path.size() - 1; i++) {
@@ -166,7 +167,10 @@ final class ViewFeed implements GatheredBlock.Observer {
                     resources.config().time(), Surroundings.system().random(), ZoneOffset.UTC)
                 .atThisMoment();
         PassedRows.of(
-                path.get(i).definition(), path.get(i + 1).definition(), now, resources.allocator())
+                path.get(i).definition(),
+                path.get(i + 1).definition(),
+                settings.with(now),
+                resources.allocator())
             .ifPresent(buffers::add);
       }
     }

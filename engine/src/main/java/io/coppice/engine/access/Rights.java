@@ -191,8 +191,13 @@ public final class Rights {
       return this;
     }
     NavigableMap<String, Rights> columns = new TreeMap<>(node.children);
-    boolean free = granting && !columns.containsKey(to);
-    columns.put(to, free ? node.child(from) : node.child(from).common(node.child(to)));
+    // A revoke that is older than its column may name a subcolumn.
+    Stream<String> within = columns.keySet().stream().filter(name -> name.startsWith(from + "."));
+    for (String old : Stream.concat(Stream.of(from), within).toList()) {
+      String name = to + old.substring(from.length());
+      boolean free = granting && !node.children.containsKey(name);
+      columns.put(name, free ? node.child(old) : node.child(old).common(node.child(name)));
+    }
     return with(table, new Rights(node.granted, node.grantable, columns));
   }
 
