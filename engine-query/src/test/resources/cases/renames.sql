@@ -216,6 +216,35 @@ SELECT owner FROM t;
 -- expect:
 -- default
 
+-- case buffer_follows_columns: with its defaults and the view that fills it
+CREATE TABLE t (id UInt8, n UInt8, m UInt8) ENGINE = MergeTree ORDER BY id;
+CREATE TABLE b (id UInt8, n UInt8, m UInt8 DEFAULT n + 1) ENGINE = Buffer(currentDatabase(), t, 1, 1, 1, 1, 1, 1, 1);
+CREATE TABLE source (id UInt8, n UInt8) ENGINE = Null;
+CREATE MATERIALIZED VIEW v TO b AS SELECT id, n FROM source;
+INSERT INTO source VALUES (1, 7);
+ALTER TABLE t RENAME COLUMN n TO amount;
+INSERT INTO source VALUES (2, 8);
+SELECT id, amount, m FROM b ORDER BY id;
+-- expect:
+-- 1	7	8
+-- 2	8	9
+
+-- case columns_that_others_read: joinGet and a plain view refuse; a star does not take a later column
+CREATE TABLE j (id UInt8, n UInt8, other UInt8) ENGINE = Join(ANY, LEFT, id);
+CREATE TABLE t (id UInt8, n UInt8 DEFAULT joinGet('j', 'n', id)) ENGINE = MergeTree ORDER BY id;
+CREATE VIEW v AS SELECT * FROM t;
+ALTER TABLE j RENAME COLUMN n TO m;
+ALTER TABLE j RENAME COLUMN other TO m;
+ALTER TABLE t RENAME COLUMN n TO m;
+ALTER TABLE t ADD COLUMN later UInt8;
+ALTER TABLE t RENAME COLUMN later TO m;
+SELECT table FROM system.columns WHERE name = 'm' AND database = 'default' ORDER BY table;
+-- expect:
+-- error 524
+-- error 524
+-- j
+-- t
+
 -- case join_table_deletes: DELETE FROM, ignored rows of one insert, a row that follows a waiting DELETE, and a NULL key
 CREATE TABLE j (id Nullable(UInt32), name String) ENGINE = Join(ANY, LEFT, id);
 INSERT INTO j VALUES (1, 'a'), (1, 'b'), (2, 'c'), (3, 'x'), (NULL, 'n');

@@ -446,8 +446,45 @@ class DependentsTest {
       world.refuses(
           ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN, "ALTER TABLE d.t RENAME COLUMN card TO pan");
       world.refuses(ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN, "ALTER TABLE d.t DROP COLUMN card");
+      world.refuses(
+          ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+          "CREATE TABLE e.spread (id UInt64, n UInt64) ENGINE = Distributed(c, d, t, id); ALTER TABLE e.spread RENAME COLUMN id TO former, RENAME COLUMN n TO id");
       world.requireAnswers("d", "after the refusals");
       world.requireRestricted("d.t", "card", "after the refusals");
+    }
+  }
+
+  @Test
+  void aFunctionFollowsTheTablesThatItNamesWithTheirDatabase() {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE TABLE e.here ENGINE = MergeTree ORDER BY n AS SELECT 10 AS n");
+      world.run(
+          "CREATE FUNCTION total AS x -> x + (SELECT count() FROM d.t) + (SELECT sum(n) FROM here)");
+      String call = "USE e; SELECT total(100)";
+      world.run("RENAME TABLE d.t TO d.o; RENAME DATABASE d TO f");
+      assertThat(world.run(call)).containsExactly("112");
+      world.restart();
+      world.run("CREATE DATABASE d; CREATE TABLE d.t AS f.o");
+      assertThat(world.run(call)).as("it returns to the name").containsExactly("110");
+      world.run(
+          "RENAME TABLE d.t TO d.o; CREATE OR REPLACE FUNCTION total AS x -> x + (SELECT count() FROM d.o)");
+      world.restart();
+      world.run("CREATE TABLE d.t CLONE AS f.o");
+      assertThat(world.run(call)).as("a new body has no former names").containsExactly("100");
+    }
+  }
+
+  @Test
+  void aRestoredMutationUsesTheRestoredDictionaryOnceItsSourceIsFilled() {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run(DICTIONARY.formatted("known", "TABLE 't'").replace("{db}", "d"));
+      world.run(
+          "CREATE TABLE d.a ENGINE = MergeTree ORDER BY n AS SELECT number AS n FROM numbers(4)");
+      world.run(
+          "SYSTEM STOP MERGES d.a; ALTER TABLE d.a DELETE WHERE NOT dictHas('known', n) SETTINGS mutations_sync = 0");
+      world.run(
+          "BACKUP DATABASE d TO File('{backup}'); TRUNCATE TABLE d.t; RESTORE DATABASE d AS f FROM File('{backup}')");
+      assertThat(world.run("SELECT n FROM f.a")).containsExactly("1", "2");
     }
   }
 

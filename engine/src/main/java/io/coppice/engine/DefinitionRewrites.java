@@ -22,8 +22,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Makes definitions follow renamed tables, databases and columns, for {@link Dependents}.
@@ -140,15 +138,11 @@ final class DefinitionRewrites {
   List<Change> nameTaken(TableName name) throws IOException {
     List<Change> changes = new ArrayList<>();
     for (TableEntry entry : followers()) {
-      if (!entry.name().equals(name) && hasHad(entry, name::equals)) {
+      if (!entry.name().equals(name) && ofAny(entry).includes(name::equals)) {
         follow(entry, Map.of(), name::equals, UnaryOperator.identity()).ifPresent(changes::add);
       }
     }
     return changes;
-  }
-
-  private boolean hasHad(TableEntry entry, Predicate<TableName> names) throws IOException {
-    return ofAny(entry).tables().values().stream().flatMap(List::stream).anyMatch(names);
   }
 
   /** The changes for a new table or view, which may replace one. */
@@ -204,12 +198,9 @@ final class DefinitionRewrites {
 
   /** Whether a rename may change a definition. The test spares parsing most of them. */
   private boolean concerns(TableEntry entry, Map<TableName, TableName> moves) throws IOException {
-    String text = entry.create().text();
     return moves.containsKey(entry.name())
-        || hasHad(entry, moves::containsValue)
-        || moves.keySet().stream()
-            .map(TableName::table)
-            .anyMatch(table -> text.contains(table) || !table.matches("[\\w.-]+"));
+        || ofAny(entry).includes(moves::containsValue)
+        || TableReferences.mayName(entry.create().text(), moves.keySet());
   }
 
   /**
@@ -227,20 +218,9 @@ final class DefinitionRewrites {
     FormerNames before = follows(entry) ? ofAny(entry) : FormerNames.NONE;
     TableName own = moves.getOrDefault(entry.name(), entry.name());
     Map<TableName, List<TableName>> former = new LinkedHashMap<>();
+    // A view that takes the name of its table must not read itself.
     UnaryOperator<TableName> renaming =
-        name -> {
-          List<TableName> names =
-              Stream.concat(before.tables().getOrDefault(name, List.of()).stream(), Stream.of(name))
-                  .map(
-                      one -> TableName.of(forGood.apply(one.database().orElseThrow()), one.table()))
-                  .collect(Collectors.toCollection(ArrayList::new));
-          // A view that takes the name of its table must not read itself.
-          TableName now = next(names, moves, given.and(other -> !other.equals(own)));
-          if (!names.isEmpty()) {
-            former.put(now, List.copyOf(names));
-          }
-          return now;
-        };
+        before.following(moves, given.and(other -> !other.equals(own)), forGood, former);
     CreateTable create;
     try {
       create =
@@ -265,27 +245,6 @@ final class DefinitionRewrites {
         : Optional.of(new Change(entry, objects.bound(create, own), changed));
   }
 
-  /**
-   * The name that a view has for one of its tables after a statement.
-   *
-   * @param names all that it has had for it, the present one last; the former ones are left
-   */
-  private static TableName next(
-      List<TableName> names, Map<TableName, TableName> moves, Predicate<TableName> given) {
-    TableName present = names.get(names.size() - 1);
-    TableName followed = moves.getOrDefault(present, present);
-    for (int i = names.size() - 1; i >= 0; i--) {
-      TableName name = names.get(i);
-      if (given.test(name) && (name.equals(present) || !name.equals(followed))) {
-        names.subList(i, names.size()).clear();
-        names.removeIf(given);
-        return name;
-      }
-    }
-    names.removeIf(followed::equals);
-    return followed;
-  }
-
   /** What a view remembers after MODIFY QUERY, which makes the tables of its query its own. */
   FormerNames withQuery(TableEntry view) throws IOException {
     FormerNames before = of(view);
@@ -308,8 +267,10 @@ final class DefinitionRewrites {
     List<Change> changes = new ArrayList<>();
     for (TableEntry view : renames.isEmpty() ? List.<TableEntry>of() : viewsInto(table)) {
       CreateTable create =
-          ViewColumns.renamed(
-              view.create(), Optional.ofNullable(results.get(view.uuid())), renames);
+          isMaterialized(view)
+              ? ViewColumns.renamed(
+                  view.create(), Optional.ofNullable(results.get(view.uuid())), renames)
+              : ViewColumns.ofBuffer(view.create(), renames);
       if (!create.equals(view.create())) {
         changes.add(new Change(view, create, Optional.empty()));
       }
@@ -317,19 +278,30 @@ final class DefinitionRewrites {
     return changes;
   }
 
-  /** The materialized views that insert into a table, also through other views. */
+  /** The materialized views and Buffer tables that insert into a table, also through others. */
   List<TableEntry> viewsInto(TableName table) {
     List<TableEntry> views = new ArrayList<>();
     List<TableName> filled = new ArrayList<>(List.of(table));
     for (int i = 0; i < filled.size(); i++) {
-      for (TableEntry view : materialized()) {
-        if (ViewStorage.targetOf(view).equals(Optional.of(filled.get(i)))
-            && !filled.contains(view.name())) {
+      for (TableEntry view : followers()) {
+        if (targetOf(view).equals(Optional.of(filled.get(i))) && !filled.contains(view.name())) {
           filled.add(view.name());
           views.add(view);
         }
       }
     }
     return views;
+  }
+
+  private static Optional<TableName> targetOf(TableEntry entry) {
+    if (entry.create().view().isPresent()
+        || !entry.create().engineName().equals(BufferStorage.ENGINE)) {
+      return ViewStorage.targetOf(entry);
+    }
+    try {
+      return Optional.of(BufferStorage.target(entry.create(), entry.name()));
+    } catch (EngineException notServed) {
+      return Optional.empty();
+    }
   }
 }

@@ -16,6 +16,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.Collection;
@@ -38,6 +39,7 @@ import java.util.stream.Stream;
  *   <caption>The dependents</caption>
  *   <tr><th>dependent<th>after a rename
  *   <tr><td>views, dictionaries, Buffer tables<td>follow, by {@link DefinitionRewrites}
+ *   <tr><td>SQL functions<td>follow, by {@link FunctionRewrites}
  *   <tr><td>row policies, revokes, column grants<td>follow, by {@link Restrictions}
  *   <tr><td>lookups in a table's definition or mutation<td>follow only their own database
  *   <tr><td>queries that read a column<td>refuse, by {@link ViewDefinitions#checkAlter}
@@ -70,15 +72,41 @@ record Dependents(
     }
   }
 
+  private FunctionRewrites functions() {
+    return registry.objects().rewrites();
+  }
+
   private <T> T commit(
-      List<DefinitionRewrites.Change> changes, Restrictions restrictions, Commit<T> commit)
+      List<DefinitionRewrites.Change> changes,
+      List<FunctionRewrites.Change> ofFunctions,
+      AccessControl.Followed restrictions,
+      Commit<T> commit)
       throws IOException {
-    AccessControl.Followed followed = access.follow(restrictions);
-    T result =
-        commit.run(new Catalog.Followers(DefinitionRewrites.rewrites(changes), followed.files()));
-    followed.stored().run();
+    Map<String, String> files = FunctionRewrites.files(ofFunctions);
+    files.putAll(restrictions.files());
+    T result = commit.run(new Catalog.Followers(DefinitionRewrites.rewrites(changes), files));
+    restrictions.stored().run();
+    functions().stored(ofFunctions);
     definitions.stored(changes);
     return result;
+  }
+
+  /** Stores a new or undropped table with all that returns to its name. Under the lock. */
+  void created(TableName name, List<DefinitionRewrites.Change> changes, Store store)
+      throws IOException {
+    commit(
+        changes,
+        functions().follow(Map.of(), name::equals),
+        AccessControl.Followed.NONE,
+        followers -> {
+          store.run(followers);
+          return name;
+        });
+  }
+
+  /** A {@link Commit} without a result. */
+  interface Store {
+    void run(Catalog.Followers followers) throws IOException;
   }
 
   // Tables and databases
@@ -131,7 +159,8 @@ record Dependents(
                   ? definitions.databaseRenamed(
                       database.get().getKey(), database.get().getValue(), renaming.tables())
                   : definitions.moved(renaming.tables()),
-              restrictions(renaming, refusing),
+              functions().follow(renaming.tables(), renaming.tables()::containsValue),
+              access.follow(restrictions(renaming, refusing)),
               followers -> {
                 change.store(renaming, followers);
                 return renaming;
@@ -253,9 +282,31 @@ record Dependents(
   /** Refuses the commands of an ALTER that a dependent could not follow. No lock is held. */
   void checkAlter(Storage table, List<Alter.Command> commands) {
     registry.views().checkAlter(table, commands);
+    if (SmallEngines.isAnyJoin(table.create())) {
+      ViewRules.freed(commands)
+          .forEach((column, command) -> requireNotLookedUp(table, column, command));
+    }
     if (commands.stream().anyMatch(command -> ViewRules.removed(command).isPresent())) {
       access.check(
           reading("alter table", () -> restrictions(table.name(), table.columns(), commands)));
+    }
+  }
+
+  /** {@code joinGet} names its column by a string, so any such string in a user's text counts. */
+  private void requireNotLookedUp(Storage table, String column, Alter.Command command) {
+    for (Storage user : registry.storages()) {
+      String text = user.create().text();
+      if (TableReferences.mayLookUp(text)
+          && text.contains(Identifiers.quoteString(column))
+          && TableReferences.in(user.create(), user.name().database().orElseThrow())
+              .contains(table.name())) {
+        throw EngineException.of(
+            ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+            "table %s: %s: %s looks the column up; change that first",
+            table.name().text(),
+            command.text(),
+            user.name().text());
+      }
     }
   }
 
@@ -285,10 +336,12 @@ record Dependents(
     }
     return commit(
         definitions.columnsRenamed(entry.name(), renames.columns(), renames.results()),
-        restrictions(
-            entry.name(),
-            registry.findAnywhere(entry.name()).map(Storage::columns).orElse(List.of()),
-            renames.columns()),
+        List.of(),
+        access.follow(
+            restrictions(
+                entry.name(),
+                registry.findAnywhere(entry.name()).map(Storage::columns).orElse(List.of()),
+                renames.columns())),
         followers -> catalog().alterTable(entry, create, files, followers));
   }
 

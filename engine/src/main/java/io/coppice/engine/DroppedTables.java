@@ -95,10 +95,13 @@ final class DroppedTables {
                       entry.name().text());
                 }
               }
-              List<DefinitionRewrites.Change> followers =
-                  following.nameTaken(found.entries().get(0).name());
-              catalog.undrop(found.entries(), DefinitionRewrites.rewrites(followers));
-              following.stored(followers);
+              context
+                  .tables()
+                  .dependents()
+                  .created(
+                      name,
+                      following.nameTaken(name),
+                      followers -> catalog.undrop(found.entries(), followers));
               open.adoptEntries();
               kept.remove(found);
               for (TableEntry entry : found.entries()) {

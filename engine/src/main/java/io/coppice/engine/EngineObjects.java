@@ -39,7 +39,7 @@ import java.util.regex.Pattern;
  * Thread-safe.
  */
 public final class EngineObjects {
-  private static final String DIRECTORY = "user_defined";
+  static final String DIRECTORY = "user_defined";
   private static final String PREFIX = "function_";
   private static final int LIMIT_BYTES = 64 << 20;
   private static final Pattern LOOKUP = Pattern.compile("(dict|join)(Get|Has|IsIn)");
@@ -49,6 +49,7 @@ public final class EngineObjects {
   private final EngineResources resources;
   private final Lookups lookups;
   private final Map<String, CreateFunction> functions = new ConcurrentSkipListMap<>();
+  private final FunctionRewrites rewrites;
 
   /** Reads the files {@code user_defined/function_NAME.sql}, each a CREATE FUNCTION. */
   EngineObjects(TableRegistry tables, EngineResources resources) throws IOException {
@@ -56,6 +57,7 @@ public final class EngineObjects {
     this.resources = resources;
     this.lookups = new Lookups(tables, resources);
     Disk disk = resources.disk();
+    this.rewrites = new FunctionRewrites(disk, functions);
     for (Disk.Entry file :
         disk.exists(DIRECTORY)
             ? disk.list(DIRECTORY, name -> name.startsWith(PREFIX) && name.endsWith(".sql"))
@@ -78,6 +80,10 @@ public final class EngineObjects {
   /** The rows of the dictionaries. */
   public Lookups lookups() {
     return lookups;
+  }
+
+  FunctionRewrites rewrites() {
+    return rewrites;
   }
 
   /** The SQL functions in the order of their names. */
@@ -113,7 +119,7 @@ public final class EngineObjects {
                     false);
             resources.disk().createDirectories(DIRECTORY);
             resources.disk().syncDirectory("");
-            tables.lock().get().changeFile(file(name), Optional.of(stored.text() + "\n"));
+            rewrites.replace(tables.lock().get(), name, Optional.of(stored.text() + "\n"));
             functions.put(name, stored);
           }
         });
@@ -126,7 +132,7 @@ public final class EngineObjects {
         "drop function " + name,
         () -> {
           if (functions.containsKey(name)) {
-            tables.lock().get().changeFile(file(name), Optional.empty());
+            rewrites.replace(tables.lock().get(), name, Optional.empty());
             functions.remove(name);
           } else if (isBuiltIn(name)) {
             throw EngineException.of(
@@ -151,7 +157,7 @@ public final class EngineObjects {
         || AggregateFunctions.known(name);
   }
 
-  private static String file(String function) {
+  static String file(String function) {
     return DIRECTORY + "/" + PREFIX + FileNames.escape(function) + ".sql";
   }
 

@@ -7,15 +7,18 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The renames that a view, a dictionary or a Buffer table has followed.
+ * The renames that a view, a dictionary, a Buffer table or an SQL function has followed.
  *
  * <pre>
  * former_names.txt, in the view's directory
@@ -37,12 +40,16 @@ record FormerNames(Optional<String> label, Map<TableName, List<TableName>> table
 
   /** Reads the file in the directory of a view, if there is one. */
   static FormerNames read(Disk directory) throws IOException {
-    if (!directory.exists(FILE)) {
+    return read(directory, FILE);
+  }
+
+  /** Reads a file, if it exists. */
+  static FormerNames read(Disk disk, String path) throws IOException {
+    if (!disk.exists(path)) {
       return NONE;
     }
     return parse(
-        new String(directory.readAll(FILE, LIMIT_BYTES), StandardCharsets.UTF_8),
-        directory.describe(FILE));
+        new String(disk.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8), disk.describe(path));
   }
 
   /** The names in the text of their file, which is at a place. */
@@ -72,6 +79,10 @@ record FormerNames(Optional<String> label, Map<TableName, List<TableName>> table
 
   /** The file's content by its name. */
   Map<String, String> file() {
+    return Map.of(FILE, text());
+  }
+
+  String text() {
     StringBuilder text = new StringBuilder(HEAD + "\n" + label.orElse("") + "\n");
     tables.forEach(
         (name, former) ->
@@ -79,7 +90,58 @@ record FormerNames(Optional<String> label, Map<TableName, List<TableName>> table
                 former.stream()
                     .map(TableName::text)
                     .collect(Collectors.joining("\t", name.text() + "\t", "\n"))));
-    return Map.of(FILE, text.toString());
+    return text.toString();
+  }
+
+  /** Whether one of the former names is among some. */
+  boolean includes(Predicate<TableName> names) {
+    return tables.values().stream().flatMap(List::stream).anyMatch(names);
+  }
+
+  /**
+   * Gives the name that a definition has for each of its tables after a statement.
+   *
+   * @param given whether the statement gives a table this name
+   * @param forGood renames of databases, which the definition never undoes
+   * @param former gets the former names of each table that is asked for
+   */
+  UnaryOperator<TableName> following(
+      Map<TableName, TableName> moves,
+      Predicate<TableName> given,
+      UnaryOperator<String> forGood,
+      Map<TableName, List<TableName>> former) {
+    return name -> {
+      List<TableName> names =
+          Stream.concat(tables.getOrDefault(name, List.of()).stream(), Stream.of(name))
+              .map(one -> TableName.of(forGood.apply(one.database().orElseThrow()), one.table()))
+              .collect(Collectors.toCollection(ArrayList::new));
+      TableName now = next(names, moves, given);
+      if (!names.isEmpty()) {
+        former.put(now, List.copyOf(names));
+      }
+      return now;
+    };
+  }
+
+  /**
+   * The name that a definition has for one of its tables after a statement.
+   *
+   * @param names all that it has had for it, the present one last; the former ones are left
+   */
+  private static TableName next(
+      List<TableName> names, Map<TableName, TableName> moves, Predicate<TableName> given) {
+    TableName present = names.get(names.size() - 1);
+    TableName followed = moves.getOrDefault(present, present);
+    for (int i = names.size() - 1; i >= 0; i--) {
+      TableName name = names.get(i);
+      if (given.test(name) && (name.equals(present) || !name.equals(followed))) {
+        names.subList(i, names.size()).clear();
+        names.removeIf(given);
+        return name;
+      }
+    }
+    names.removeIf(followed::equals);
+    return followed;
   }
 
   String labelOf(TableName view) {
@@ -88,6 +150,6 @@ record FormerNames(Optional<String> label, Map<TableName, List<TableName>> table
 
   /** The text that a Replicated database stores; empty if there is nothing to remember. */
   String stored() {
-    return equals(NONE) ? "" : file().get(FILE);
+    return equals(NONE) ? "" : text();
   }
 }

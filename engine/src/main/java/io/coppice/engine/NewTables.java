@@ -268,9 +268,12 @@ record NewTables(
     List<TableEntry> entries = made.stream().map(ManagedStorage::entry).toList();
     entries.forEach(entry -> requireFree(name, entry));
     List<TableEntry> old = catalog.table(name).map(open::withInner).orElse(List.of());
-    List<DefinitionRewrites.Change> followers = following.created(entries.get(entries.size() - 1));
-    catalog.change(old, entries, DefinitionRewrites.rewrites(followers));
-    following.stored(followers);
+    registry
+        .dependents()
+        .created(
+            name,
+            following.created(entries.get(entries.size() - 1)),
+            followers -> catalog.change(old, entries, followers));
     return old;
   }
 

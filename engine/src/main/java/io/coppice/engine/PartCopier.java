@@ -109,7 +109,8 @@ final class PartCopier {
             MutationOptions.of(table.create().settings()),
             place,
             new Surroundings(
-                table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC),
+                    table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC)
+                .among(table.objects()),
             table.allocator())) {
       while (task.advance()) {
         Cancellation.current().check();

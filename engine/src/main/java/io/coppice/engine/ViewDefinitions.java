@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -388,8 +387,9 @@ final class ViewDefinitions {
     refuseBreakingReaders(table, commands);
     List<Alter.Command> renames =
         commands.stream().filter(Alter.RenameColumn.class::isInstance).toList();
-    for (ViewStorage filling : renames.isEmpty() ? List.<ViewStorage>of() : viewsInto(table)) {
+    for (Storage filling : renames.isEmpty() ? List.<Storage>of() : viewsInto(table)) {
       refuseRemoving(filling, renames); // its columns are renamed too
+      refuseBreakingReaders(filling, renames);
     }
   }
 
@@ -416,15 +416,7 @@ final class ViewDefinitions {
    * its reader, and so may lose a column that is dropped.
    */
   private void refuseBreakingReaders(Storage table, List<Alter.Command> commands) {
-    Map<String, Alter.Command> freed = new LinkedHashMap<>();
-    for (Alter.Command command : commands) {
-      ViewRules.removed(command).ifPresent(column -> freed.put(column, command));
-      if (command instanceof Alter.RenameColumn rename) {
-        freed.remove(rename.to());
-      } else if (command instanceof Alter.AddColumn add) {
-        freed.remove(add.column().name());
-      }
-    }
+    Map<String, Alter.Command> freed = ViewRules.freed(commands);
     for (Storage reader : freed.isEmpty() ? List.<Storage>of() : tables.storages()) {
       Optional<Query.Body> query = queryOver(reader, table.name());
       boolean plain = reader.create().view().filter(view -> !view.materialized()).isPresent();
@@ -464,19 +456,21 @@ final class ViewDefinitions {
     return reads(query, table, column, one -> taken.contains(one.name()));
   }
 
-  /** The open materialized views that insert into a table, also through other views. */
-  private List<ViewStorage> viewsInto(Storage table) {
+  /**
+   * The open materialized views and Buffer tables that insert into a table, also through others.
+   */
+  private List<Storage> viewsInto(Storage table) {
     List<Storage> filled = new ArrayList<>(List.of(table));
     for (int i = 0; i < filled.size(); i++) {
       for (Storage storage : tables.storages()) {
-        if (storage instanceof ViewStorage view
+        if (storage instanceof ViewTable view
             && view.target().equals(Optional.of(filled.get(i).name()))
             && !filled.contains(view)) {
           filled.add(view);
         }
       }
     }
-    return filled.stream().skip(1).map(ViewStorage.class::cast).toList();
+    return filled.subList(1, filled.size());
   }
 
   /**
@@ -499,8 +493,10 @@ final class ViewDefinitions {
       }
     }
     Map<UUID, List<String>> results = new HashMap<>();
-    for (ViewStorage view : renames.isEmpty() ? List.<ViewStorage>of() : viewsInto(table)) {
-      result(view).ifPresent(columns -> results.put(view.uuid(), columns));
+    for (Storage filling : renames.isEmpty() ? List.<Storage>of() : viewsInto(table)) {
+      if (filling instanceof ViewStorage view) {
+        result(view).ifPresent(columns -> results.put(view.uuid(), columns));
+      }
     }
     return new Renames(renames, results);
   }

@@ -14,6 +14,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -42,6 +43,8 @@ import java.util.regex.Pattern;
  */
 public final class TableReferences {
   private static final Pattern LOOKUP = Pattern.compile("(?i)(dict|join)(Get|Has|IsIn)\\w*");
+  private static final Pattern UNESCAPED = Pattern.compile("[\\w.-]+");
+  private static final String NO_DATABASE = "";
 
   private final String before;
   private final String after;
@@ -63,6 +66,22 @@ public final class TableReferences {
     this.after = after;
     this.tables = tables;
     this.databases = databases;
+  }
+
+  /** Renames only tables that are named with their database, for a text that belongs to none. */
+  public static TableReferences ofQualified(UnaryOperator<TableName> tables) {
+    return new TableReferences(
+        NO_DATABASE,
+        NO_DATABASE,
+        name -> name.database().equals(Optional.of(NO_DATABASE)) ? name : tables.apply(name),
+        UnaryOperator.identity());
+  }
+
+  /** Whether a text may name one of some tables. It is not parsed. */
+  public static boolean mayName(String text, Collection<TableName> tables) {
+    return tables.stream()
+        .map(TableName::table)
+        .anyMatch(table -> text.contains(table) || !UNESCAPED.matcher(table).matches());
   }
 
   /** The tables that a definition or a mutation names, each with its database. */
@@ -169,9 +188,13 @@ public final class TableReferences {
   }
 
   private Query.Body withTables(Query.Body query, Predicate<TableName> exists) {
-    QueryTables qualified = QueryTables.of(QueryTables.of(query).in(before, exists));
+    QueryTables qualified =
+        QueryTables.of(
+            before.equals(NO_DATABASE) ? query : QueryTables.of(query).in(before, exists));
     Map<TableName, TableName> names = new HashMap<>();
-    qualified.all().forEach(name -> names.put(name, tables.apply(name)));
+    qualified.all().stream()
+        .filter(name -> name.database().isPresent())
+        .forEach(name -> names.put(name, tables.apply(name)));
     boolean same =
         before.equals(after) && names.keySet().stream().allMatch(one -> one.equals(names.get(one)));
     Query.Body renamed = same ? query : qualified.following(name -> names.getOrDefault(name, name));

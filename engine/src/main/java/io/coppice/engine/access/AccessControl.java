@@ -224,14 +224,16 @@ public final class AccessControl {
    * @param files their contents by path
    * @param stored to be run once the files are written
    */
-  public record Followed(Map<String, String> files, Runnable stored) {}
+  public record Followed(Map<String, String> files, Runnable stored) {
+    public static final Followed NONE = new Followed(Map.of(), () -> {});
+  }
 
   /** The files with which restrictions follow a rename; none if ZooKeeper has the entities. */
   public Followed follow(Restrictions restrictions) {
     Map<UUID, Optional<Entity>> changes =
         replicated() ? Map.of() : changes(restrictions, directory.current());
     if (changes.isEmpty()) {
-      return new Followed(Map.of(), () -> {});
+      return Followed.NONE;
     }
     Map<String, String> files = new TreeMap<>();
     directory.texts(changes).forEach((path, text) -> files.put(path, text.orElseThrow()));

@@ -149,11 +149,8 @@ public final class MovedRestrictions extends Restrictions {
   private void requireTablesStay(Entity policy) {
     String own = policy.name().on().get(0);
     Expression condition = policy.condition().orElseThrow();
-    String text = condition.text();
     if (database.filter(names -> names.getKey().equals(own)).isPresent()
-        || freed.stream()
-            .map(TableName::table)
-            .noneMatch(table -> text.contains(table) || !table.matches("\\w+"))) {
+        || !TableReferences.mayName(condition.text(), freed)) {
       return;
     }
     for (TableName read : TableReferences.in(condition, own, this::exists)) {

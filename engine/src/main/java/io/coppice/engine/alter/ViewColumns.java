@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Renames the result columns of a materialized view after those of its target. Internal; stateless.
+ * Renames the columns of a materialized view or a Buffer table after those of its target. Internal;
+ * stateless.
  */
 public final class ViewColumns {
   private ViewColumns() {}
@@ -43,6 +44,17 @@ public final class ViewColumns {
       }
     }
     return create.from(Optional.of(view.with(query, view.to()))).with(columns);
+  }
+
+  /** The definition of a Buffer table for a target whose columns are renamed. */
+  public static CreateTable ofBuffer(CreateTable create, List<Alter.RenameColumn> renames) {
+    Draft draft = new Draft(create);
+    for (Alter.RenameColumn rename : renames) {
+      if (draft.at(rename.from()).isPresent() && draft.at(rename.to()).isEmpty()) {
+        draft.rename(rename.from(), rename.to());
+      }
+    }
+    return draft.finish();
   }
 
   private static Column named(Column c, String name) {

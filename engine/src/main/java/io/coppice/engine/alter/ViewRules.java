@@ -6,7 +6,9 @@ import io.coppice.engine.catalog.Unserved;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.TableName;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -45,6 +47,20 @@ public final class ViewRules {
   /** Whether the text of a query may name a column. */
   public static boolean mentions(String query, String column) {
     return AlterRules.mentions(query, column);
+  }
+
+  /** The names that no column has after some commands, each with the command that frees it. */
+  public static Map<String, Command> freed(List<Command> commands) {
+    Map<String, Command> freed = new LinkedHashMap<>();
+    for (Command command : commands) {
+      removed(command).ifPresent(column -> freed.put(column, command));
+      if (command instanceof Alter.RenameColumn rename) {
+        freed.remove(rename.to());
+      } else if (command instanceof Alter.AddColumn add) {
+        freed.remove(add.column().name());
+      }
+    }
+    return freed;
   }
 
   /** The column that a command drops or renames. */

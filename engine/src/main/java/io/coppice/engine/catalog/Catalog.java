@@ -292,14 +292,14 @@ public final class Catalog {
 
   /** Takes the drop of tables back, whose data {@link #finishDrop} has not deleted. */
   public void undrop(List<TableEntry> dropped) throws IOException {
-    undrop(dropped, List.of());
+    undrop(dropped, new Followers(List.of(), Map.of()));
   }
 
-  /** As {@link #undrop(List)}, together with rewrites. */
-  public void undrop(List<TableEntry> dropped, List<Rewrite> rewrites) throws IOException {
+  /** As {@link #undrop(List)}, together with what returns to the names. */
+  public void undrop(List<TableEntry> dropped, Followers followers) throws IOException {
     dropped.forEach(table -> staged.add(table.uuid()));
     try {
-      change(List.of(), dropped, rewrites);
+      change(List.of(), dropped, followers);
     } finally {
       dropped.forEach(this::unstageTable);
     }
@@ -833,6 +833,12 @@ public final class Catalog {
   /** As {@link #change(List, List)}, together with rewrites. Staged tables get their names. */
   public void change(List<TableEntry> dropped, List<TableEntry> created, List<Rewrite> rewrites)
       throws IOException {
+    change(dropped, created, new Followers(rewrites, Map.of()));
+  }
+
+  /** As {@link #change(List, List)}, together with what returns to the new names. */
+  public void change(List<TableEntry> dropped, List<TableEntry> created, Followers followers)
+      throws IOException {
     List<TableEntry> made = created.stream().map(one -> under(one, one.name())).toList();
     List<TableEntry> gone =
         dropped.stream()
@@ -854,7 +860,7 @@ public final class Catalog {
         changes.add(Journal.Change.delete(droppedFile(one)));
       }
     }
-    apply(changes, new Followers(rewrites, Map.of()), Map.of());
+    apply(changes, followers, Map.of());
     made.forEach(this::unstageTable);
     for (TableEntry old : gone) {
       forget(old);
