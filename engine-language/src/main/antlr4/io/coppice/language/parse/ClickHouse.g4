@@ -554,20 +554,17 @@ typeWord: ID;
 
 parenthesized: '(' (parenthesized | ~('(' | ')'))* ')';
 
-// Expressions, loosest binding first
+// Expressions. Within a rule, an earlier operator binds more tightly.
 
 expression
-  : NOT expression                                                             # notExpression
-  | expression AND expression                                                  # andExpression
+  : expression AND expression                                                  # andExpression
   | expression OR expression                                                   # orExpression
   | <assoc=right> expression '?' expression ':' expression                     # ternaryExpression
-  | predicate                                                                  # predicateExpression
+  | value                                                                      # valueExpression
   | lambdaParameters '->' expression                                           # lambda
   ;
 
 lambdaParameters: expressionName | '(' expressionName (',' expressionName)* ')';
-
-predicate: value (NOT? BETWEEN value AND value)?;
 
 value
   : value '::' castType                                                        # castValue
@@ -575,15 +572,20 @@ value
   | value '.' (NUMBER | identifier | '*' columnsModifier*)                     # memberValue
   | '-' value                                                                  # negateValue
   | '+' value                                                                  # plusValue
+  | value AT_TIME_ZONE value                                                   # zoneValue
   | value op=('*' | '/' | '%' | MOD | DIV) value                               # binaryValue
   | value op=('+' | '-') value                                                 # binaryValue
   | value '||' value                                                           # concatValue
-  | value op=('=' | '==' | '!=' | '<>' | '<=>' | '<' | '<=' | '>' | '>=') value # binaryValue
-  | value NOT? op=(LIKE | ILIKE | REGEXP) value                                # likeValue
-  // UPDATE a = 1 IN PARTITION (2) WHERE …: no function of that name.
-  | value {_input.LA(2) != PARTITION || !_input.LT(3).getText().equals("(")}? GLOBAL? NOT? IN value # inValue
-  | value IS NOT? (NULL | TRUE | FALSE | unknown=ID)                           # isNullValue
+  | value
+    ( op=('=' | '==' | '!=' | '<>' | '<=>' | '<' | '<=' | '>' | '>=')
+    | NOT? op=(LIKE | ILIKE | REGEXP)
+    // UPDATE a = 1 IN PARTITION (2) WHERE …: no function of that name.
+    | {_input.LA(2) != PARTITION || !_input.LT(3).getText().equals("(")}? GLOBAL? NOT? op=IN
+    ) value                                                                    # comparisonValue
+  | value NOT? BETWEEN value AND value                                         # betweenValue
   | value IS NOT? DISTINCT FROM value                                          # distinctValue
+  | value IS NOT? (NULL | TRUE | FALSE | unknown=ID)                           # isNullValue
+  | NOT value                                                                  # notValue
   | primary                                                                    # primaryValue
   ;
 
@@ -675,6 +677,7 @@ ASOF: 'ASOF';
 ASSUME: 'ASSUME';
 AST: 'AST';
 ASYNC: 'ASYNC';
+AT_TIME_ZONE: 'AT' [ \t\r\n]+ 'TIME' [ \t\r\n]+ 'ZONE';
 ATTACH: 'ATTACH';
 BETWEEN: 'BETWEEN';
 BOTH: 'BOTH';

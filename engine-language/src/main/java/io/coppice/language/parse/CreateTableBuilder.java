@@ -415,9 +415,8 @@ final class CreateTableBuilder {
       ClickHouseParser.DirectionContext node) {
     if (node.DESC() == null
         && node.ASC() == null
-        && node.expression() instanceof ClickHouseParser.PredicateExpressionContext predicate
-        && predicate.predicate().BETWEEN() == null
-        && predicate.predicate().value(0) instanceof ClickHouseParser.PrimaryValueContext value) {
+        && node.expression() instanceof ClickHouseParser.ValueExpressionContext plain
+        && plain.value() instanceof ClickHouseParser.PrimaryValueContext value) {
       if (value.primary() instanceof ClickHouseParser.TuplePrimaryContext tuple
           && tuple.arguments() != null) {
         return tuple.arguments().direction();

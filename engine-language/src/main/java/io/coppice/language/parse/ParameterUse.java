@@ -46,13 +46,13 @@ public enum ParameterUse {
             || user instanceof ClickHouseParser.ArrayPrimaryContext)) {
       user = user.getParent();
     }
-    if (user instanceof ClickHouseParser.InValueContext) {
-      return MEMBER;
+    if (user instanceof ClickHouseParser.ComparisonValueContext comparison) {
+      return comparison.IN() != null
+          ? MEMBER
+          : COMPARISONS.contains(comparison.op.getText()) ? COMPARED : OTHER;
     }
-    return user instanceof ClickHouseParser.PredicateContext
+    return user instanceof ClickHouseParser.BetweenValueContext
             || user instanceof ClickHouseParser.DistinctValueContext
-            || user instanceof ClickHouseParser.BinaryValueContext binary
-                && COMPARISONS.contains(binary.op.getText())
         ? COMPARED
         : OTHER;
   }

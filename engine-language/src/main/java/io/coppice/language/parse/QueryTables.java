@@ -272,8 +272,8 @@ public final class QueryTables {
     ParserRuleContext node = name;
     while (node.getParent() != null) {
       ParserRuleContext parent = node.getParent();
-      if (parent instanceof ClickHouseParser.InValueContext in) {
-        return in.value(1) == node;
+      if (parent instanceof ClickHouseParser.ComparisonValueContext comparison) {
+        return comparison.IN() != null && comparison.value(1) == node;
       }
       for (ParseTree child : parent.children) {
         boolean bracket =

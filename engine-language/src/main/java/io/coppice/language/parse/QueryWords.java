@@ -62,6 +62,7 @@ final class QueryWords implements TokenSource {
           ClickHouseLexer.AND,
           ClickHouseLexer.AS,
           ClickHouseLexer.ASC,
+          ClickHouseLexer.AT_TIME_ZONE,
           ClickHouseLexer.BETWEEN,
           ClickHouseLexer.DESC,
           ClickHouseLexer.ELSE,

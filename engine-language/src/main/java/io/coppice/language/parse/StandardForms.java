@@ -25,6 +25,12 @@ final class StandardForms {
 
   private StandardForms() {}
 
+  /** Whether an operand is {@code ALL}, {@code ANY} or {@code SOME} with a query. */
+  static boolean isQuantifier(ClickHouseParser.ValueContext operand) {
+    return operand.getChild(0) instanceof ClickHouseParser.QueryCallPrimaryContext call
+        && call.getStart().getText().matches("(?i)ALL|ANY|SOME");
+  }
+
   /** A comparison with ALL, ANY or SOME rows of a query; empty if it is another. */
   static Optional<Expression> quantified(String comparison, Expression left, Expression right) {
     if (!(right instanceof FunctionCall call

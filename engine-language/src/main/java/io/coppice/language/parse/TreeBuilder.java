@@ -193,16 +193,10 @@ final class TreeBuilder {
               .toList();
       return new Lambda(parameters, logical(lambda.expression()));
     }
-    if (node instanceof ClickHouseParser.NotExpressionContext not) {
-      return FunctionCall.operator("not", logical(not.expression()));
-    }
-    ClickHouseParser.PredicateContext predicate =
-        ((ClickHouseParser.PredicateExpressionContext) node).predicate();
-    return predicate.BETWEEN() == null ? value(predicate.value(0)) : between(predicate);
+    return value(((ClickHouseParser.ValueExpressionContext) node).value());
   }
 
-  private Expression between(ClickHouseParser.PredicateContext between) {
-    Expression operand = value(between.value(0));
+  private Expression between(Expression operand, ClickHouseParser.BetweenValueContext between) {
     Expression low = value(between.value(1));
     Expression high = value(between.value(2));
     return between.NOT() == null
@@ -254,28 +248,42 @@ final class TreeBuilder {
 
   Expression value(ClickHouseParser.ValueContext tree) {
     Deque<ClickHouseParser.ValueContext> chain = new ArrayDeque<>();
-    ClickHouseParser.ValueContext node = tree;
-    for (var left = leftOf(node); left != null; left = leftOf(node)) {
-      chain.push(node);
-      node = left;
-    }
-    Joined joined;
-    if (node instanceof ClickHouseParser.NegateValueContext negate) {
-      joined = new Joined(negated(negate.value()));
-    } else if (node instanceof ClickHouseParser.PlusValueContext plus) {
-      joined = new Joined(value(plus.value()));
-    } else {
-      joined = new Joined(primary(((ClickHouseParser.PrimaryValueContext) node).primary()));
-    }
+    Joined joined = new Joined(first(leftmost(tree, chain), chain));
     while (!chain.isEmpty()) {
       ClickHouseParser.ValueContext next = chain.pop();
       if (next instanceof ClickHouseParser.ConcatValueContext concat) {
         joined.add("concat", false, value(concat.value(1)));
+      } else if (next instanceof ClickHouseParser.ComparisonValueContext comparison) {
+        joined.set(compared(joined.get(), comparison, chain));
       } else {
         joined.set(applied(joined.get(), next));
       }
     }
     return joined.get();
+  }
+
+  /** The first operand of a tree. Pushes the operators that follow it onto {@code chain}. */
+  private static ClickHouseParser.ValueContext leftmost(
+      ClickHouseParser.ValueContext tree, Deque<ClickHouseParser.ValueContext> chain) {
+    ClickHouseParser.ValueContext node = tree;
+    while (node.getChild(0) instanceof ClickHouseParser.ValueContext left) {
+      chain.push(node);
+      node = left;
+    }
+    return node;
+  }
+
+  private Expression first(
+      ClickHouseParser.ValueContext node, Deque<ClickHouseParser.ValueContext> chain) {
+    if (node instanceof ClickHouseParser.NegateValueContext negate) {
+      return negated(negate.value(), chain);
+    }
+    if (node instanceof ClickHouseParser.PlusValueContext plus) {
+      return value(plus.value());
+    }
+    return node instanceof ClickHouseParser.NotValueContext not
+        ? FunctionCall.operator("not", value(not.value()))
+        : primary(((ClickHouseParser.PrimaryValueContext) node).primary());
   }
 
   /** Settings in the order written; the last of two of one name counts. */
@@ -309,23 +317,20 @@ final class TreeBuilder {
     return literal;
   }
 
-  private static ClickHouseParser.ValueContext leftOf(ClickHouseParser.ValueContext node) {
-    if (node instanceof ClickHouseParser.PrimaryValueContext
-        || node instanceof ClickHouseParser.NegateValueContext
-        || node instanceof ClickHouseParser.PlusValueContext) {
-      return null;
-    }
-    return (ClickHouseParser.ValueContext) node.getChild(0);
-  }
-
+  /** An infix or postfix operator other than a comparison and {@code ||}. */
   private Expression applied(Expression left, ClickHouseParser.ValueContext node) {
     if (node instanceof ClickHouseParser.BinaryValueContext binary) {
       Expression right = value(binary.value(1));
       String sign = binary.op.getText().toUpperCase(Locale.ROOT);
       return sign.equals("DIV")
           ? FunctionCall.of("intDiv", left, right)
-          : StandardForms.quantified(BINARY.get(sign), left, right)
-              .orElseGet(() -> FunctionCall.operator(BINARY.get(sign), left, right));
+          : FunctionCall.operator(BINARY.get(sign), left, right);
+    }
+    if (node instanceof ClickHouseParser.BetweenValueContext between) {
+      return between(left, between);
+    }
+    if (node instanceof ClickHouseParser.ZoneValueContext zone) {
+      return FunctionCall.of("toTimeZone", left, value(zone.value(1)));
     }
     if (node instanceof ClickHouseParser.CastValueContext cast) {
       return castOf(left, cast, "");
@@ -336,28 +341,6 @@ final class TreeBuilder {
     if (node instanceof ClickHouseParser.MemberValueContext member) {
       return member(left, member);
     }
-    if (node instanceof ClickHouseParser.LikeValueContext like) {
-      Expression right = value(like.value(1));
-      boolean not = like.NOT() != null;
-      return switch (like.op.getType()) {
-        case ClickHouseParser.LIKE -> FunctionCall.operator(not ? "notLike" : "like", left, right);
-        case ClickHouseParser.ILIKE ->
-            FunctionCall.operator(not ? "notILike" : "ilike", left, right);
-        default -> {
-          Expression match = FunctionCall.of("match", left, right);
-          yield not ? FunctionCall.operator("not", match) : match;
-        }
-      };
-    }
-    if (node instanceof ClickHouseParser.InValueContext in) {
-      Expression set = value(in.value(1));
-      if (set instanceof Parenthesized p && isTuple(p.inner())) {
-        set = p.inner();
-      }
-      String name = in.GLOBAL() == null ? "in" : "globalIn";
-      String function = in.NOT() == null ? name : name.equals("in") ? "notIn" : "globalNotIn";
-      return FunctionCall.operator(function, left, set);
-    }
     if (node instanceof ClickHouseParser.DistinctValueContext distinct) {
       Expression right = value(distinct.value(1));
       return distinct.NOT() == null
@@ -365,6 +348,39 @@ final class TreeBuilder {
           : FunctionCall.operator("isNotDistinctFrom", left, right);
     }
     return StandardForms.tested(left, (ClickHouseParser.IsNullValueContext) node);
+  }
+
+  /**
+   * A comparison, LIKE or IN. {@code ANY (query)} ends its comparison, so the operators behind it
+   * go onto {@code chain} and apply to the result.
+   */
+  private Expression compared(
+      Expression left,
+      ClickHouseParser.ComparisonValueContext node,
+      Deque<ClickHouseParser.ValueContext> chain) {
+    String function = BINARY.get(node.op.getText());
+    if (function != null) {
+      boolean quantified = StandardForms.isQuantifier(leftmost(node.value(1), new ArrayDeque<>()));
+      Expression right = value(quantified ? leftmost(node.value(1), chain) : node.value(1));
+      return StandardForms.quantified(function, left, right)
+          .orElseGet(() -> FunctionCall.operator(function, left, right));
+    }
+    Expression right = value(node.value(1));
+    boolean not = node.NOT() != null;
+    return switch (node.op.getType()) {
+      case ClickHouseParser.LIKE -> FunctionCall.operator(not ? "notLike" : "like", left, right);
+      case ClickHouseParser.ILIKE -> FunctionCall.operator(not ? "notILike" : "ilike", left, right);
+      case ClickHouseParser.REGEXP -> {
+        Expression match = FunctionCall.of("match", left, right);
+        yield not ? FunctionCall.operator("not", match) : match;
+      }
+      default -> {
+        Expression set = right instanceof Parenthesized p && isTuple(p.inner()) ? p.inner() : right;
+        String local = not ? "notIn" : "in";
+        String global = not ? "globalNotIn" : "globalIn";
+        yield FunctionCall.operator(node.GLOBAL() == null ? local : global, left, set);
+      }
+    };
   }
 
   private static boolean isTuple(Expression expression) {
@@ -397,23 +413,38 @@ final class TreeBuilder {
 
   /**
    * {@code -1} is a literal, so is {@code -nan}, which is nan; {@code -1::T} casts the text '-1'.
+   * Further operators behind such a literal go onto {@code chain}.
    */
-  private Expression negated(ClickHouseParser.ValueContext operand) {
-    if (operand instanceof ClickHouseParser.CastValueContext cast
-        && cast.value() instanceof ClickHouseParser.PrimaryValueContext inner
-        && inner.primary() instanceof ClickHouseParser.NumberPrimaryContext number) {
-      return castOf(number(number.NUMBER().getSymbol(), ""), cast, "-");
+  private Expression negated(
+      ClickHouseParser.ValueContext operand, Deque<ClickHouseParser.ValueContext> chain) {
+    Deque<ClickHouseParser.ValueContext> suffixes = new ArrayDeque<>();
+    Optional<Literal> literal =
+        leftmost(operand, suffixes) instanceof ClickHouseParser.PrimaryValueContext first
+            ? negative(first.primary())
+            : Optional.empty();
+    if (literal.isEmpty()) {
+      return FunctionCall.operator("negate", value(operand));
     }
-    if (operand instanceof ClickHouseParser.PrimaryValueContext inner) {
-      if (inner.primary() instanceof ClickHouseParser.NumberPrimaryContext number) {
-        return number(number.NUMBER().getSymbol(), "-");
-      }
-      Expression value = primary(inner.primary());
-      return value instanceof FloatLiteral literal
-          ? Double.isNaN(literal.value()) ? literal : new FloatLiteral(-literal.value())
-          : FunctionCall.operator("negate", value);
+    Expression result = literal.get();
+    if (suffixes.peek() instanceof ClickHouseParser.CastValueContext cast) {
+      suffixes.pop();
+      result = castOf(result, cast, "-");
     }
-    return FunctionCall.operator("negate", value(operand));
+    suffixes.descendingIterator().forEachRemaining(chain::push);
+    return result;
+  }
+
+  /** The negative of a number; empty for another primary. */
+  private Optional<Literal> negative(ClickHouseParser.PrimaryContext node) {
+    if (node instanceof ClickHouseParser.NumberPrimaryContext number) {
+      return Optional.of(number(number.NUMBER().getSymbol(), "-"));
+    }
+    boolean word =
+        node instanceof ClickHouseParser.FractionPrimaryContext
+            || node instanceof ClickHouseParser.NamePrimaryContext;
+    return word && primary(node) instanceof FloatLiteral literal
+        ? Optional.of(Double.isNaN(literal.value()) ? literal : new FloatLiteral(-literal.value()))
+        : Optional.empty();
   }
 
   private Expression castOf(
