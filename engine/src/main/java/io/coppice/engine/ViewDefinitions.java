@@ -487,7 +487,9 @@ final class ViewDefinitions {
     Set<String> names = new HashSet<>();
     table.columns().forEach(column -> names.add(column.name()));
     for (Alter.Command command : commands) {
-      if (command instanceof Alter.RenameColumn rename && names.remove(rename.from())) {
+      // A replica that catches up gets several ALTERs at once, and may not have the column yet.
+      if (command instanceof Alter.RenameColumn rename
+          && (names.remove(rename.from()) || !rename.ifExists())) {
         names.add(rename.to());
         renames.add(rename);
       }

@@ -63,6 +63,21 @@ class DatabaseStatementsTest {
   }
 
   @Test
+  void aRevokeFollowsTheRenamesThatAReplicaHasMissed() {
+    db.sql(db.a, TABLE);
+    db.sql(db.b, "CREATE ROLE ann", "GRANT SELECT ON r.* TO ann", "REVOKE SELECT(v) ON t FROM ann");
+    db.takeAway(db.b);
+    db.sql(
+        db.a,
+        "SET alter_sync = 1",
+        "ALTER TABLE t RENAME COLUMN v TO w",
+        "ALTER TABLE t RENAME COLUMN w TO x");
+    db.assertSame("the replica has caught up");
+    assertThat(db.sql(db.b, "SHOW GRANTS FOR ann"))
+        .contains("REVOKE SELECT(v, w, x) ON r.t FROM ann");
+  }
+
+  @Test
   void definitionsOfEveryKindReachTheReplicasAndOneThatComesLater() {
     List<String> statements =
         List.of(

@@ -52,7 +52,7 @@ public final class ColumnRestrictions extends Restrictions {
   private Rights renamed(Entity holder, boolean granting) {
     Rights rights = holder.rights();
     for (Alter.Command command : commands) {
-      if (command instanceof Alter.RenameColumn rename && columns.contains(rename.from())) {
+      if (command instanceof Alter.RenameColumn rename) {
         for (TableName table : tables) {
           rights = rights.withColumnRenamed(path(table), rename.from(), rename.to(), granting);
         }
