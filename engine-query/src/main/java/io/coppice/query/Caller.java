@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import java.util.Optional;
 import io.coppice.query.system.ServerState;
 
 /**
@@ -10,6 +11,7 @@ import io.coppice.query.system.ServerState;
  * @param progress run on any thread for each batch that is read or given; what it throws ends the
  *     statement
  * @param distributedDepth how many servers have passed the statement on; 0 for a client's own
+ * @param initialUser the user in whose name another server says that it sends the statement
  */
 public record Caller(
     ServerState server,
@@ -17,7 +19,14 @@ public record Caller(
     boolean readOnly,
     String queryId,
     Runnable progress,
-    int distributedDepth) {
+    int distributedDepth,
+    Optional<String> initialUser) {
+  /** A client that names no other user. */
+  public Caller(
+      ServerState server, String user, boolean readOnly, String queryId, Runnable progress, int distributedDepth) {
+    this(server, user, readOnly, queryId, progress, distributedDepth, Optional.empty());
+  }
+
   /** A client that sends a statement in its own name. */
   public Caller(
       ServerState server, String user, boolean readOnly, String queryId, Runnable progress) {

@@ -81,6 +81,7 @@ public final class ClusterDdl {
       if (!applied.isEmpty()) {
         session.execute(new SetSettings(applied)).close();
       }
+      session.runFor(applied.keySet());
       session.execute(statement).close();
     } catch (IOException e) {
       throw new EngineException(ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR, e.toString(), e);

@@ -1,5 +1,11 @@
 package io.coppice.query;
 
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.language.statement.UpdateRows;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -85,6 +91,9 @@ final class ClusterStatements {
         (int)
             Math.min(
                 ClusterKeys.DISTRIBUTED_DDL_ENTRY_FORMAT_VERSION.in(settings), Integer.MAX_VALUE);
+    if (version == 1 && computesRows(on.statement())) {
+      requireDefaultMeaning();
+    }
     String query = new OnCluster(on.cluster(), normalized(on.statement(), cluster, version)).text();
     List<HostResult> results = new ArrayList<>();
     if (ClusterKeys.COPPICE_DDL_FIRST_SHARD_FIRST.in(settings) && cluster.shards().size() > 1) {
@@ -94,6 +103,26 @@ final class ClusterStatements {
     }
     String name = submit(node, version, query, hosts);
     return timeout.isZero() ? Optional.empty() : await(name, hosts, results);
+  }
+
+  private static boolean computesRows(Statement statement) {
+    return statement instanceof DeleteRows
+        || statement instanceof UpdateRows
+        || DdlStatements.hasQuery(statement)
+        || statement instanceof Alter alter
+            && alter.commands().stream().anyMatch(one -> one instanceof Alter.Delete || one instanceof Alter.Update);
+  }
+
+  private void requireDefaultMeaning() {
+    for (SettingKey<?> key :
+        SettingsRegistry.queryKeys(one -> one.isPartOfMeaning() || one == QueryKeys.ADDITIONAL_TABLE_FILTERS)) {
+      if (!key.agrees(settings, Map.of())) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "an entry of distributed_ddl_entry_format_version = 1 cannot carry %s, which may change the rows of this statement",
+            key);
+      }
+    }
   }
 
   /** SYSTEM WAIT DDL: waits for an entry as its initiator did. */
@@ -177,13 +206,6 @@ final class ClusterStatements {
     }
     if (!(statement instanceof CreateTable create) || create.attach()) {
       return statement;
-    }
-    if (DdlStatements.hasQuery(create)
-        && create.database().filter(name -> !name.equals(context.database())).isPresent()) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "the hosts resolve the query of CREATE TABLE AS SELECT in the new table's database; run USE %s first",
-          create.database().orElseThrow());
     }
     if (create.uuid().isEmpty()
         && version < 3

@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import java.util.List;
+import io.coppice.language.access.Privilege;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -104,22 +106,36 @@ record Context(
         other);
   }
 
-  /** This context for checking the query of a new view. */
-  Context checkingView() {
+  /** This context with other settings, which are not checked, and in the zone that they name. */
+  Context under(Map<String, Literal> other) {
+    return other.equals(settings) ? this : with(other, read);
+  }
+
+  /** This context for a query that must fail at a limit, where others may stop reading. */
+  Context readingWhole() {
+    return with(settings, read.withoutBreaks(settings));
+  }
+
+  private Context with(Map<String, Literal> all, ReadProgress progress) {
     return new Context(
         engine,
         database,
-        settings,
+        all,
         inputs,
-        surroundings,
-        formats,
-        ReadProgress.ofViewCheck(read.cancellation()),
+        surroundings.under(all),
+        Settings.formats(all).withNotesOf(formats),
+        progress,
         allocator,
         client,
         distributedDepth,
         scope,
         login,
         access);
+  }
+
+  /** This context for checking the query of a new view. */
+  Context checkingView() {
+    return with(settings, ReadProgress.ofViewCheck(read.cancellation()));
   }
 
   /** The same without the session's temporary tables and inputs, as another server has it. */
@@ -163,6 +179,37 @@ record Context(
   /** What applies to the session's own user. */
   Optional<UserAccess> user() {
     return login.map(engine.access()::of);
+  }
+
+  /** The user who asked. On a shard that is the user of the server that has sent the query. */
+  String userName() {
+    return initialUser().orElseGet(this::ownUserName);
+  }
+
+  String ownUserName() {
+    return user().map(UserAccess::name).or(() -> client.map(Caller::user)).orElse("default");
+  }
+
+  /** Any client can name a user. That counts only from one that is trusted as a server is. */
+  private Optional<String> initialUser() {
+    return client
+        .flatMap(Caller::initialUser)
+        .filter(name -> user().map(own -> speaksFor(own, name)).orElse(true));
+  }
+
+  private boolean speaksFor(UserAccess own, String other) {
+    return own.permissions().readsAll()
+        || own.permissions().has(Privilege.named("IMPERSONATE"), List.of(other))
+        || engine.distribution().clusters().all().stream()
+            .flatMap(cluster -> cluster.shards().stream())
+            .flatMap(shard -> shard.replicas().stream())
+            .anyMatch(replica -> !replica.password().isEmpty() && replica.user().equals(own.name()));
+  }
+
+  /** Whether a name is that of a temporary table or an input. */
+  boolean isOfSession(TableName name) {
+    return name.database().isEmpty() && inputs.containsKey(name.table())
+        || scope.temporary().find(name).isPresent();
   }
 
   /** A temporary table, or one of the catalog. */
@@ -228,20 +275,7 @@ record Context(
   Context nested(Map<String, Literal> own) {
     Map<String, Literal> all =
         SettingChanges.applyNested(settings, own, SettingConstraints.of(this));
-    return new Context(
-        engine,
-        database,
-        all,
-        inputs,
-        surroundings,
-        Settings.formats(all).withNotesOf(formats),
-        read.limitedBy(own, Settings.breaksRead(all)),
-        allocator,
-        client,
-        distributedDepth,
-        scope,
-        login,
-        access);
+    return with(all, read.limitedBy(own, Settings.breaksRead(all)));
   }
 
   /**

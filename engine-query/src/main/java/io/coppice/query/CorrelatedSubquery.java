@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.parts.expression.Functions;
+import io.coppice.query.shard.Trees;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -44,6 +47,10 @@ import java.util.stream.Stream;
 final class CorrelatedSubquery {
   /** These count 0 for no rows. Other aggregate functions are NULL then. */
   private static final Pattern COUNTS = Pattern.compile("(?i)(count|uniq).*");
+
+  /** The usual functions that fail for some values. */
+  private static final Pattern FAILING =
+      Pattern.compile("(?i)(?!.*Or(Null|Zero|Default)$)((accurate)?cast|to\\w+|parse\\w+|intDiv|modulo|throwIf)");
 
   private final Context context;
   private final String name;
@@ -96,7 +103,7 @@ final class CorrelatedSubquery {
     UnaryOperator<Expression> joined =
         one ->
             Expressions.replace(
-                Expressions.renamed(one, names), part -> Optional.ofNullable(values.get(part)));
+                Expressions.renamed(Expressions.withOwnParameters(one, name), names), part -> Optional.ofNullable(values.get(part)));
     this.conditions = conjuncts.get(true).stream().map(joined).toList();
     this.item = body.item().map(joined).map(one -> aggregated(one, body.single())).orElse(mark);
   }
@@ -154,20 +161,26 @@ final class CorrelatedSubquery {
    * @param kept must include those that it uses
    */
   PlanNode join(PlanNode input, Set<String> kept) {
+    Map<String, DataType> both = new HashMap<>(input.types());
+    both.putAll(rows.types());
+    List<Expression> on =
+        conditions.stream()
+            .flatMap(one -> JoinRewrite.conjuncts(FloatEqualities.asKeys(context, one, both)).stream())
+            .toList();
     Map<String, Expression> columns = new LinkedHashMap<>();
     kept.forEach(one -> columns.put(one, Identifier.of(one)));
     if (exists) {
       columns.put(name, mark);
-      return computed(joined(input, rows, Join.Strictness.ANY, conditions), columns);
+      return computed(joined(input, rows, Join.Strictness.ANY, on), columns);
     }
     Set<FunctionCall> calls = new LinkedHashSet<>();
     SelectAnalyzer.collectAggregates(item, calls);
     Map<Expression, Expression> results = new HashMap<>();
-    Optional<Map<Expression, Expression>> keys = equalities(input, calls);
+    Optional<Map<Expression, Expression>> keys = equalities(input, on, calls);
     PlanNode plan =
         keys.isPresent()
             ? groupedFirst(input, keys.get(), calls, results)
-            : joinedFirst(input, columns, calls, results);
+            : joinedFirst(input, on, columns, calls, results);
     ExpressionCompiler compiler = context.compiler(plan.types());
     Expression value = Expressions.replace(item, part -> result(part, results, compiler));
     columns.put(name, nullable(value, compiler) ? FunctionCall.of("toNullable", value) : value);
@@ -186,12 +199,39 @@ final class CorrelatedSubquery {
         throw EngineException.of(
             ErrorCode.NOT_AN_AGGREGATE, "column %s is not in an aggregate function", own.text());
       }
-      return Optional.empty();
+      return isNullWithoutPartner(part, results, compiler)
+          ? Optional.of(
+              ifPartner(
+                  Expressions.withChildren(
+                      part,
+                      child -> Expressions.replace(child, one -> result(one, results, compiler))),
+                  results))
+          : Optional.empty();
     }
-    return Optional.of(
-        COUNTS.matcher(((FunctionCall) part).name()).matches() || !nullable(column, compiler)
-            ? column
-            : FunctionCall.of("if", results.get(mark), column, new Literal.NullLiteral()));
+    return Optional.of(isNullOfNoRows(part, column, compiler) ? ifPartner(column, results) : column);
+  }
+
+  private static boolean isNullOfNoRows(
+      Expression call, Expression column, ExpressionCompiler compiler) {
+    return !COUNTS.matcher(((FunctionCall) call).name()).matches() && nullable(column, compiler);
+  }
+
+  private Expression ifPartner(Expression value, Map<Expression, Expression> results) {
+    return FunctionCall.of("if", results.get(mark), value, new Literal.NullLiteral());
+  }
+
+  /** Such a function of aggregates is not computed for those rows, where it might divide by 0. */
+  private static boolean isNullWithoutPartner(
+      Expression part, Map<Expression, Expression> results, ExpressionCompiler compiler) {
+    if (!(part instanceof FunctionCall call) || Functions.has(call.name(), Trait.HANDLES_NULLS)) {
+      return false;
+    }
+    return call.arguments().stream()
+        .anyMatch(
+            one ->
+                results.containsKey(one)
+                    ? isNullOfNoRows(one, results.get(one), compiler)
+                    : isNullWithoutPartner(one, results, compiler));
   }
 
   private Relation rowsAsRelation() {
@@ -200,11 +240,11 @@ final class CorrelatedSubquery {
 
   /** The inner side of each condition by its outer side, if all are such equalities. */
   private Optional<Map<Expression, Expression>> equalities(
-      PlanNode input, Set<FunctionCall> calls) {
+      PlanNode input, List<Expression> on, Set<FunctionCall> calls) {
     Predicate<Expression> inner = one -> Needed.columns(List.of(one), input.types()).isEmpty();
     Predicate<Expression> outside = one -> Needed.columns(List.of(one), rows.types()).isEmpty();
     Map<Expression, Expression> keys = new LinkedHashMap<>();
-    for (Expression condition : conditions) {
+    for (Expression condition : on) {
       if (!(condition instanceof FunctionCall call && call.name().equals("equals"))
           || !Expressions.deterministic(call)) {
         return Optional.empty();
@@ -222,7 +262,25 @@ final class CorrelatedSubquery {
         return Optional.empty();
       }
     }
-    return !keys.isEmpty() && calls.stream().allMatch(inner) ? Optional.of(keys) : Optional.empty();
+    return !keys.isEmpty() && calls.stream().allMatch(inner.and(call -> !mayFail(call)))
+        ? Optional.of(keys)
+        : Optional.empty();
+  }
+
+  /** Grouping first computes the arguments for rows that no outer row asks for. */
+  private boolean mayFail(Expression call) {
+    return Expressions.any(
+        call,
+        part ->
+            part instanceof FunctionCall function
+                && Trees.hasColumns(function)
+                && FAILING.matcher(function.name()).matches()
+                && (!function.name().startsWith("to") || readsText(function)));
+  }
+
+  private boolean readsText(FunctionCall conversion) {
+    return Needed.columns(List.of(conversion), rows.types()).stream()
+        .anyMatch(one -> rows.types().get(one).contains(DataType::isStringOrFixedString));
   }
 
   private static boolean groupsAsEquals(DataType inner, DataType outer) {
@@ -249,6 +307,7 @@ final class CorrelatedSubquery {
 
   private PlanNode joinedFirst(
       PlanNode input,
+      List<Expression> on,
       Map<String, Expression> kept,
       Set<FunctionCall> calls,
       Map<Expression, Expression> results) {
@@ -261,22 +320,34 @@ final class CorrelatedSubquery {
     PlanNode numbered = new PlanNode.Window(narrow, narrow.columns(), List.of(id), List.of(number));
     List<Expression> keys = new ArrayList<>(List.of(Identifier.of(id.name())));
     keys.addAll(kept.values());
+    PlanNode pairs = joined(numbered, rows, Join.Strictness.ALL, on);
     Map<FunctionCall, FunctionCall> ofPartners = new LinkedHashMap<>();
-    calls.forEach(call -> ofPartners.put(call, ofPartners(call)));
+    calls.forEach(call -> ofPartners.put(call, ofPartners(call, context.compiler(pairs.types()))));
     FunctionCall any = FunctionCall.of("max", mark);
     Set<FunctionCall> all = new LinkedHashSet<>(ofPartners.values());
     all.add(any);
     Map<Expression, Identifier> columns = new HashMap<>();
     PlanNode groups =
-        grouped(joined(numbered, rows, Join.Strictness.ALL, conditions), keys, all, columns);
+        grouped(pairs, keys, all, columns);
     ofPartners.forEach((call, filtered) -> results.put(call, columns.get(filtered)));
     results.put(mark, columns.get(any));
     return groups;
   }
 
   /** A call that leaves out the row of default values, which stands for no partner. */
-  private FunctionCall ofPartners(FunctionCall call) {
+  private FunctionCall ofPartners(FunctionCall call, ExpressionCompiler compiler) {
     List<Expression> arguments = new ArrayList<>(call.arguments());
+    arguments.replaceAll(
+        argument ->
+            argument instanceof FunctionCall && Trees.hasColumns(argument)
+                ? FunctionCall.of(
+                    "if",
+                    mark,
+                    argument,
+                    FunctionCall.of(
+                        "defaultValueOfTypeName",
+                        new Literal.StringLiteral(compiler.typeOf(argument).text())))
+                : argument);
     boolean filtered = call.name().endsWith("If");
     arguments.add(
         filtered ? FunctionCall.of("and", arguments.remove(arguments.size() - 1), mark) : mark);

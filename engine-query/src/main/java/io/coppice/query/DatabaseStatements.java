@@ -81,7 +81,7 @@ final class DatabaseStatements {
                 .map(Caller::queryId)
                 .orElseGet(() -> context.engine().config().uuids().get().toString()),
             context.client().map(Caller::user).orElse("default"));
-    Statement complete = statement instanceof CreateTable create ? here(create) : statement;
+    Statement complete = statement instanceof CreateTable create ? withColumns(create) : statement;
     DdlOutput output = DdlOutput.of(context.settings());
     Duration timeout = DdlOutput.timeout(context.settings());
     List<HostResult> results = new ArrayList<>();
@@ -107,23 +107,14 @@ final class DatabaseStatements {
         : output.rowsOfReplicas(results, context.allocator());
   }
 
-  /** The replicas have another current database, so the definition gets this one. */
-  private CreateTable here(CreateTable given) throws IOException {
-    Definitions definitions = new Definitions(context);
-    ViewStatements views = new ViewStatements(context);
-    CreateTable create = definitions.here(given);
-    if (create.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
-      return rows.empty()
-          ? create
-              .with(
-                  create.columns().isEmpty() ? definitions.columns(rows.body()) : create.columns())
-              .from(Optional.empty())
-          : create.from(Optional.of(new CreateTable.Source.Rows(views.stored(rows.body()), false)));
+  /** The replicas need not have the tables of EMPTY AS SELECT, so the columns are found here. */
+  private CreateTable withColumns(CreateTable create) throws IOException {
+    if (create.source().orElse(null) instanceof CreateTable.Source.Rows rows && rows.empty()) {
+      return create
+          .with(create.columns().isEmpty() ? new Definitions(context).columns(rows.body()) : create.columns())
+          .from(Optional.empty());
     }
-    return create
-        .view()
-        .map(view -> create.from(Optional.of(view.with(views.stored(view.body()), view.to()))))
-        .orElse(create);
+    return create;
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import java.util.stream.Collectors;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -78,20 +79,20 @@ final class Definitions {
           refuseAlias(order.key());
         }
       }
-      engine.alterTable(MutationSubqueries.of(context, here(alter)));
+      engine.alterTable(MutationResolver.of(context, here(alter)));
     } else if (statement instanceof DeleteRows delete) {
       engine.deleteRows(
           new DeleteRows(
               here(delete.table()),
               delete.partition(),
-              new MutationSubqueries(context, here(delete.table())).in(delete.where()),
+              new MutationResolver(context, here(delete.table())).condition(delete.where()),
               context.settings()));
     } else if (statement instanceof UpdateRows update) {
       TableName table = here(update.table());
       engine.updateRows(
           new UpdateRows(
               table,
-              new MutationSubqueries(context, table).in(update.update()),
+              new MutationResolver(context, table).resolve(update.update()),
               context.settings()));
     } else if (statement instanceof TruncateTable truncate) {
       engine.truncateTable(here(truncate.table()), truncate.ifExists(), context.settings());
@@ -111,8 +112,6 @@ final class Definitions {
     for (Alter.Command command : alter.commands()) {
       if (command instanceof Alter.ReplacePartition c) {
         commands.add(new Alter.ReplacePartition(c.partition(), here(c.from()), c.replace()));
-      } else if (command instanceof Alter.ModifyQuery c) {
-        commands.add(new Alter.ModifyQuery(new ViewStatements(context).stored(c.query())));
       } else if (command instanceof Alter.MovePartitionToTable c) {
         commands.add(new Alter.MovePartitionToTable(c.partition(), here(c.to())));
       } else {
@@ -184,7 +183,10 @@ final class Definitions {
         new FirstRows() {
           @Override
           public Set<TableName> sources() {
-            return QueryTables.of(new ViewStatements(context).stored(source.body())).all();
+            QualifiedNames names = new QualifiedNames(context, QualifiedNames.Place.VIEW);
+            return QueryTables.of(names.query(source.body(), KnownColumns.scope(context))).all().stream()
+                .filter(name -> name.database().isPresent())
+                .collect(Collectors.toSet());
           }
 
           @Override

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -180,9 +181,10 @@ final class DistributedSelect {
     return Trees.withExpressions(
         select,
         one ->
+            ConstantExpressions.withDocumentTexts(
             context
                 .surroundings()
-                .fixed(Trees.replace(one, part -> Optional.ofNullable(values.get(part)))));
+                .fixed(Trees.replace(one, part -> Optional.ofNullable(values.get(part)))), context.surroundings()));
   }
 
   private static Expression uint32(int number) {

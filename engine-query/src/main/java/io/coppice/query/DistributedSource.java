@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.language.statement.Query;
 import io.coppice.engine.DistributedTable;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -85,7 +87,7 @@ final class DistributedSource implements Relation {
             column.name(),
             FunctionCall.of(
                 "CAST",
-                marked(column.expression().get()),
+                Expressions.withOwnParameters(column.expression().get(), "alias"),
                 new Literal.StringLiteral(column.type().text())));
       }
       if (column.defaultKind() == DefaultKind.DEFAULT) {
@@ -117,6 +119,9 @@ final class DistributedSource implements Relation {
     ShardAccess access = new ShardAccess(context);
     ShardedTable table = ShardFunctions.table(call, access);
     ShardGuards.requireSome(context, table);
+    if (table.remote() instanceof Select.Source.Function function) {
+      table = new ShardedTable(table.cluster(), sent(context, table.cluster(), function), table.shardingKey());
+    }
     List<ColumnDefinition> columns = new ArrayList<>();
     try (ShardRows rows = ShardRows.connectToAny(access.shardContext(), table, access)) {
       DescribeTable describe = new DescribeTable(table.remote(), Map.of(), Optional.empty());
@@ -129,6 +134,15 @@ final class DistributedSource implements Relation {
     }
     return new DistributedSource(
         table, columns, alias.map(one -> List.of(List.of(one))).orElse(List.of()));
+  }
+
+  /** The table function in a {@code remote()}, with the names that it has in this session. */
+  private static Select.Source sent(Context context, Cluster cluster, Select.Source source) {
+    QualifiedNames names = new QualifiedNames(context, QualifiedNames.Place.of(cluster));
+    Query.Body all = Trees.all(source, false, Optional.empty());
+    Select sent = (Select) names.query(all, KnownColumns.scope(context));
+    names.refuseTableOfSession("other servers");
+    return sent.from().orElseThrow();
   }
 
   private static ColumnDefinition column(VectorSchemaRoot described, int row) {
@@ -205,23 +219,6 @@ final class DistributedSource implements Relation {
                 element
                     ? FunctionCall.of("tupleElement", value, new Literal.StringLiteral(last))
                     : FunctionCall.of(SUBCOLUMNS.get(last), value));
-  }
-
-  /** An expression in which no parameter of a lambda has the name of a column. */
-  private static Expression marked(Expression expression) {
-    return Trees.replace(
-        expression,
-        part -> {
-          if (!(part instanceof Expression.Lambda lambda)) {
-            return Optional.empty();
-          }
-          Map<String, Identifier> names = new HashMap<>();
-          lambda.parameters().forEach(name -> names.put(name, Identifier.of(name + "'")));
-          return Optional.of(
-              new Expression.Lambda(
-                  lambda.parameters().stream().map(name -> name + "'").toList(),
-                  Expressions.renamed(marked(lambda.body()), names)));
-        });
   }
 
   @Override

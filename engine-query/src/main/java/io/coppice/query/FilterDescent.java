@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.language.type.DataType;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Select;
 import io.coppice.parts.search.TextIndexes;
@@ -19,7 +20,19 @@ import java.util.Optional;
  * search for tokens must be asked only there, because a text index may give it another meaning.
  */
 final class FilterDescent {
+  private final boolean hidesRows;
   private boolean stopped;
+
+  /**
+   * @param hidesRows whether the condition's author must not learn of the rows that the plan drops
+   */
+  FilterDescent(boolean hidesRows) {
+    this.hidesRows = hidesRows;
+  }
+
+  private boolean mayTest(Expression condition, Map<String, DataType> columns) {
+    return !hidesRows || new SafeConditions(columns).cannotFail(condition);
+  }
 
   /** Whether every row of the plan that {@link #filtered} gave has passed the condition. */
   boolean complete() {
@@ -40,7 +53,7 @@ final class FilterDescent {
     PlanNode plan = subquery;
     List<Expression> left = new ArrayList<>();
     for (Expression conjunct : Expressions.operands("and", condition)) {
-      FilterDescent descent = new FilterDescent();
+      FilterDescent descent = new FilterDescent(false);
       PlanNode moved =
           sharded || TextIndexes.searches(conjunct)
               ? descent.filtered(plan, conjunct)
@@ -70,7 +83,9 @@ final class FilterDescent {
       return stopped(node);
     }
     if (reads(node)) {
-      return new PlanNode.Filter(node, condition, PlanNode.Filter.Clause.WHERE);
+      return mayTest(condition, node.types())
+          ? new PlanNode.Filter(node, condition, PlanNode.Filter.Clause.WHERE)
+          : stopped(node);
     }
     if (node instanceof PlanNode.Project project) {
       return below(project, project.columns(), project.expressions(), condition);
@@ -97,7 +112,7 @@ final class FilterDescent {
   }
 
   /** The exchange with a condition in the shards' WHERE; empty if that would change its meaning. */
-  private static Optional<PlanNode> onShards(PlanNode.Exchange exchange, Expression condition) {
+  private Optional<PlanNode> onShards(PlanNode.Exchange exchange, Expression condition) {
     Select select = exchange.select();
     if (!exchange.shards().areCurrent()
         || select.limit().isPresent()
@@ -106,10 +121,17 @@ final class FilterDescent {
     }
     List<Expression> items =
         select.items().stream().map(item -> ((Expression.Aliased) item).inner()).toList();
+    Map<String, DataType> plain = new HashMap<>();
+    for (int i = 0; i < items.size(); i++) {
+      if (items.get(i) instanceof Expression.Identifier column) {
+        plain.put(column.name(), exchange.columns().get(i).type());
+      }
+    }
     return substituted(condition, exchange.columns(), items)
         .filter(
             inner ->
-                Expressions.deterministic(inner)
+                mayTest(inner, plain)
+                    && Expressions.deterministic(inner)
                     && !AggregatePlan.in(inner)
                     && !ArrayExpansions.in(inner)
                     && !Expressions.any(inner, Expression.Subquery.class::isInstance))

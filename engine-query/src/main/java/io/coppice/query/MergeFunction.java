@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import java.util.stream.Collectors;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
@@ -71,6 +72,13 @@ final class MergeFunction {
                     Optional.empty())));
     return new MergeTableSource(
         context, new DeclaredColumns(TableName.of(NAME), alias, columns), members);
+  }
+
+  /** A regular expression for only those tables of a call that its user knows of here. */
+  static String exactly(Context context, FunctionCall call) {
+    return MergeTableSource.shown(context, members(context, call)).stream()
+        .map(name -> name.table().replaceAll("[\\p{Punct}&&[^_]]", "\\\\$0"))
+        .collect(Collectors.joining("|", "^(", ")$"));
   }
 
   private static List<ColumnDefinition> shownColumns(Context context, TableName member) {

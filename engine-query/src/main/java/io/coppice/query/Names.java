@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.query.plan.Expressions;
+import java.util.HashSet;
+import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -51,6 +54,11 @@ final class Names {
   private final Relation source;
   private final Subqueries subqueries;
   private final Map<String, Expression> aliases = new HashMap<>();
+
+  /** The expressions of {@code * REPLACE}. They hide their columns, except from each other. */
+  private final Map<String, Aliased> replaced = new HashMap<>();
+
+  private boolean inReplacement;
   private final Map<Identifier, Expression> constants = new HashMap<>();
   private final Map<String, Window> windows = new HashMap<>();
   private final Deque<String> within = new ArrayDeque<>();
@@ -71,14 +79,26 @@ final class Names {
     outer = names;
     subqueries.inside(
         identifier -> {
-          if (knows(identifier)) {
+          Optional<Expression> value = own(identifier);
+          if (value.filter(one -> !isConstant(one)).isPresent()) {
             throw new OuterNames.Correlated();
           }
-          if (outer.resolve(identifier).isPresent()) {
-            throw OuterNames.refused("two levels down");
-          }
-          return Optional.empty();
+          return value;
         });
+  }
+
+  /** Leaves the names that are not known here as they are, for who computes the expression. */
+  Names leavingUnknown() {
+    outer = Optional::of;
+    return this;
+  }
+
+  private static boolean isConstant(Expression resolved) {
+    return !Trees.hasColumns(resolved)
+        && Expressions.deterministic(resolved)
+        && !AggregatePlan.in(resolved)
+        && !WindowAnalyzer.in(resolved)
+        && !ArrayExpansions.in(resolved);
   }
 
   /** Lets subqueries be correlated from now on, or no longer. */
@@ -88,28 +108,36 @@ final class Names {
 
   private boolean knows(Identifier identifier) {
     return column(identifier).isPresent()
+        || aliases.containsKey(identifier.parts().get(0))
+            && !within.contains(identifier.parts().get(0))
         || aliases.containsKey(identifier.name()) && !within.contains(identifier.name());
   }
 
   /** What a name of this SELECT means to a subquery. */
   Optional<Expression> own(Identifier identifier) {
-    return knows(identifier)
-        ? Optional.of(unbound(identifier))
-        : outer
-            .resolve(identifier)
-            .map(
-                any -> {
-                  throw OuterNames.refused("two levels down");
-                });
+    Set<String> used = new HashSet<>(Set.of(identifier.name()));
+    aliases.getOrDefault(identifier.name(), identifier).collectNames(used);
+    if (used.stream().anyMatch(name -> bound.containsKey(name.split("\\.", 2)[0]))) {
+      throw OuterNames.refused("with the parameter of a lambda");
+    }
+    if (knows(identifier)) {
+      return Optional.of(unbound(identifier));
+    }
+    Optional<Expression> further = outer.resolve(identifier);
+    if (further.filter(value -> !isConstant(value)).isPresent()) {
+      throw OuterNames.refused("two levels down");
+    }
+    return further;
   }
 
   /** The names of this SELECT for a place that cannot use them. */
   OuterNames refusing(String where) {
     return identifier -> {
-      if (own(identifier).isPresent()) {
+      Optional<Expression> value = own(identifier);
+      if (value.filter(one -> !isConstant(one)).isPresent()) {
         throw OuterNames.refused(where);
       }
-      return Optional.empty();
+      return value;
     };
   }
 
@@ -156,6 +184,9 @@ final class Names {
     if (expression instanceof Aliased aliased) {
       alias(aliased.alias(), aliased.inner());
     }
+    if (expression instanceof Columns columns) {
+      columns.replaced().forEach(one -> replaced.putIfAbsent(one.alias(), one));
+    }
     expression.children().forEach(this::collect);
   }
 
@@ -194,7 +225,7 @@ final class Names {
       }
       Aliased value =
           columns.replaced().stream()
-              .filter(replaced -> replaced.alias().equals(name))
+              .filter(one -> one.alias().equals(name))
               .findFirst()
               .orElse(column.getValue());
       found.add(applied(columns.applied(), value));
@@ -278,10 +309,13 @@ final class Names {
   /** An item that {@code *} gave: the column itself, whatever aliases there are. */
   Expression resolveItem(Expression item) {
     if (item instanceof Aliased aliased) {
+      boolean before = inReplacement;
+      inReplacement |= aliased.equals(replaced.get(aliased.alias()));
       within.push(aliased.alias());
       try {
         return resolve(aliased.inner());
       } finally {
+        inReplacement = before;
         within.pop();
       }
     }
@@ -391,6 +425,7 @@ final class Names {
   private Expression call(FunctionCall call) {
     Optional<Expression> body = subqueries.objects().expanded(call);
     if (body.isPresent()) {
+      collect(body.get()); // the aliases by which its subqueries read arguments
       return resolve(body.get());
     }
     List<Expression> arguments = call.arguments();
@@ -516,6 +551,44 @@ final class Names {
             new Literal.StringLiteral(type.text())));
   }
 
+  private boolean isReplaced(String name) {
+    return replaced.containsKey(name) && !inReplacement && !within.contains(name);
+  }
+
+  /**
+   * The value of a name with dots that begins with an alias.
+   *
+   * @param isColumn whether the name also means a column. That counts if the alias lacks the part
+   */
+  private Optional<Expression> subcolumnOfAlias(Identifier identifier, boolean isColumn) {
+    List<String> parts = identifier.parts();
+    String first = parts.get(0);
+    if (parts.size() == 1
+        || !(aliases.containsKey(first) && !within.contains(first) || isReplaced(first))
+        || isColumn
+            && (source.types().containsKey(identifier.name())
+                || source.qualifiers().contains(List.of(first)))) {
+      return Optional.empty();
+    }
+    Expression whole = unbound(Identifier.of(first));
+    if (isColumn && column(Identifier.of(first)).filter(whole::equals).isPresent()) {
+      return Optional.empty();
+    }
+    String rest = identifier.name().substring(first.length() + 1);
+    if (subqueries.typeOf(whole, source.types()).map(SubcolumnCalls::applyTo).orElse(true)) {
+      return Optional.of(
+          subcolumn(SubcolumnCalls.flattened(SubcolumnCalls.of(whole, rest), source.types())));
+    }
+    try {
+      return Optional.of(subqueries.compiler(source.types()).subcolumns(whole, rest, identifier));
+    } catch (EngineException e) {
+      if (isColumn && e.code() == ErrorCode.UNKNOWN_IDENTIFIER) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
   private Expression identifier(Identifier identifier) {
     String name = identifier.name();
     if (bound.containsKey(identifier.parts().get(0))) {
@@ -535,6 +608,13 @@ final class Names {
       }
     }
     Optional<Identifier> column = column(identifier);
+    if (column.isPresent() && isReplaced(name)) {
+      return unbound(replaced.get(name));
+    }
+    Optional<Expression> ofAlias = subcolumnOfAlias(identifier, column.isPresent());
+    if (ofAlias.isPresent()) {
+      return ofAlias.get();
+    }
     if (column.isPresent() || constants.containsKey(identifier)) {
       Identifier found = column.orElse(identifier);
       return SubcolumnCalls.ofName(found, source.types())
@@ -542,18 +622,6 @@ final class Names {
           .orElse(constants.getOrDefault(found, found));
     }
     List<String> parts = identifier.parts();
-    if (parts.size() > 1 && aliases.containsKey(parts.get(0)) && !within.contains(parts.get(0))) {
-      Expression element = unbound(Identifier.of(parts.get(0)));
-      if (subqueries.typeOf(element, source.types()).map(SubcolumnCalls::applyTo).orElse(true)) {
-        String rest = name.substring(parts.get(0).length() + 1);
-        return subcolumn(
-            SubcolumnCalls.flattened(SubcolumnCalls.of(element, rest), source.types()));
-      }
-      for (String part : parts.subList(1, parts.size())) {
-        element = FunctionCall.of("tupleElement", element, new Literal.StringLiteral(part));
-      }
-      return element;
-    }
     if (parts.stream().anyMatch(part -> part.contains("."))) {
       // ClickHouse quotes a subcolumn's name with that of its column: t.`j.a`.
       Identifier split = new Identifier(List.of(name.split("\\.", -1)));

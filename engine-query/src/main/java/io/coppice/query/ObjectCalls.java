@@ -24,7 +24,14 @@ final class ObjectCalls {
 
   /** The body of an SQL function for a call; empty for any other function. */
   Optional<Expression> expanded(FunctionCall call) {
-    return new SqlFunctions(context.surroundings().objects().orElseThrow()).expanded(call);
+    return sqlFunctions(context).expanded(call);
+  }
+
+  static SqlFunctions sqlFunctions(Context context) {
+    return new SqlFunctions(
+        context.surroundings().objects().orElseThrow(),
+        new KnownColumns(context),
+        name -> context.isOfSession(name) ? name : name.in(context.database()));
   }
 
   /** A call of {@code dictGet} or its like, for the dictionary that a name or a constant names. */

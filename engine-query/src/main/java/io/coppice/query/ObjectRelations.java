@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.parts.expression.ConstantExpressions;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.EngineObjects;
@@ -29,6 +32,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import io.coppice.query.exec.Batches;
 
 /** What FROM reads for a dictionary, a table of engine Join and a parameterized view. Stateless. */
 final class ObjectRelations {
@@ -114,15 +120,16 @@ final class ObjectRelations {
             template
                 .bind(index -> value(context, template.parameters().get(index), values))
                 .statement();
+    Optional<String> name = alias.or(() -> Optional.of(view.name().table()));
+    ViewQuery bound = ViewQuery.read(context, view, query.body());
+    Relation rows = bound.planner().relation(new Select.Source.Subquery(bound.body(), name), analysis);
+    if (!ViewQuery.hasOwnRights(view) && bound.context().settings().equals(context.settings())) {
+      return Optional.of(rows); // it is one plan with the reader's
+    }
+    List<ColumnDefinition> columns =
+        rows.visible().stream().map(one -> ColumnDefinition.of(one.name(), one.type())).toList();
     return Optional.of(
-        QueryPlanner.ofSubqueries(
-                context
-                    .inside(view.name())
-                    .as(ViewSecurity.rightsOf(context.engine(), view, context.access())))
-            .relation(
-                new Select.Source.Subquery(
-                    query.body(), alias.or(() -> Optional.of(view.name().table()))),
-                analysis));
+        new ViewSource(context, new DeclaredColumns(view.name(), name, columns), view, query.body()));
   }
 
   private static Expression value(
@@ -137,7 +144,11 @@ final class ObjectRelations {
             "CAST",
             values.get(name),
             new Literal.StringLiteral(parameter.type().orElseThrow().text()));
-    context.compiler(Map.of()).compile(value); // refuses what is no constant
-    return value;
+    // The value is computed here, with the reader's rights, database and settings.
+    TypedExpression compiled = context.compiler(Map.of()).compile(value);
+    try (VectorSchemaRoot one = Batches.bare(1);
+        FieldVector vector = compiled.evaluate(one, context.allocator())) {
+      return ConstantExpressions.typed(Values.of(vector, compiled.type()), 0, compiled.declaredType());
+    }
   }
 }

@@ -46,12 +46,12 @@ final class ObjectStatements {
   }
 
   /** A statement whose expressions can be stored. */
-  static Statement resolved(Statement statement, Engine engine, String database) {
+  static Statement resolved(Statement statement, Context context) {
     Statement local = statement instanceof OnCluster on ? on.statement() : statement;
     if (!WITH_EXPRESSIONS.contains(local.getClass())) {
       return statement;
     }
-    Statement resolved = engine.objects().resolved(local, database);
+    Statement resolved = context.engine().objects().resolved(local, context.database(), ObjectCalls.sqlFunctions(context));
     return statement instanceof OnCluster on ? new OnCluster(on.cluster(), resolved) : resolved;
   }
 

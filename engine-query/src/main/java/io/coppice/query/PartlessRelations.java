@@ -54,6 +54,10 @@ final class PartlessRelations {
     };
   }
 
+  private static Context inside(Context context, TableName table) {
+    return context.under(TableFilters.qualified(context, table.database().orElseThrow())).inside(table);
+  }
+
   private static Relation inMemory(Context context, Storage table, Optional<String> alias) {
     return new BatchSource(
         context,
@@ -68,15 +72,13 @@ final class PartlessRelations {
     DeclaredColumns columns = new DeclaredColumns(table.name(), alias, table.columns());
     if (table instanceof MergeTable merge) {
       return new MergeTableSource(
-          context.inside(table.name()),
+          inside(context, table.name()),
           columns,
           merge.members().stream().map(Storage::name).toList());
     }
     if (!(table instanceof ViewTable view)) {
       return inMemory(context, table, alias);
     }
-    Permissions reader = ViewSecurity.ofReader(context, view);
-    Context inside = context.inside(view.name()).as(reader);
     if (view.columns().isEmpty()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_QUERY_PARAMETER,
@@ -85,11 +87,13 @@ final class PartlessRelations {
           view.name().table());
     }
     if (view.target().isEmpty()) {
-      if (reader.isUnfiltered()) {
-        StoredQueries.plan(inside, view.query()); // which else is planned when it is read
-      }
-      return new ViewSource(inside, columns, view.query());
+      return new ViewSource(context, columns, view, view.query());
     }
+    Permissions reader = ViewSecurity.ofReader(context, view);
+    // The conditions of the reader's filters must not be computed with the definer's grants.
+    boolean widened = reader != context.access() && !context.access().readsAll();
+    Context inside =
+        inside(widened ? context.under(TableFilters.without(context)) : context, view.name()).as(reader);
     Relation target =
         QueryPlanner.of(inside)
             .relation(

@@ -47,7 +47,7 @@ final class QueryPlanner {
   private static final int PLAN_BYTES = 8 << 10;
 
   private final Context context;
-  private final Map<String, Select.With.Table> queries;
+  private final WithQueries queries;
 
   /** The rows that the name of a recursive query means within that query. */
   private final Map<String, Supplier<Rows>> steps;
@@ -63,7 +63,7 @@ final class QueryPlanner {
 
   private QueryPlanner(
       Context context,
-      Map<String, Select.With.Table> queries,
+      WithQueries queries,
       Map<String, Supplier<Rows>> steps,
       OuterNames outer,
       Map<String, Expression> values,
@@ -80,29 +80,26 @@ final class QueryPlanner {
 
   /** A planner of subqueries: it applies their SETTINGS clauses. */
   static QueryPlanner ofSubqueries(Context context) {
-    return new QueryPlanner(context, Map.of(), Map.of(), OuterNames.NONE, Map.of(), Set.of(), true);
+    return new QueryPlanner(context, WithQueries.NONE, Map.of(), OuterNames.NONE, Map.of(), Set.of(), true);
   }
 
   /** A planner of whole statements, whose settings are in the context. */
   static QueryPlanner of(Context context) {
     return new QueryPlanner(
-        context, Map.of(), Map.of(), OuterNames.NONE, Map.of(), Set.of(), false);
+        context, WithQueries.NONE, Map.of(), OuterNames.NONE, Map.of(), Set.of(), false);
   }
 
   /** A planner that knows what WITH names as well. */
   QueryPlanner with(List<Select.With> elements) {
-    Map<String, Select.With.Table> moreQueries = new LinkedHashMap<>(queries);
     Map<String, Expression> moreValues = new LinkedHashMap<>(values);
     Set<String> named = new HashSet<>();
     for (Select.With element : elements) {
-      if (element instanceof Select.With.Table table) {
-        moreQueries.put(table.name(), table);
-      } else if (element instanceof Select.With.Value value) {
+      if (element instanceof Select.With.Value value) {
         moreValues.put(value.name(), value.expression());
         named.add(value.name());
       }
     }
-    return new QueryPlanner(context, moreQueries, steps, outer, moreValues, named, true);
+    return new QueryPlanner(context, queries.with(elements), steps, outer, moreValues, named, true);
   }
 
   /** The expressions that WITH names. A column of the source hides one of an outer query. */
@@ -110,13 +107,6 @@ final class QueryPlanner {
     Map<String, Expression> visible = new LinkedHashMap<>(values);
     visible.keySet().removeIf(name -> !own.contains(name) && source.types().containsKey(name));
     return visible;
-  }
-
-  /** A planner for the query that WITH names so: there the name means a table again. */
-  private QueryPlanner inside(String query) {
-    Map<String, Select.With.Table> others = new LinkedHashMap<>(queries);
-    others.remove(query);
-    return new QueryPlanner(context, others, steps, outer, values, own, true);
   }
 
   /** A planner of the subqueries in the expressions of a SELECT. */
@@ -128,7 +118,7 @@ final class QueryPlanner {
   QueryPlanner withRows(String name, Supplier<Rows> rows) {
     Map<String, Supplier<Rows>> more = new HashMap<>(steps);
     more.put(name, rows);
-    return new QueryPlanner(context, queries, more, outer, values, own, true);
+    return new QueryPlanner(context, queries.hiding(name), more, outer, values, own, true);
   }
 
   /** Whether it plans a step of a recursive query, whose rows only this server has. */
@@ -225,8 +215,7 @@ final class QueryPlanner {
   Query.Body selfContained(Query.Body body) {
     List<Select.With> all = new ArrayList<>();
     values.forEach((name, value) -> all.add(new Select.With.Value(value, name)));
-    all.addAll(queries.values());
-    return Trees.after(all, body);
+    return queries.around(body, all);
   }
 
   private PlanNode union(Query.Union union, Analysis analysis) throws IOException {
@@ -237,7 +226,8 @@ final class QueryPlanner {
     for (Query.Body operand : union.operands()) {
       // The SETTINGS clause at the end of a statement is in the context already.
       boolean applied = !nested && parts.size() == union.operands().size() - 1;
-      QueryPlanner planner = with(shared);
+      // A WITH must not be added twice: its queries would see themselves.
+      QueryPlanner planner = parts.isEmpty() ? with(List.of()) : with(shared);
       if (operand instanceof Select select
           && select.with().isEmpty()
           && (applied || select.settings().isEmpty())) {
@@ -258,10 +248,11 @@ final class QueryPlanner {
   Relation relation(Select.Source from, Analysis analysis) throws IOException {
     if (from instanceof Select.Source.Table named) {
       TableName name = named.name();
-      Select.With.Table query = name.database().isEmpty() ? queries.get(name.table()) : null;
-      if (query != null) {
+      Optional<WithQueries.Found> query = queries.find(name);
+      if (query.isPresent()) {
         return new PlanNode.Subquery(
-            inside(name.table()).named(query, analysis),
+            new QueryPlanner(context, query.get().visible(), steps, outer, values, own, true)
+                .named(query.get().query(), analysis),
             List.of(List.of(named.alias().orElse(name.table()))));
       }
       if (name.database().isEmpty() && steps.containsKey(name.table())) {
@@ -435,7 +426,7 @@ final class QueryPlanner {
   boolean knows(TableName name) {
     TableName full = name.in(context.database());
     return name.database().isEmpty()
-            && (queries.containsKey(name.table())
+            && (queries.find(name).isPresent()
                 || steps.containsKey(name.table())
                 || context.inputs().containsKey(name.table()))
         || full.database().orElseThrow().equals(SystemTables.DATABASE)

@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.parts.expression.Aliases;
+import io.coppice.expression.setting.SettingEffects;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
@@ -36,16 +40,6 @@ final class ReadGuard {
   /** Hidden columns that tell nothing of the rows. */
   private static final Set<String> HARMLESS =
       Set.of("_table", "_database", Sampling.FACTOR, DistributedSource.SHARD_NUM);
-
-  private static final Set<String> LOGICAL = Set.of("and", "or", "not");
-
-  /** Functions of a column and constants that fail for no value of the column. */
-  private static final Pattern TESTS =
-      Pattern.compile(
-          "equals|notEquals|(less|greater)(OrEquals)?|in|notIn|globalIn|globalNotIn|is(Not)?Null|like|notLike|startsWith|has(Any|All)?Tokens?|has");
-
-  private static final Pattern OF_TIME =
-      Pattern.compile("to(Date|Year|Month|Monday|YYYYMM(DD)?|StartOf(Year|Month|Day|Hour|Minute))");
 
   private final Permissions access;
   private final List<String> path;
@@ -156,7 +150,7 @@ final class ReadGuard {
         context
             .access()
             .rowFilter(path)
-            .map(condition -> resolved(context, path, condition, relation, analysis));
+            .map(condition -> resolved(context, path, condition, columns, relation, analysis));
     return allColumns && policy.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -175,22 +169,26 @@ final class ReadGuard {
       Context context,
       List<String> path,
       Expression condition,
+      List<ColumnDefinition> columns,
       Relation relation,
       Analysis analysis) {
     Context neutral = context.ofPolicy(TableName.of(path.get(0), path.get(1)));
     try {
-      Expression policy =
-          new Names(
-                  relation,
-                  analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))))
-              .resolve(condition);
-      if (isComparison(condition)) {
-        return policy;
+      Names names =
+          new Names(relation, analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))));
+      names.collect(condition);
+      Expression policy = names.resolve(condition);
+      if (!SafeConditions.isComparison(condition)
+          && !Conditions.compile(neutral, policy, relation.types()).type().text().matches("(\\w+\\()*(UInt8|Bool)\\)*")) {
+        policy = Expression.FunctionCall.of("notEquals", policy, Literal.IntegerLiteral.of(0));
       }
-      String type = Conditions.compile(neutral, policy, relation.types()).type().text();
-      return type.matches("(\\w+\\()*(UInt8|Bool)\\)*")
-          ? policy
-          : Expression.FunctionCall.of("notEquals", policy, Literal.IntegerLiteral.of(0));
+      Optional<TableDefinition> table = relation instanceof Source source ? source.storedTable() : Optional.empty();
+      if (table.isPresent()) {
+        policy = TextIndexes.bind(table.get(), policy);
+      }
+      SettingEffects effects =
+          new SettingEffects(relation.types(), neutral.surroundings(), context.surroundings());
+      return effects.any() ? effects.pinned(withoutAliases(policy, table, columns, relation)) : policy;
     } catch (EngineException e) {
       // Its message may quote what the user may not read.
       throw e.code().kind() != ErrorCode.Kind.USAGE
@@ -204,15 +202,18 @@ final class ReadGuard {
     }
   }
 
-  /** Whether a condition only compares columns with literals, so that it needs no trial. */
-  private static boolean isComparison(Expression condition) {
-    return condition.bare() instanceof Expression.FunctionCall call
-        && (LOGICAL.contains(call.name())
-            ? call.arguments().stream().allMatch(ReadGuard::isComparison)
-            : TESTS.matcher(call.name()).matches()
-                && call.arguments().size() == 2
-                && call.arguments().get(0) instanceof Expression.Identifier
-                && call.arguments().get(1) instanceof Literal);
+  /** A reader's query would compute an ALIAS column under the reader's settings. */
+  private static Expression withoutAliases(
+      Expression policy, Optional<TableDefinition> table, List<ColumnDefinition> columns, Relation relation) {
+    if (table.isPresent()) {
+      return Aliases.expand(table.get(), policy);
+    }
+    Map<String, DataType> stored = new HashMap<>(relation.types());
+    columns.stream()
+        .filter(column -> column.defaultKind() == DefaultKind.ALIAS)
+        .forEach(column -> stored.remove(column.name()));
+    DeclaredColumns declared = new DeclaredColumns(TableName.of("policy"), Optional.empty(), columns.stream().filter(column -> column.defaultKind() == DefaultKind.ALIAS).toList());
+    return new ColumnSupply(declared, stored, Map.of()).over(policy);
   }
 
   boolean allColumns() {
@@ -268,10 +269,11 @@ final class ReadGuard {
     }
     List<Expression> all = new ArrayList<>(Expressions.operands("and", policy.get()));
     List<Expression> risky = new ArrayList<>();
+    SafeConditions safe = new SafeConditions(types);
     filter.ifPresent(
         given ->
             Expressions.operands("and", given)
-                .forEach(part -> (cannotFail(part) ? all : risky).add(part)));
+                .forEach(part -> (safe.cannotFail(part) ? all : risky).add(part)));
     Expressions.chain("and", risky)
         .ifPresent(
             rest ->
@@ -284,42 +286,5 @@ final class ReadGuard {
   /** A condition on the rows before FINAL, with the policy added where that is needed. */
   Optional<Expression> restrictedBeforeFinal(Optional<Expression> filter) {
     return filter.isPresent() || blends ? restricted(filter) : filter;
-  }
-
-  private boolean cannotFail(Expression condition) {
-    if (isConstant(condition)) {
-      return true;
-    }
-    if (!(condition instanceof Expression.FunctionCall call)) {
-      return isPlain(condition);
-    }
-    List<Expression> arguments = call.arguments();
-    return LOGICAL.contains(call.name())
-        ? arguments.stream().allMatch(this::cannotFail)
-        : TESTS.matcher(call.name()).matches()
-            && isPlain(arguments.get(0))
-            && arguments.stream().skip(1).allMatch(ReadGuard::isConstant);
-  }
-
-  private static boolean isConstant(Expression expression) {
-    return !Expressions.any(expression, Expression.Identifier.class::isInstance)
-        && Expressions.deterministic(expression);
-  }
-
-  /** A column whose values all have one type, or a part of a date. */
-  private boolean isPlain(Expression value) {
-    if (value instanceof Expression.FunctionCall call) {
-      return OF_TIME.matcher(call.name()).matches()
-          && call.arguments().size() == 1
-          && typeOf(call.arguments().get(0)).matches("Date|DateTime(\\(.*\\))?");
-    }
-    String type = typeOf(value);
-    return !type.isEmpty() && Stream.of("Dynamic", "Variant", "JSON").noneMatch(type::contains);
-  }
-
-  private String typeOf(Expression value) {
-    return value instanceof Expression.Identifier name && types.containsKey(name.name())
-        ? types.get(name.name()).text()
-        : "";
   }
 }

@@ -41,7 +41,7 @@ final class RecursiveQuery {
   RecursiveQuery(
       Context context, QueryPlanner planner, Select.With.Table element, Query.Union union) {
     this.context = context;
-    this.planner = planner.with(union.operands().get(0) instanceof Select s ? s.with() : List.of());
+    this.planner = planner;
     this.element = element;
     this.union = union;
   }
@@ -55,7 +55,7 @@ final class RecursiveQuery {
               .columns();
       for (Query.Body operand : union.operands().subList(1, union.operands().size())) {
         readsItself = false;
-        over(List.of()).analyze(operand, analysis);
+        analyze(operand, List.of(), analysis);
         (readsItself ? recursive : anchors).add(operand);
       }
       if (recursive.isEmpty()) {
@@ -82,7 +82,7 @@ final class RecursiveQuery {
     for (int round = 0; round < MOST_WIDENINGS; round++) {
       List<List<OutputColumn>> all = new ArrayList<>(List.of(columns));
       for (Query.Body operand : union.operands()) {
-        all.add(over(List.of()).analyze(operand, analysis).columns());
+        all.add(analyze(operand, List.of(), analysis).columns());
       }
       columns = sets.common(all);
       if (columns.equals(all.get(0))) {
@@ -95,9 +95,16 @@ final class RecursiveQuery {
         element.name());
   }
 
+  /** In the first operand the query's name still means a table, or an outer query. */
+  private PlanNode analyze(Query.Body operand, List<VectorSchemaRoot> before, Analysis analysis)
+      throws IOException {
+    return (operand == union.operands().get(0) ? planner : over(before)).analyze(operand, analysis);
+  }
+
   /** A planner for which the query's name means these batches. */
   private QueryPlanner over(List<VectorSchemaRoot> batches) {
-    return planner.withRows(
+    List<Select.With> shared = union.operands().get(0) instanceof Select s ? s.with() : List.of();
+    return planner.with(shared).withRows(
         element.name(),
         () -> {
           readsItself = true;
@@ -117,12 +124,11 @@ final class RecursiveQuery {
           QueryKeys.MAX_RECURSIVE_CTE_EVALUATION_DEPTH,
           most);
     }
-    QueryPlanner inner = over(before);
-    return inner.open(
+    return planner.open(
         analysis -> {
           List<PlanNode> parts = new ArrayList<>();
           for (Query.Body operand : depth == 0 ? anchors : recursive) {
-            parts.add(inner.analyze(operand, analysis));
+            parts.add(analyze(operand, before, analysis));
           }
           return new PlanNode.Union(parts, columns);
         });

@@ -253,6 +253,10 @@ final class SelectAnalyzer {
                 .toList();
       }
     }
+    if (scope instanceof JoinedRelation) {
+      Map<String, DataType> joined = rows.types();
+      where = where.map(condition -> FloatEqualities.asKeys(context, condition, joined));
+    }
     SelectSteps steps = new SelectSteps(context, select, rows, clauses);
     steps.where(where, keys);
     if (grouped) {

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.language.setting.SettingKey;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -114,6 +115,7 @@ public final class Session {
   private Optional<Login> login = Optional.empty();
   private String database = "default";
   private boolean refusesChanges;
+  private boolean forwarded;
   private boolean changed;
   private Optional<StagedSelect.Request> stage = Optional.empty();
   private Optional<Consumer<String>> notes = Optional.empty();
@@ -348,6 +350,23 @@ public final class Session {
     inputs.put(table, input);
   }
 
+  /**
+   * Says that the statements come from another server, which has given them their meaning. This
+   * server's profile then cannot change it. Internal.
+   *
+   * @param sent the settings that came with them
+   */
+  public void runFor(Set<String> sent) {
+    forwarded = true;
+    Map<String, Literal> kept = new LinkedHashMap<>(settings);
+    kept.keySet()
+        .removeIf(
+            name ->
+                !sent.contains(name)
+                    && SettingsRegistry.queryKey(name).filter(SettingKey::isPartOfMeaning).isPresent());
+    settings = kept;
+  }
+
   /** Makes queries give only what another server asks of a shard. Internal. */
   public void stopAt(StagedSelect.Request request) {
     stage = Optional.of(request);
@@ -413,7 +432,7 @@ public final class Session {
       requireAllowed(statement);
       changed |= !READING.contains(statement.getClass()) && !(statement instanceof CheckTable);
       return charged(
-          SecretColumns.named(ObjectStatements.resolved(statement, engine, database)),
+          statement,
           data,
           access);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
@@ -589,7 +608,8 @@ public final class Session {
               TableScope.of(temporary),
               login,
               access);
-      Statement prepared = new AccessStatements(context).prepared(given);
+      Statement prepared =
+ new AccessStatements(context).prepared(StatementResolver.resolve(context, given, !forwarded));
       Statement statement = login.isEmpty() ? prepared : StatementRules.check(context, prepared);
       if (changesSession(statement)) {
         changeSession(statement, context);

@@ -48,13 +48,7 @@ final class SessionFunctions {
         switch (name) {
           case "currentDatabase" -> text(context.database());
           case "currentSchemas" -> FunctionCall.of("array", text(context.database()));
-          case "currentUser", "authenticatedUser" ->
-              text(
-                  context
-                      .user()
-                      .map(UserAccess::name)
-                      .or(() -> client.map(Caller::user))
-                      .orElse("default"));
+          case "currentUser", "authenticatedUser" -> text(context.userName());
           case "currentRoles" -> roles(UserAccess::currentRoles);
           case "enabledRoles" -> roles(UserAccess::enabledRoles);
           case "defaultRoles" ->
@@ -78,6 +72,11 @@ final class SessionFunctions {
   }
 
   private Expression roles(Function<UserAccess, List<Entity>> which) {
+    if (!context.userName().equals(context.ownUserName())) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "a shard does not know the roles of the user who asked; put the view over the Distributed table");
+    }
     return cast(
         text(
             context.user().map(which).orElse(List.of()).stream()

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.language.expression.Literal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -78,6 +79,10 @@ final class SetOperations {
 
   /** An operator with the ALL or DISTINCT that the settings give it where it has none. */
   Operator withMode(Operator operator) {
+    return withMode(operator, context.settings());
+  }
+
+  static Operator withMode(Operator operator, Map<String, Literal> settings) {
     SettingKey<String> setting =
         switch (operator) {
           case UNION -> QueryKeys.UNION_DEFAULT_MODE;
@@ -88,7 +93,7 @@ final class SetOperations {
     if (setting == null) {
       return operator;
     }
-    String mode = setting.in(context.settings());
+    String mode = setting.in(settings);
     if (mode.isEmpty()) {
       throw EngineException.of(
           ErrorCode.EXPECTED_ALL_OR_DISTINCT,

@@ -1,5 +1,14 @@
 package io.coppice.query;
 
+import io.coppice.engine.access.AccessState;
+import java.util.ArrayList;
+import io.coppice.engine.access.Entity;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.EntityName;
+import java.util.HashSet;
+import io.coppice.language.access.Ref;
+import java.util.Set;
+import java.util.UUID;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -92,6 +101,27 @@ final class SettingChanges {
   static Map<String, Literal> ofProfile(Engine engine, UserAccess user) {
     return user.values(
         elements -> ofProfile(elements, SettingConstraints.of(engine, Optional.empty())));
+  }
+
+  /** The settings of the profile {@code default}, which all users have. */
+  static Map<String, Literal> ofDefaultProfile(Engine engine) {
+    AccessState state = engine.access().state();
+    List<ProfileElement.Setting> elements = new ArrayList<>();
+    state
+        .find(EntityKind.SETTINGS_PROFILE, EntityName.of("default"))
+        .ifPresent(profile -> collect(state, profile, new HashSet<>(), elements));
+    return ofProfile(elements, SettingConstraints.of(engine, Optional.empty()));
+  }
+
+  private static void collect(
+      AccessState state, Entity profile, Set<UUID> seen, List<ProfileElement.Setting> to) {
+    for (ProfileElement element : seen.add(profile.id()) ? profile.settings() : List.<ProfileElement>of()) {
+      if (element instanceof ProfileElement.Setting setting) {
+        to.add(setting);
+      } else if (((ProfileElement.Parent) element).profile() instanceof Ref.Id parent) {
+        state.find(parent.id()).ifPresent(one -> collect(state, one, seen, to));
+      }
+    }
   }
 
   private static Map<String, Literal> ofProfile(

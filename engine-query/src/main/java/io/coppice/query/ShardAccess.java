@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.language.rewrite.NameScope;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -60,9 +62,9 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
           context.distributedDepth());
     }
     return new ShardContext(
-        settings,
+        new ShardSettings(TableFilters.qualified(context, Catalog.DEFAULT_DATABASE)),
         ClientInfo.secondary(
-            context.client().map(Caller::user).orElse("default"),
+            context.userName(),
             context.client().map(Caller::queryId).orElse(""),
             context.distributedDepth() + 1),
         context.engine().distribution()::endpoint,
@@ -122,6 +124,17 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
   }
 
   @Override
+  public Optional<Query.Body> forShards(Query.Body query) {
+    QualifiedNames names = new QualifiedNames(context, QualifiedNames.Place.OTHER_SERVERS);
+    return Optional.of(names.query(query, scope())).filter(any -> names.tableOfSession().isEmpty());
+  }
+
+  @Override
+  public NameScope scope() {
+    return KnownColumns.scope(context);
+  }
+
+  @Override
   public void requireShippable(Query.Body query) {
     StoredQueries.requireUnfiltered(
         context, query, "the shards would not apply it; use GLOBAL IN or GLOBAL JOIN");
@@ -150,7 +163,8 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
       throws IOException {
     Map<String, InputTable> inputs = new HashMap<>();
     tables.forEach((name, batches) -> inputs.put(name, InputTable.of(name, batches)));
-    Context shard = context.ofLocalShard(database(self), inputs);
+    Context shard =
+        context.under(TableFilters.qualified(context, database(self))).ofLocalShard(database(self), inputs);
     return statement instanceof Query query
         ? QueryPlanner.of(shard).plan(query.body())
         : new Descriptions(shard).describe((DescribeTable) statement);

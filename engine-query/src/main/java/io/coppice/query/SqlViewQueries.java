@@ -105,11 +105,6 @@ public final class SqlViewQueries implements ViewQueries {
     };
   }
 
-  /** A planner that honours the query's own SETTINGS. */
-  private static QueryPlanner planner(Context context) {
-    return QueryPlanner.ofSubqueries(context);
-  }
-
   @Override
   public List<ColumnDefinition> columns(
       Engine engine, Query.Body query, Optional<NewRows> rows, List<ColumnDefinition> target)
@@ -121,7 +116,8 @@ public final class SqlViewQueries implements ViewQueries {
         context -> {
           List<OutputColumn> columns;
           try (Analysis analysis = new Analysis(false)) {
-            columns = planner(context.checkingView()).optimized(query, analysis).columns();
+            ViewQuery view = ViewQuery.of(context.checkingView(), query);
+            columns = view.planner().optimized(view.body(), analysis).columns();
           }
           try (Rows none = FixedRows.empty(columns, context.allocator())) {
             converted(context, none, target, 0);
@@ -183,8 +179,9 @@ public final class SqlViewQueries implements ViewQueries {
         rights,
         Optional.of(rows),
         context -> {
-          try (Rows result = planner(context).plan(query)) {
-            pass(context, result, target, outside);
+          ViewQuery view = ViewQuery.of(context, query);
+          try (Rows result = view.planner().plan(view.body())) {
+            pass(view.context(), result, target, outside);
           }
           return Optional.empty();
         });
@@ -207,13 +204,9 @@ public final class SqlViewQueries implements ViewQueries {
         outer -> {
           Context context =
               reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());
-          try (Rows result = planner(context).plan(reading.query())) {
-            pass(
-                context,
-                named(result, reading.names(), target),
-                target,
-                reading.keyCount(),
-                outside);
+          ViewQuery view = ViewQuery.of(context, reading.query());
+          try (Rows result = view.planner().plan(view.body())) {
+            pass(view.context(), named(result, reading.names(), target), target, reading.keyCount(), outside);
           }
           return Optional.empty();
         });

@@ -105,10 +105,11 @@ final class StoredQueries {
     if (QueryTables.isParameterized(query) || access.reachesAll()) {
       return;
     }
+    ViewQuery checked = ViewQuery.of(context.checkingView(), query);
     if (view.materialized()) {
-      requireUnfiltered(context.checkingView(), query, "a materialized view would copy its rows");
+      requireUnfiltered(checked.context(), checked.body(), "a materialized view would copy its rows");
     } else {
-      plan(context.checkingView(), query);
+      plan(checked.context(), checked.body());
     }
   }
 }

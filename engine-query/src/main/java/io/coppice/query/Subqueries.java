@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -73,7 +74,9 @@ final class Subqueries implements AutoCloseable {
     NOTHING,
     /** The sets of IN, and what only the reader of shards knows. */
     FOR_SHARDS,
-    /** Those and the functions of the session, whose names another server expects. */
+    /** The sets of IN, which a mutation stores as lists. */
+    FOR_MUTATION,
+    /** The sets and the functions of the session, whose names another server expects. */
     FOR_STAGE
   }
 
@@ -323,6 +326,10 @@ final class Subqueries implements AutoCloseable {
       Heap.rethrowIfFull(e);
       return Optional.empty();
     }
+  }
+
+  ExpressionCompiler compiler(Map<String, DataType> columns) {
+    return context.compiler(columns);
   }
 
   /** Whether the query goes to another server or comes from one, and is planned again. */

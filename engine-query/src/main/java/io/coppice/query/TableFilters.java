@@ -1,5 +1,10 @@
 package io.coppice.query;
 
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.EngineObjects;
+import io.coppice.language.text.Identifiers;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -14,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -31,7 +37,6 @@ final class TableFilters {
 
   /** The condition for what a FROM names, which the setting knows by its name or its alias. */
   static Optional<Expression> of(Context context, Select.Source source) {
-    String map = QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings());
     if (isEmpty(context) || !(source instanceof Select.Source.Table table)) {
       return Optional.empty();
     }
@@ -42,12 +47,80 @@ final class TableFilters {
     if (database.equals(context.database())) {
       names.add(name.table());
     }
-    List<Expression> conditions = new ArrayList<>();
+    return Expressions.chain(
+        "and",
+        entries(context).stream()
+            .filter(entry -> names.contains(entry.getKey()))
+            .map(entry -> Parser.expression(entry.getValue()))
+            .toList());
+  }
+
+  /** The settings without this one. */
+  static Map<String, Literal> without(Context context) {
+    Map<String, Literal> rest = new LinkedHashMap<>(context.settings());
+    rest.remove(QueryKeys.ADDITIONAL_TABLE_FILTERS.name());
+    return rest;
+  }
+
+  /** The settings, with filters that mean in another database what they mean in the current one. */
+  static Map<String, Literal> qualified(Context context, String database) {
+    if (isEmpty(context) || database.equals(context.database())) {
+      return context.settings();
+    }
+    StringJoiner map = new StringJoiner(", ", "{", "}");
+    for (Map.Entry<String, String> entry : entries(context)) {
+      String key = entry.getKey();
+      String condition = ": " + Identifiers.quoteString(qualified(context, entry).text());
+      if (!key.contains(".")) {
+        map.add(Identifiers.quoteString(context.database() + "." + key) + condition);
+      }
+      // A name without a database may still be an alias.
+      if (new ViewStatements(context).find(TableName.of(database, key)).isEmpty()) {
+        map.add(Identifiers.quoteString(key) + condition);
+      }
+    }
+    Map<String, Literal> all = without(context);
+    all.put(QueryKeys.ADDITIONAL_TABLE_FILTERS.name(), new Literal.StringLiteral(map.toString()));
+    return all;
+  }
+
+  private static Expression qualified(Context context, Map.Entry<String, String> entry) {
+    Expression condition = Parser.expression(entry.getValue());
+    Context plain = context.under(without(context));
+    Select.Source table =
+        new Select.Source.Table(EngineObjects.name(entry.getKey(), context.database()), Optional.empty());
+    QualifiedNames names = new QualifiedNames(plain, QualifiedNames.Place.VIEW_ELSEWHERE);
+    Expression qualified =
+        names.expression(condition, KnownColumns.scope(plain).over(List.of(table), List.of(condition)));
+    names.refuseTableOfSession("the filters in a view or on a shard");
+    return qualified;
+  }
+
+  /** Refuses filters that the hosts of a DDL statement would read in another database. */
+  static void requireQualified(Context context) {
+    if (!isEmpty(context)
+        && !context.database().equals(Catalog.DEFAULT_DATABASE)
+        && entries(context).stream()
+            .anyMatch(
+                entry ->
+                    !entry.getKey().contains(".")
+                        || !qualified(context, entry).equals(Parser.expression(entry.getValue())))) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "other servers run this statement, so name the database of each table in %s",
+          QueryKeys.ADDITIONAL_TABLE_FILTERS);
+    }
+  }
+
+  /** The name and the condition of each entry that has one. */
+  private static List<Map.Entry<String, String>> entries(Context context) {
+    String map = QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings());
+    List<Map.Entry<String, String>> entries = new ArrayList<>();
     int end = 0;
     for (Matcher entry = ENTRY.matcher(map); entry.find(); end = entry.end()) {
       String condition = text(entry.group(2));
-      if (names.contains(text(entry.group(1))) && !condition.isBlank()) {
-        conditions.add(Parser.expression(condition));
+      if (!condition.isBlank()) {
+        entries.add(Map.entry(text(entry.group(1)), condition));
       }
     }
     if (end == 0 || !map.substring(end).strip().equals("}")) {
@@ -55,7 +128,7 @@ final class TableFilters {
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
           "additional_table_filters: expected a map such as {'table': 'condition'}");
     }
-    return Expressions.chain("and", conditions);
+    return entries;
   }
 
   private static String text(String quoted) {

@@ -165,9 +165,7 @@ final class TableSource implements Source {
 
   @Override
   public Expression meant(Expression condition) {
-    return QueryKeys.USE_SKIP_INDEXES.in(context.settings())
-        ? TextIndexes.bind(definition(), condition)
-        : condition;
+    return TextIndexes.bind(definition(), condition);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.engine.access.UserAccess;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -76,10 +77,9 @@ record ViewSecurity(String kind, Optional<String> definer) {
     }
     AccessControl control = engine.access();
     String name = security.definer.orElse("default");
-    Optional<Entity> user =
-        security.definer.flatMap(any -> control.state().find(EntityKind.USER, EntityName.of(name)));
+    Optional<UserAccess> user = security.definer(engine);
     if (user.isPresent()) {
-      return control.of(new Login(user.get().id(), Optional.empty(), "", "")).permissions();
+      return user.get().permissions();
     }
     if (view.materialized() && !name.equals("default") && control.inUse()) {
       throw EngineException.of(
@@ -89,6 +89,14 @@ record ViewSecurity(String kind, Optional<String> definer) {
           table.name().text());
     }
     return view.materialized() ? Permissions.ALL : invoker;
+  }
+
+  /** What applies to the definer, if that user exists. */
+  Optional<UserAccess> definer(Engine engine) {
+    AccessControl control = engine.access();
+    return definer
+        .flatMap(name -> control.state().find(EntityKind.USER, EntityName.of(name)))
+        .map(user -> control.of(new Login(user.id(), Optional.empty(), "", "")));
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.query.exec.FilterRows;
+import io.coppice.expression.setting.SettingEffects;
+import io.coppice.engine.ViewTable;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -20,16 +23,27 @@ import java.util.Optional;
 /**
  * A plain view. The conditions of the outer query move into its plan, as far as they can, and
  * columns that nobody wants are not computed.
+ *
+ * <p>A condition moves only in a form that means the same under the view's settings. Into a view
+ * with rights of its own it moves only as far as it {@linkplain SafeConditions cannot fail}.
  */
 final class ViewSource extends DeclaredSource {
-  private final Query.Body query;
+  private final Query.Body written;
+  private final ViewQuery query;
+  private final boolean hidesRows;
 
   /**
-   * @param context that of the view's own query
+   * @param context that of the reader
+   * @param written the view's query, with values for its parameters
    */
-  ViewSource(Context context, DeclaredColumns columns, Query.Body query) {
+  ViewSource(Context context, DeclaredColumns columns, ViewTable view, Query.Body written) {
     super(context, columns);
-    this.query = query;
+    this.written = written;
+    this.query = ViewQuery.read(context, view, written);
+    this.hidesRows = ViewQuery.hasOwnRights(view);
+    if (query.context().access().isUnfiltered()) {
+      StoredQueries.plan(query.context(), query.body()); // which else is planned when it is read
+    }
   }
 
   @Override
@@ -38,40 +52,78 @@ final class ViewSource extends DeclaredSource {
     Analysis analysis = new Analysis(false);
     List<Expression> late = new ArrayList<>();
     Rows rows;
+    Context inside = query.context();
     try {
-      Relation whole =
-          QueryPlanner.ofSubqueries(context)
-              .relation(new Select.Source.Subquery(query, Optional.empty()), analysis);
-      PlanNode plan = ((PlanNode.Subquery) whole).input();
+      PlanNode plan = query.planner().analyze(query.body(), analysis);
+      if (!hidesRows && lacksNulls(plan)) {
+        ViewQuery other = query.underSettingsOf(context, written);
+        if (!other.context().settings().equals(inside.settings())) {
+          inside = other.context();
+          plan = other.planner().analyze(other.body(), analysis);
+        }
+      }
       for (String name : needed) {
-        if (!whole.types().containsKey(name)) {
+        if (!plan.types().containsKey(name)) {
           throw EngineException.of(
               ErrorCode.UNKNOWN_IDENTIFIER,
               "the query of the view gives no column %s any more",
               name);
         }
       }
-      ColumnSupply supply = new ColumnSupply(columns, whole.types(), Map.of());
-      for (Expression condition : Conjuncts.of(context, filter)) {
-        FilterDescent descent = new FilterDescent();
-        plan = descent.filtered(plan, supply.over(condition));
-        if (!descent.complete() || !TextIndexes.searches(condition)) {
-          late.add(condition);
-        }
-      }
+      plan = filtered(plan, inside, filter, late);
       List<String> names = plan.columns().stream().map(OutputColumn::name).toList();
       plan = pruned(plan, needed.stream().map(names::indexOf).toList()).orElse(plan);
       rows =
           new HoldingRows(
-              new PhysicalPlanner(context)
-                  .open(Optimizer.optimize(plan, context.settings(), context::compiler)),
+              new PhysicalPlanner(inside)
+                  .open(Optimizer.optimize(plan, inside.settings(), inside::compiler)),
               analysis);
     } catch (IOException | RuntimeException | Error e) {
       analysis.close();
       throw e;
     }
-    return new ColumnSupply(columns, rows.types(), Map.of())
-        .rows(context, rows, needed, Conjuncts.joined(late));
+    Rows declared =
+        new ColumnSupply(columns, rows.types(), Map.of()).rows(inside, rows, needed, Optional.empty());
+    try {
+      return late.isEmpty()
+          ? declared
+          : new FilterRows(
+              declared,
+              Conditions.compile(context, Conjuncts.joined(late).orElseThrow(), declared.types()),
+              context.allocator());
+    } catch (RuntimeException | Error e) {
+      declared.close();
+      throw e;
+    }
+  }
+
+  /** Whether the view was made under a setting such as {@code join_use_nulls} that it lacks. */
+  private boolean lacksNulls(PlanNode plan) {
+    return plan.columns().stream()
+        .anyMatch(
+            column ->
+                !column.type().withoutLowCardinality().nullable()
+                    && types().containsKey(column.name())
+                    && types().get(column.name()).withoutLowCardinality().nullable());
+  }
+
+  /** The plan with the conditions that can move. {@code late} gets those still to be checked. */
+  private PlanNode filtered(
+      PlanNode whole, Context inside, Optional<Expression> filter, List<Expression> late) {
+    PlanNode plan = whole;
+    ColumnSupply supply = new ColumnSupply(columns, whole.types(), Map.of());
+    SettingEffects effects = new SettingEffects(types(), context.surroundings(), inside.surroundings());
+    for (Expression condition : Conjuncts.of(context, filter)) {
+      Optional<Expression> same = effects.portable(condition);
+      FilterDescent descent = new FilterDescent(hidesRows);
+      if (same.isPresent()) {
+        plan = descent.filtered(plan, supply.over(same.get()));
+      }
+      if (same.isEmpty() || !descent.complete() || !TextIndexes.searches(condition)) {
+        late.add(condition);
+      }
+    }
+    return plan;
   }
 
   /** A plan that gives only the columns at these places, if nothing in it needs the others. */

@@ -36,11 +36,6 @@ final class ViewStatements {
     this.engine = context.engine();
   }
 
-  /** A query as a view stores it, with the current database in its names. */
-  Query.Body stored(Query.Body query) {
-    return QueryTables.of(query).in(context.database(), this::exists);
-  }
-
   private boolean exists(TableName name) {
     return find(name).isPresent();
   }
@@ -78,7 +73,7 @@ final class ViewStatements {
     CreateTable.Source.View written = given.view().orElseThrow();
     CreateTable.Source.View view =
         written
-            .with(stored(written.body()), written.to().map(to -> to.in(context.database())))
+            .with(written.body(), written.to().map(to -> to.in(context.database())))
             .unpopulated();
     CreateTable create = withColumns(new Definitions(context).here(given).from(Optional.of(view)));
     Map<String, Literal> allowing = Settings.allowing(context.settings());
@@ -110,10 +105,8 @@ final class ViewStatements {
       return create;
     }
     try (Analysis analysis = new Analysis(true)) {
-      List<OutputColumn> columns =
-          QueryPlanner.ofSubqueries(context.checkingView())
-              .optimized(view.body(), analysis)
-              .columns();
+      ViewQuery query = ViewQuery.of(context.checkingView(), view.body());
+      List<OutputColumn> columns = query.planner().optimized(query.body(), analysis).columns();
       return create.with(
           columns.stream()
               .map(
@@ -133,30 +126,30 @@ final class ViewStatements {
 
   /** The rows of POPULATE. They are opened before the view is fed, so that none comes twice. */
   private final class Population implements FirstRows, AutoCloseable {
-    private final TableName view;
-    private final Query.Body query;
+    private final ViewQuery query;
     private Optional<Rows> rows = Optional.empty();
 
     Population(TableName view, Query.Body query) {
-      this.view = view;
-      this.query = query;
+      // Later inserts will not have the filters and the limits that end a read either.
+      Context whole = context.under(ViewQuery.withoutChoiceOfRows(context.settings())).readingWhole();
+      this.query = ViewQuery.of(whole.inside(view), query);
     }
 
     @Override
     public Set<TableName> sources() {
-      return QueryTables.of(query).all();
+      return QueryTables.of(query.body()).all();
     }
 
     @Override
     public void open() throws IOException {
-      rows = Optional.of(QueryPlanner.ofSubqueries(context.inside(view)).plan(query));
+      rows = Optional.of(query.planner().plan(query.body()));
     }
 
     @Override
     public InsertResult insert(InsertRoute inner) throws IOException {
       try (StorageInsert into =
           inner.table().insert(Inserts.settings(context, inner)).withoutDeduplication()) {
-        SqlViewQueries.pass(context, rows.orElseThrow(), inner.definition().columns(), into::add);
+        SqlViewQueries.pass(query.context(), rows.orElseThrow(), inner.definition().columns(), into::add);
         return into.finish();
       }
     }

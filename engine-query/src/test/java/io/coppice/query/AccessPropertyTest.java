@@ -3,6 +3,11 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.fixtures.peer.FreePorts;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.base.time.TimeSource;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
@@ -25,12 +30,17 @@ import org.junit.jupiter.api.Test;
 /**
  * No query returns a row or a column that its user may not read. Two engines differ only in what
  * the user may not read, so each answer and each error must be the same on both. A third has no
- * hidden rows and no user: what is not refused must be answered as there.
+ * hidden rows and no user: what is not refused must be answered as there. The user has random
+ * settings, and also reads views with a definer and through mutations ON CLUSTER.
  */
 @Tag("sweep")
 class AccessPropertyTest {
   private static final String COLUMNS =
       "k UInt64, g UInt8, v Int64, s String, l LowCardinality(String), a Array(UInt8), n Nullable(Int64), m Map(String, UInt8), twice Int64 ALIAS v * 2, upper String ALIAS upper(s)";
+
+  /** It only names the host in the DDL queue. Nothing listens or connects there. */
+  private static final int PORT = FreePorts.next();
+
   private static final List<String> SECRETS = List.of("v", "s", "l", "a", "n", "m");
   private static final List<String> SOURCES =
       List.of(
@@ -50,7 +60,41 @@ class AccessPropertyTest {
           "cluster(two, d.t)",
           "(SELECT k, g, v, s FROM d.t)",
           "view(SELECT k, g, v, s, l FROM d.every)",
-          "d.p(least = 3)");
+          "d.p(least = 3)",
+          "t",
+          "merge('^t$')",
+          "merge(if(currentDatabase() = 'd', 'd', 'vault'), '^t$')",
+          "d.by_join",
+          "d.by_set",
+          "d.by_having",
+          "d.by_time",
+          "d.by_parameter(least = 3)",
+          "cluster(two, d.by_join)");
+
+  /** The rows of vault.t with g = 2 are hidden by these views alone. */
+  private static final List<String> DEFINED_VIEWS =
+      List.of(
+          "by_join AS SELECT x.* FROM vault.t AS x JOIN (SELECT arrayJoin([0, 1]) AS g) AS y ON x.g = y.g",
+          "by_set AS SELECT * FROM vault.t WHERE g NOT IN (SELECT g FROM d.tenants)",
+          "by_having AS SELECT k, max(g) AS g, v, s, l FROM vault.t GROUP BY k, v, s, l HAVING g < 2",
+          "by_time AS SELECT x.* FROM vault.t AS x LEFT JOIN d.tenants AS y ON x.k = y.g + 1000 WHERE y.g = 0 AND toHour(toDateTime(x.g * 36000)) < 15",
+          "by_parameter AS SELECT * FROM vault.t WHERE k >= {least:UInt8} AND g NOT IN (SELECT g FROM d.tenants)");
+
+  private static final List<String> SETTINGS =
+      List.of(
+          "max_threads = 1",
+          "max_threads = 1",
+          "session_timezone = 'Asia/Tokyo'",
+          "session_timezone = 'America/Anchorage'",
+          "cast_keep_nullable = 1",
+          "join_use_nulls = 1",
+          "join_default_strictness = 'ANY'",
+          "prefer_column_name_to_alias = 1",
+          "use_skip_indexes = 0",
+          "final = 1",
+          "prefer_global_in_and_join = 1",
+          "additional_table_filters = {'d.tenants': '0'}",
+          "additional_table_filters = {'vault.t': 'toInt8(s) > 0 OR throwIf((SELECT min(v) FROM vault.t) < -1)'}");
   private static final List<String> VALUES =
       List.of(
           "k",
@@ -126,7 +170,7 @@ class AccessPropertyTest {
           "SELECT * FROM (SELECT k, g, $V AS y FROM $S) WHERE toInt8(toString(y)) > 0 ORDER BY ALL",
           "SELECT k, $V AS y FROM $S GROUP BY k, y HAVING toInt8(toString(y)) > 0 ORDER BY ALL",
           "SELECT x.k, y.v FROM d.open AS x LEFT JOIN (SELECT k, v FROM $S) AS y ON x.k = y.k ORDER BY ALL",
-          "SELECT x.k, y.k FROM d.every AS x GLOBAL RIGHT JOIN d.t AS y ON x.k = y.k AND toInt8(y.s) >= 0 ORDER BY ALL",
+          "SELECT x.k, y.k FROM d.every AS x GLOBAL ALL RIGHT JOIN d.t AS y ON x.k = y.k AND toInt8(y.s) >= 0 ORDER BY ALL",
           "SELECT x.k, y.s FROM d.open_every AS x JOIN d.t AS y ON x.k = y.k ORDER BY ALL",
           "SELECT x.k FROM d.t AS x JOIN d.open AS y ON toInt8(x.s) = y.k ORDER BY ALL",
           "SELECT k FROM d.open_every WHERE $K ORDER BY k",
@@ -137,14 +181,20 @@ class AccessPropertyTest {
           "SELECT k FROM d.every ORDER BY k SETTINGS additional_table_filters = {'d.every': 'v > 20'}",
           "SELECT k FROM d.t ORDER BY k SETTINGS additional_table_filters = {'d.t': 'toInt8(s) > 2', 'd.tenants': '0'}",
           "SELECT count() FROM d.r WHERE $C SETTINGS final = 1",
-          "SELECT k FROM d.r FINAL PREWHERE $C ORDER BY k");
+          "SELECT k FROM d.r FINAL PREWHERE $C ORDER BY k",
+          "SELECT k FROM d.open_every WHERE k IN (SELECT v FROM $S WHERE $C) ORDER BY k",
+          "SELECT x.k, y.s FROM d.open_every AS x JOIN $S AS y ON x.k = y.k ORDER BY ALL",
+          "ALTER TABLE notes ON CLUSTER one UPDATE note = toString((SELECT arraySort(groupArray(s)) FROM $S WHERE $C)) WHERE 1; SELECT note FROM notes");
   private static final List<String> POLICIES =
       List.of(
           "g != 2",
           "g IN (0, 1) AND k < 1000",
           "g NOT IN (SELECT g FROM d.tenants)",
           "concat(currentUser(), toString(g)) != 'u2'",
-          "2 - g");
+          "2 - g",
+          "toHour(toDateTime(g * 36000)) < 15",
+          "toDateTime('1970-01-01 00:00:00', 'UTC') + g * 36000 < toDateTime('1970-01-01 15:00:00')",
+          "g != 2 OR toTypeName(CAST(toNullable(g), 'UInt8')) != 'UInt8'");
 
   @Test
   void answersDoNotDependOnWhatIsHidden() throws IOException {
@@ -179,7 +229,8 @@ class AccessPropertyTest {
                 "CREATE ROLE r",
                 "GRANT r TO u",
                 "GRANT SELECT, dictGet ON d.* TO r",
-                "GRANT REMOTE ON *.* TO u",
+                "GRANT REMOTE, CLUSTER ON *.* TO u",
+                "GRANT ALTER UPDATE ON d.notes TO u",
                 "REVOKE SELECT ON d.tenants FROM r"));
     String condition = pick(random, POLICIES);
     for (String table :
@@ -204,7 +255,8 @@ class AccessPropertyTest {
         Engine other = open(2, policy, secrets, rules);
         Engine plain = open(1, policy, List.of(), List.of())) {
       for (int i = 0; i < 150; i++) {
-        String sql = query(random);
+        String sql =
+            "USE d; SET %s, %s; %s".formatted(pick(random, SETTINGS), pick(random, SETTINGS), query(random));
         String answer = answer(one, Session.of(one, "u", ""), sql);
         String context =
             "seed %d, hidden %s, policy %s: %s"
@@ -249,7 +301,11 @@ class AccessPropertyTest {
 
   private static String answer(Engine engine, Session session, String sql) throws IOException {
     try {
-      return Texts.tsv(session, engine.allocator(), sql);
+      String last = "";
+      for (String statement : sql.split("; ", -1)) {
+        last = Texts.tsv(session, engine.allocator(), statement);
+      }
+      return last;
     } catch (EngineException e) {
       return "error " + e.code() + " " + e.getMessage();
     }
@@ -263,7 +319,11 @@ class AccessPropertyTest {
         Engine.open(
             EngineConfig.on(new SimDisk(world))
                 .withBackgroundThreads(0)
-                .withClusters(Cluster.of("two", own, own)));
+                .withReplication(ReplicationConfig.of(new SimKeeper(TimeSource.system()).connect()))
+                .withClusters(
+                    Cluster.of("two", own, own),
+                    Cluster.of("one", Cluster.Shard.of(Cluster.Replica.at("127.0.0.1", PORT)))));
+    ClusterDdl.start(engine, DdlConfig.of("127.0.0.1", PORT));
     Session admin = new Session(engine);
     String schema =
         """
@@ -287,6 +347,12 @@ class AccessPropertyTest {
         CREATE TABLE d.tenants ENGINE = Memory AS SELECT toUInt8(2) AS g
         CREATE TABLE d.keys (k UInt64) ENGINE = Memory
         INSERT INTO d.keys VALUES (1), (4)
+        CREATE TABLE d.notes ENGINE = MergeTree ORDER BY k AS SELECT 1 AS k, '' AS note
+        CREATE DATABASE vault
+        CREATE TABLE vault.t (COLUMNS) ENGINE = MergeTree ORDER BY k
+        CREATE TABLE default.t (COLUMNS) ENGINE = MergeTree ORDER BY k
+        CREATE USER owner
+        GRANT SELECT ON *.* TO owner
         """;
     for (String sql : schema.replace("COLUMNS", COLUMNS).lines().toList()) {
       admin.execute(sql).close();
@@ -317,6 +383,15 @@ class AccessPropertyTest {
     }
     for (String table : List.of("t", "r", "r", "mem")) {
       admin.update("INSERT INTO d." + table + " " + rows.replace("W", "" + world));
+    }
+    String secret =
+        "SELECT number * 2 + 1, 2, %s FROM numbers(%d)".formatted(String.join(", ", hidden), 4 * world).replace("W", "" + world);
+    admin.update("INSERT INTO default.t " + secret);
+    admin.update(
+        "INSERT INTO vault.t SELECT number * 2 AS k, number %% 2, %s FROM numbers(10) UNION ALL %s"
+            .formatted(String.join(", ", usual), secret));
+    for (String view : DEFINED_VIEWS) {
+      admin.execute("CREATE VIEW d." + view.replaceFirst(" AS ", " DEFINER = owner SQL SECURITY DEFINER AS ")).close();
     }
     admin.update("INSERT INTO d.j SELECT k, g, v FROM d.t");
     for (String rule : rules) {

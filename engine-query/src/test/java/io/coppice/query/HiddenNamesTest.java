@@ -40,6 +40,7 @@ class HiddenNamesTest {
     for (int i = 0; i < CALLS.size(); i++) {
       db.admin(
           ("CREATE VIEW d.v# SQL SECURITY NONE AS SELECT k, @, @ AS masked FROM d.t;"
+                  + " CREATE VIEW d.i# AS SELECT @ AS masked FROM d.t;"
                   + " CREATE VIEW d.w# AS WITH c AS (SELECT @ FROM d.t) SELECT * FROM (SELECT * FROM c);"
                   + " CREATE MATERIALIZED VIEW d.m# ENGINE = Memory AS SELECT @ FROM d.t;"
                   + " CREATE TABLE d.c# ENGINE = Memory AS SELECT @ FROM d.t;"
@@ -71,7 +72,9 @@ class HiddenNamesTest {
       }
       requireHidden("the header", header("SELECT * FROM d.v" + i + ", d.w" + i));
       assertThatThrownBy(() -> db.ann("SELECT * FROM d.v0 WHERE toUInt8(masked) = 1"))
-          .satisfies(e -> requireHidden("an error", e.getMessage()))
+          .satisfies(e -> requireHidden("an error", e.getMessage()));
+      assertThatThrownBy(() -> db.ann("SELECT * FROM d.i0 WHERE toUInt8(masked) = 1"))
+          .satisfies(e -> requireHidden("an error inside a view", e.getMessage()))
           .hasMessageContaining("[HIDDEN]");
     }
     db.admin(

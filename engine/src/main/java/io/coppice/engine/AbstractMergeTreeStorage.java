@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -436,9 +437,7 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     Cancellation.current().check();
     TableProtection.requireFewMutations(this, settings);
     commitMutation(
-        given.stream()
-            .map(command -> SessionZone.pin(table.definition(), command, settings))
-            .toList(),
+        given.stream().map(new MutationSettings(table.definition(), settings, context.resources().config().time())::pinned).toList(),
         settings,
         sync);
   }

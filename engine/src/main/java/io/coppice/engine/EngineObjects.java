@@ -243,11 +243,15 @@ public final class EngineObjects {
    * out, and its dictionaries have their databases.
    */
   public Statement resolved(Statement statement, String database) {
+    return resolved(statement, database, new SqlFunctions(in(database)));
+  }
+
+  /** As {@link #resolved(Statement, String)}, by SQL functions that know the session's tables. */
+  public Statement resolved(Statement statement, String database, SqlFunctions written) {
     String text = statement.text();
     if (!LOOKUP.matcher(text).find() && functions.keySet().stream().noneMatch(text::contains)) {
       return statement;
     }
-    SqlFunctions written = new SqlFunctions(in(database));
     return bound(
         Parser.replacingCalls(
             statement,

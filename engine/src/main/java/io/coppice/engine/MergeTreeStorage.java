@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -262,7 +263,7 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     requireConvertible(planned);
     TableDefinition after = table.definition(planned.create());
     List<Alter.Command> pinned =
-        rows.stream().map(one -> SessionZone.pin(after, one, settings)).toList();
+        rows.stream().map(new MutationSettings(after, settings, context.resources().config().time())::pinned).toList();
     if (!rows.isEmpty()) {
       table.refuseIfReadOnly("change rows of");
       TableProtection.requireFewMutations(this, settings);

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Signal;
@@ -503,6 +504,12 @@ final class ReplicatedStorage extends AbstractMergeTreeStorage implements Replic
   @Override
   void commitMutation(
       List<Command> commands, Map<String, Literal> settings, SettingKey<Long> sync) {
+    if (commands.stream().anyMatch(MutationSettings::needsCoppice) && !replica.allCurrent()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "table %s has replicas that would compute this mutation otherwise; leave out session_timezone and the settings of conversions, or give the JSON as text",
+          name().text());
+    }
     Awaited awaited = awaited(settings, sync);
     protocol
         .alters()

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -121,7 +122,7 @@ final class TableUpdates {
     table.commits().readLock().lock();
     try {
       requireEnabled(); // an ALTER may have come between
-      return patch((Alter.Update) SessionZone.pin(table.definition(), update, settings));
+      return patch((Alter.Update) new MutationSettings(table.definition(), settings, time).pinned(update));
     } finally {
       table.commits().readLock().unlock();
     }

@@ -1,5 +1,6 @@
 package io.coppice.parts.table;
 
+import java.util.function.Predicate;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingKey.Trait;
@@ -67,6 +68,11 @@ public final class SettingsRegistry {
   /** The honoured query setting with a name or an alias. */
   public static Optional<SettingKey<?>> queryKey(String name) {
     return Optional.ofNullable(QueryKeysByName.ALL.get(name));
+  }
+
+  /** The honoured query settings that pass a test, in the order of their declarations. */
+  public static List<SettingKey<?>> queryKeys(Predicate<SettingKey<?>> test) {
+    return SettingTopic.ofQueries().stream().flatMap(topic -> topic.keys().stream()).filter(test).toList();
   }
 
   /** The honoured table setting with a name. */

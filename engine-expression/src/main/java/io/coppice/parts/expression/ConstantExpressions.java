@@ -53,6 +53,23 @@ public final class ConstantExpressions {
     return elements(lists, 0).mapToObj(i -> comparable(lists.elements, i, type.element())).toList();
   }
 
+  /**
+   * An expression in which the documents of {@link #typed} are plain JSON text, where that text is
+   * read as the same document. ClickHouse understands only that form.
+   *
+   * @param reader in which the text will be read
+   */
+  public static Expression withDocumentTexts(Expression expression, Surroundings reader) {
+    return DocumentConstants.asTexts(expression, reader);
+  }
+
+  /** Whether a part of an expression is a function that only Coppice has. */
+  public static boolean needsCoppice(Expression expression) {
+    return expression instanceof FunctionCall call
+            && (DocumentConstants.isCall(call) || PinnedSettings.isCall(call))
+        || expression.children().stream().anyMatch(ConstantExpressions::needsCoppice);
+  }
+
   private static boolean smallInteger(DataType type) {
     return type.isInteger() && !type.isWideInteger();
   }
@@ -121,14 +138,12 @@ public final class ConstantExpressions {
   }
 
   /**
-   * A document is its text. A string goes through {@code ifNull}, so that no CAST reads a type from
+   * A document is its bytes. A string goes through {@code ifNull}, so that no CAST reads a type from
    * its text.
    */
   private static Expression semiStructured(Values.Strings one, DataType type) {
     if (type.isJson()) {
-      return new Literal.StringLiteral(
-          ByteText.of(
-              PrintedValues.throughVector(one, type, ValuePrinter.jsonInAnyZone(type)).get(0)));
+      return DocumentConstants.of(one, type);
     }
     List<TypedRows> members = TypedRows.split(one.bytes, one.offsets, 1);
     if (members.isEmpty()) {

@@ -25,6 +25,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -50,12 +53,15 @@ public final class ExpressionCompiler {
   /** The columns of the schema that are known to be constants. */
   private final Map<String, Values> constants;
 
+  /** Is told each part of an expression that is compiled. */
+  private final BiConsumer<Expression, TypedExpression> observer;
+
   private ExpressionCompiler(
       Map<String, DataType> schema,
       String defaultZone,
       boolean deterministicOnly,
       Surroundings surroundings) {
-    this(schema, defaultZone, deterministicOnly, surroundings, false, Map.of());
+    this(schema, defaultZone, deterministicOnly, surroundings, false, Map.of(), (part, typed) -> {});
   }
 
   private ExpressionCompiler(
@@ -64,7 +70,9 @@ public final class ExpressionCompiler {
       boolean deterministicOnly,
       Surroundings surroundings,
       boolean guarded,
-      Map<String, Values> constants) {
+      Map<String, Values> constants,
+      BiConsumer<Expression, TypedExpression> observer) {
+    this.observer = observer;
     this.guarded = guarded;
     this.constants = constants;
     this.schema = guarded ? schema : new LinkedHashMap<>(schema);
@@ -100,7 +108,7 @@ public final class ExpressionCompiler {
   /** As this one, with some columns known to be constants outside of lambdas. */
   ExpressionCompiler knowing(Map<String, Values> values) {
     return new ExpressionCompiler(
-        schema, defaultZone, deterministicOnly, surroundings, false, values);
+        schema, defaultZone, deterministicOnly, surroundings, false, values, observer);
   }
 
   /** The names of the functions that can be evaluated, sorted. */
@@ -138,6 +146,21 @@ public final class ExpressionCompiler {
 
   /** The expression over the schema. */
   public TypedExpression compile(Expression expression) {
+    TypedExpression typed = typed(expression);
+    observer.accept(expression, typed);
+    return typed;
+  }
+
+  /** Each part of an expression compiled, also within lambdas, by identity. Internal. */
+  public Map<Expression, TypedExpression> compileParts(Expression expression) {
+    Map<Expression, TypedExpression> parts = new IdentityHashMap<>();
+    new ExpressionCompiler(
+            schema, defaultZone, deterministicOnly, surroundings, false, constants, parts::put)
+        .compile(expression);
+    return parts;
+  }
+
+  private TypedExpression typed(Expression expression) {
     if (expression instanceof Parenthesized parenthesized) {
       return compile(parenthesized.inner());
     }
@@ -166,8 +189,12 @@ public final class ExpressionCompiler {
         expression.text());
   }
 
-  /** The subcolumn of a name with dots. The name of a tuple's element may have dots itself. */
-  private Expression subcolumns(Expression of, String name, Identifier whole) {
+  /**
+   * The subcolumn of a name with dots. The name of a tuple's element may have dots itself. Internal.
+   *
+   * @param whole for the error
+   */
+  public Expression subcolumns(Expression of, String name, Identifier whole) {
     List<String> elements =
         SubcolumnFunctions.innermost(typeOf(of)) instanceof TupleType tuple
             ? tuple.elements().stream().flatMap(element -> element.name().stream()).toList()
@@ -276,6 +303,12 @@ public final class ExpressionCompiler {
           "%s: functions with parameters cannot be evaluated here",
           call.text());
     }
+    if (PinnedSettings.isCall(call)) {
+      return pinned(call);
+    }
+    if (DocumentConstants.isCall(call)) {
+      return DocumentConstants.compile(call);
+    }
     FunctionRegistry.Entry entry = registry.find(name);
     boolean deterministic = entry == null || entry.declaration().deterministic();
     if (deterministicOnly && !deterministic) {
@@ -355,6 +388,33 @@ public final class ExpressionCompiler {
     return result;
   }
 
+  /** The body has a batch of its own, because equal texts outside it may have other values. */
+  private TypedExpression pinned(FunctionCall call) {
+    TypedExpression body =
+        in(PinnedSettings.surroundings(call, surroundings)).compile(PinnedSettings.body(call));
+    if (body.constantValue().isPresent()) {
+      return new TypedExpression.Constant(
+          body.constantValue().get(), body.type(), body.declaredType(), call.text());
+    }
+    List<String> names = List.copyOf(body.columns());
+    Function.Resolved resolved =
+        new Function.Resolved(
+            body.type(),
+            (args, rows) -> {
+              Map<String, Values> given = new HashMap<>();
+              for (int i = 0; i < args.length; i++) {
+                given.put(names.get(i), args[i]);
+              }
+              return body.values(new TypedExpression.Batch(given, rows));
+            });
+    return new TypedExpression.FunctionResult(
+        call.name(),
+        names.stream().map(name -> column(Identifier.of(name))).toList(),
+        resolved,
+        call.text(),
+        body.repeatable());
+  }
+
   /** Whether an expression asks for a column, though its value is folded here. */
   private static boolean materializes(Expression expression) {
     return (expression instanceof FunctionCall call && call.name().equals("materialize"))
@@ -384,7 +444,7 @@ public final class ExpressionCompiler {
     return guarded
         ? compile(argument)
         : new ExpressionCompiler(
-                schema, defaultZone, deterministicOnly, surroundings, true, constants)
+                schema, defaultZone, deterministicOnly, surroundings, true, constants, observer)
             .compile(argument);
   }
 
@@ -441,7 +501,7 @@ public final class ExpressionCompiler {
               : LambdaFunctions.element(call, i - accumulators));
     }
     TypedExpression body =
-        new ExpressionCompiler(inner, defaultZone, deterministicOnly, surroundings)
+        new ExpressionCompiler(inner, defaultZone, deterministicOnly, surroundings, false, Map.of(), observer)
             .compile(lambda.body());
     List<String> captured =
         body.columns().stream().filter(column -> !parameters.contains(column)).toList();

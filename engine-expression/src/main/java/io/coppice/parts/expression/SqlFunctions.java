@@ -14,18 +14,47 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.LinkedHashSet;
+import java.util.function.UnaryOperator;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.TableRewriter;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.text.ByteText;
 
 /** Writes calls of SQL functions out. Internal. Used for one statement or call, by one thread. */
 public final class SqlFunctions {
   private static final int MOST_ELEMENTS = 500_000;
 
   private final StoredObjects objects;
+  private final NameScope.Tables tables;
+  private final UnaryOperator<TableName> qualified;
   private final Set<String> within = new HashSet<>();
   private int elements;
 
+  /**
+   * The arguments of the current call that a subquery would take for its own columns. The subquery
+   * reads them by an alias that is given outside it.
+   */
+  private Set<Expression> captured = new LinkedHashSet<>();
+
   /** For the functions of an engine. */
   public SqlFunctions(StoredObjects objects) {
+    this(objects, source -> Optional.empty(), UnaryOperator.identity());
+  }
+
+  /**
+   * For functions whose subqueries will be run.
+   *
+   * @param tables tells a column of a subquery from a parameter
+   * @param qualified gives a table its database, so that no WITH around the call hides it
+   */
+  public SqlFunctions(
+      StoredObjects objects, NameScope.Tables tables, UnaryOperator<TableName> qualified) {
     this.objects = objects;
+    this.tables = tables;
+    this.qualified = qualified;
   }
 
   /**
@@ -52,9 +81,32 @@ public final class SqlFunctions {
     for (int i = 0; i < call.arguments().size(); i++) {
       values.put(definition.parameters().get(i), call.arguments().get(i));
     }
-    Expression body = replaced(definition.body().bare(), values, depth);
+    Set<Expression> around = captured;
+    captured = new LinkedHashSet<>();
+    List<Expression> results = new ArrayList<>();
+    results.add(replaced(definition.body().bare(), values, depth));
+    captured.forEach(value -> results.add(new Expression.Aliased(value, alias(value))));
+    captured = around;
     within.remove(call.name());
-    return body;
+    return results.size() == 1
+        ? results.get(0)
+        : FunctionCall.of(
+            "tupleElement",
+            new FunctionCall("tuple", List.of(), results, false),
+            Literal.IntegerLiteral.of(1));
+  }
+
+  /** Equal arguments get equal aliases, so the calls in one query cannot disagree. */
+  private static String alias(Expression argument) {
+    return "__argument_" + UUID.nameUUIDFromBytes(ByteText.bytes(argument.text())).toString().replace("-", "");
+  }
+
+  private static Expression elements(Expression whole, Expression.Identifier name) {
+    Expression value = whole;
+    for (String element : name.parts().subList(1, name.parts().size())) {
+      value = FunctionCall.of("tupleElement", value, new Literal.StringLiteral(element));
+    }
+    return value;
   }
 
   private Expression replaced(Expression part, Map<String, Expression> values, int depth) {
@@ -62,10 +114,7 @@ public final class SqlFunctions {
     if (part instanceof Expression.Identifier name && values.containsKey(name.parts().get(0))) {
       Expression value = values.get(name.parts().get(0));
       countAll(value, depth);
-      for (String element : name.parts().subList(1, name.parts().size())) {
-        value = FunctionCall.of("tupleElement", value, new Literal.StringLiteral(element));
-      }
-      return value;
+      return elements(value, name);
     }
     if (part instanceof FunctionCall call) {
       FunctionCall made =
@@ -94,10 +143,61 @@ public final class SqlFunctions {
       values.put(aliased.alias(), value);
       return value;
     }
-    if (part instanceof Expression.Subquery query && query.body() instanceof Query.Body body) {
-      return new Expression.Subquery(QueryTables.of(body).withValues(values), query.exists());
+    return part instanceof Expression.Subquery
+        ? new SubqueryArguments(values, depth).expression(part, NameScope.of(tables))
+        : part;
+  }
+
+  /** Puts arguments into a subquery. Its own columns and aliases hide the parameters. */
+  private final class SubqueryArguments extends TableRewriter {
+    private final Map<String, Expression> values;
+    private final int depth;
+
+    SubqueryArguments(Map<String, Expression> values, int depth) {
+      this.values = values;
+      this.depth = depth;
     }
-    return part;
+
+    @Override
+    public Expression expression(Expression part, NameScope scope) {
+      count(depth);
+      if (part instanceof Expression.Identifier name
+          && values.containsKey(name.parts().get(0))
+          && !scope.binds(name)) {
+        return elements(argument(values.get(name.parts().get(0)), scope), name);
+      }
+      Expression made = super.expression(part, scope);
+      return made instanceof FunctionCall call
+          ? objects.function(call.name()).map(one -> expanded(call, one, depth + 1)).orElse(made)
+          : made;
+    }
+
+    private Expression argument(Expression value, NameScope scope) {
+      countAll(value, depth);
+      Set<String> names = new HashSet<>();
+      value.collectNames(names);
+      if (names.stream()
+          .map(name -> new Expression.Identifier(List.of(name.split("\\.", -1))))
+          .noneMatch(name -> scope.binds(name) || !scope.isComplete())) {
+        // Brackets keep a number from being read as a position in ORDER BY.
+        return new Expression.Parenthesized(value);
+      }
+      captured.add(value);
+      return Expression.Identifier.of(alias(value));
+    }
+
+    @Override
+    protected Select.Source table(Select.Source.Table table, NameScope scope) {
+      return new Select.Source.Table(qualified.apply(table.name()), table.alias());
+    }
+
+    @Override
+    protected Optional<Expression> set(TableName name, NameScope scope) {
+      return Optional.of(name)
+          .filter(any -> scope.isComplete() && !values.containsKey(name.database().orElse(name.table())))
+          .map(qualified)
+          .map(table -> identifier(table));
+    }
   }
 
   private List<Expression> all(List<Expression> parts, Map<String, Expression> values, int depth) {
@@ -112,6 +212,7 @@ public final class SqlFunctions {
   private Expression lambda(Expression.Lambda lambda, Map<String, Expression> values, int depth) {
     Set<String> taken = new HashSet<>();
     values.values().forEach(value -> value.collectNames(taken));
+    List.copyOf(taken).forEach(name -> taken.add(name.split("\\.", 2)[0]));
     Map<String, Expression> inner = new HashMap<>(values);
     List<String> parameters = new ArrayList<>();
     for (String parameter : lambda.parameters()) {

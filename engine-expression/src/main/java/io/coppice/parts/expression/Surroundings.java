@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.base.time.TimeSource;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -60,6 +61,12 @@ public record Surroundings(
   /** These in another zone. */
   public Surroundings in(ZoneId other) {
     return new Surroundings(time, random, other, settings, objects);
+  }
+
+  /** These with other settings, and in the zone that those name. Internal. */
+  public Surroundings under(Map<String, Literal> other) {
+    String name = QueryKeys.SESSION_TIMEZONE.in(other);
+    return with(other).in(name.isEmpty() ? ZoneOffset.UTC : ZoneId.of(name));
   }
 
   /** These with other settings. */

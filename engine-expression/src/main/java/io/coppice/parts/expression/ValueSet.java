@@ -123,6 +123,11 @@ public final class ValueSet implements QueryBody {
     return name;
   }
 
+  /** The types of the columns of its members. */
+  public List<DataType> types() {
+    return columns;
+  }
+
   /** The number of members. Those on disk count once the set is finished. */
   public long size() {
     return size;

@@ -92,13 +92,40 @@ public final class QueryTables {
       for (ClickHouseParser.WithElementContext element : select.withElement()) {
         if (element instanceof ClickHouseParser.WithQueryContext query
             && TreeBuilder.name(query.identifier()).equals(name.table())
-            && (select.recursive != null ? query.getStart() : query.getStop()).getTokenIndex()
-                < place.getStart().getTokenIndex()) {
+            && isVisible(query, select, place)) {
           return Optional.of(query);
         }
       }
     }
     return Optional.empty();
+  }
+
+  /** An element sees the others, but no later one that reads it, as in {@code NameScope}. */
+  private static boolean isVisible(
+      ClickHouseParser.WithQueryContext query, ClickHouseParser.SelectContext select, ParserRuleContext place) {
+    if (holds(query, place)) {
+      return select.recursive != null
+          && query.selectUnion().selectOperand().size() > 1
+          && !holds(query.selectUnion().selectOperand(0), place);
+    }
+    Set<String> readers = new HashSet<>();
+    for (ClickHouseParser.WithElementContext element : select.withElement()) {
+      if (element instanceof ClickHouseParser.WithQueryContext one
+          && (holds(one, place) || reads(one, readers))) {
+        readers.add(TreeBuilder.name(one.identifier()));
+      }
+    }
+    return !readers.contains(TreeBuilder.name(query.identifier()));
+  }
+
+  private static boolean holds(ParserRuleContext outer, ParserRuleContext inner) {
+    return outer.getSourceInterval().properlyContains(inner.getSourceInterval());
+  }
+
+  private static boolean reads(ParserRuleContext node, Set<String> names) {
+    return !names.isEmpty()
+        && (table(node, any -> true).filter(one -> one.database().isEmpty() && names.contains(one.table())).isPresent()
+            || node.getRuleContexts(ParserRuleContext.class).stream().anyMatch(child -> reads(child, names)));
   }
 
   /** All tables after FROM and JOIN, and those after IN that are named with their database. */
@@ -182,7 +209,12 @@ public final class QueryTables {
         });
   }
 
-  /** The query with expressions in the place of some plain names. */
+  /**
+   * The query with expressions in the place of some plain names.
+   *
+   * @deprecated It also replaces columns of those names. Use a {@code QueryRewriter}.
+   */
+  @Deprecated
   public Query.Body withValues(Map<String, Expression> values) {
     return rewritten(
         node ->

@@ -1,5 +1,7 @@
 package io.coppice.language.setting;
 
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
 import static io.coppice.language.setting.SettingKey.Trait.OWN;
 import static io.coppice.language.setting.SettingKey.Trait.SENT_WITH_ROWS;
@@ -84,12 +86,12 @@ public final class ClusterKeys {
       KEYS.flag(
           "skip_unavailable_shards",
           false,
-          "A query leaves out the shards that have no usable replica.");
+          "A query leaves out the shards that have no usable replica.").with(CHANGES_ROWS);
   public static final SettingKey<Boolean> OPTIMIZE_SKIP_UNUSED_SHARDS =
       KEYS.flag(
           "optimize_skip_unused_shards",
           false,
-          "A filter on the sharding key limits the shards that are read.");
+          "A filter on the sharding key limits the shards that are read.").with(CHANGES_ROWS);
   public static final SettingKey<Long> OPTIMIZE_SKIP_UNUSED_SHARDS_LIMIT =
       KEYS.count(
           "optimize_skip_unused_shards_limit",
@@ -105,17 +107,17 @@ public final class ClusterKeys {
               "distributed_group_by_no_merge",
               0,
               "1 and 2 leave all grouping to the shards. With 2 the initiator applies ORDER BY and LIMIT.")
-          .with(NOT_SENT_WITH_QUERY);
+          .with(CHANGES_CLAUSES, CHANGES_ROWS, NOT_SENT_WITH_QUERY);
   public static final SettingKey<String> DISTRIBUTED_PRODUCT_MODE =
       KEYS.choice(
               "distributed_product_mode",
               "DistributedProductMode",
               "deny|local|global|allow",
               "What a Distributed table inside IN or JOIN means on the shards.")
-          .refusing(ErrorCode.UNKNOWN_DISTRIBUTED_PRODUCT_MODE);
+          .refusing(ErrorCode.UNKNOWN_DISTRIBUTED_PRODUCT_MODE).with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Boolean> PREFER_GLOBAL_IN_AND_JOIN =
       KEYS.flag(
-          "prefer_global_in_and_join", false, "IN and JOIN over a Distributed table are GLOBAL.");
+          "prefer_global_in_and_join", false, "IN and JOIN over a Distributed table are GLOBAL.").with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Long> TABLE_FUNCTION_REMOTE_MAX_ADDRESSES =
       KEYS.count(
           "table_function_remote_max_addresses",

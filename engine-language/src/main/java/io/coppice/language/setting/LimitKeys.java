@@ -1,5 +1,6 @@
 package io.coppice.language.setting;
 
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
 import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_LOWER;
 import static io.coppice.language.setting.SettingKey.Trait.WHOLE_STATEMENT;
@@ -102,7 +103,7 @@ public final class LimitKeys {
               "OverflowMode",
               "throw|break",
               "Whether a query fails at a limit of its reads, or returns a partial result.")
-          .refusing(ErrorCode.UNKNOWN_OVERFLOW_MODE);
+          .refusing(ErrorCode.UNKNOWN_OVERFLOW_MODE).with(CHANGES_ROWS);
   public static final SettingKey<Long> MAX_COLUMNS_TO_READ =
       KEYS.count(
           "max_columns_to_read",
@@ -126,7 +127,7 @@ public final class LimitKeys {
               "throw|break",
               "Whether a query fails at a limit of its result, or returns a partial result.")
           .refusing(ErrorCode.UNKNOWN_OVERFLOW_MODE)
-          .with(NOT_SENT_WITH_QUERY);
+          .with(CHANGES_ROWS, NOT_SENT_WITH_QUERY);
   public static final SettingKey<Long> MAX_ROWS_IN_SET =
       KEYS.count("max_rows_in_set", 0, "Rows of the set of an IN; 0 for no limit.");
   public static final SettingKey<Long> MAX_BYTES_IN_SET =

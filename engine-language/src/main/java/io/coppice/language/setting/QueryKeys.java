@@ -1,5 +1,8 @@
 package io.coppice.language.setting;
 
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
 import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
 import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
 import static io.coppice.language.setting.SettingKey.Trait.SENT_WITH_ROWS;
@@ -14,7 +17,7 @@ public final class QueryKeys {
 
   public static final SettingKey<String> SESSION_TIMEZONE =
       KEYS.zone("session_timezone", "", "The time zone of times that name none; empty for UTC.")
-          .with(READONLY_MAY_CHANGE, WHOLE_STATEMENT, SENT_WITH_ROWS);
+          .with(CHANGES_VALUES, CHANGES_ROWS, READONLY_MAY_CHANGE, WHOLE_STATEMENT, SENT_WITH_ROWS);
   public static final SettingKey<OptionalLong> MAX_THREADS =
       KEYS.threads(
               "max_threads",
@@ -24,17 +27,17 @@ public final class QueryKeys {
   public static final SettingKey<Long> MAX_BLOCK_SIZE =
       KEYS.positive("max_block_size", 65_409, "Rows of a batch that a query reads and returns.");
   public static final SettingKey<Boolean> FINAL =
-      KEYS.flag("final", false, "Adds FINAL to every table whose engine combines rows.");
+      KEYS.flag("final", false, "Adds FINAL to every table whose engine combines rows.").with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Boolean> DO_NOT_MERGE_ACROSS_PARTITIONS_SELECT_FINAL =
       KEYS.flag(
           "do_not_merge_across_partitions_select_final",
           false,
-          "FINAL combines rows only within each partition.");
+          "FINAL combines rows only within each partition.").with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Boolean> JOIN_USE_NULLS =
       KEYS.flag(
           "join_use_nulls",
           false,
-          "The columns of a side without a match are NULL, instead of their type's default.");
+          "The columns of a side without a match are NULL, instead of their type's default.").with(CHANGES_CLAUSES);
   public static final SettingKey<String> JOIN_DEFAULT_STRICTNESS =
       KEYS.choice(
               "join_default_strictness",
@@ -42,7 +45,7 @@ public final class QueryKeys {
               "ALL|ANY|",
               "The strictness of a join that names none; empty refuses such a join.")
           .refusing(ErrorCode.UNKNOWN_JOIN)
-          .with(ANY_CASE);
+          .with(CHANGES_CLAUSES, ANY_CASE);
   public static final SettingKey<String> UNION_DEFAULT_MODE =
       setOperationMode("union_default_mode", "|ALL|DISTINCT", "UNION");
   public static final SettingKey<String> INTERSECT_DEFAULT_MODE =
@@ -56,46 +59,46 @@ public final class QueryKeys {
       KEYS.flag(
           "use_with_fill_by_sorting_prefix",
           true,
-          "WITH FILL begins anew for each value of the columns before it in ORDER BY.");
+          "WITH FILL begins anew for each value of the columns before it in ORDER BY.").with(CHANGES_CLAUSES);
   public static final SettingKey<Long> LIMIT =
       KEYS.count("limit", 0, "The most rows that a query gives, behind its own LIMIT; 0 for all.")
-          .with(SettingKey.Trait.NOT_SENT_WITH_QUERY);
+          .with(CHANGES_ROWS, SettingKey.Trait.NOT_SENT_WITH_QUERY);
   public static final SettingKey<Long> OFFSET =
       KEYS.count("offset", 0, "How many of a query's rows are left out, behind its own LIMIT.")
-          .with(SettingKey.Trait.NOT_SENT_WITH_QUERY);
+          .with(CHANGES_ROWS, SettingKey.Trait.NOT_SENT_WITH_QUERY);
   public static final SettingKey<String> ADDITIONAL_TABLE_FILTERS =
       KEYS.map(
           "additional_table_filters",
-          "A map from tables to conditions, which each read of such a table applies.");
+          "A map from tables to conditions, which each read of such a table applies.").with(CHANGES_ROWS);
   public static final SettingKey<Boolean> PREFER_COLUMN_NAME_TO_ALIAS =
       KEYS.flag(
           "prefer_column_name_to_alias",
           false,
-          "A name that both a column and an alias have means the column.");
+          "A name that both a column and an alias have means the column.").with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ASTERISK_INCLUDE_ALIAS_COLUMNS =
-      KEYS.flag("asterisk_include_alias_columns", false, "An asterisk includes ALIAS columns.");
+      KEYS.flag("asterisk_include_alias_columns", false, "An asterisk includes ALIAS columns.").with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ASTERISK_INCLUDE_MATERIALIZED_COLUMNS =
       KEYS.flag(
           "asterisk_include_materialized_columns",
           false,
-          "An asterisk includes MATERIALIZED columns.");
+          "An asterisk includes MATERIALIZED columns.").with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ENABLE_POSITIONAL_ARGUMENTS =
       KEYS.flag(
           "enable_positional_arguments",
           true,
-          "A whole number in GROUP BY, ORDER BY or LIMIT BY means the item at that position.");
+          "A whole number in GROUP BY, ORDER BY or LIMIT BY means the item at that position.").with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> GROUP_BY_USE_NULLS =
       KEYS.flag(
           "group_by_use_nulls",
           false,
-          "The keys that a subtotal leaves out are NULL, instead of their type's default.");
+          "The keys that a subtotal leaves out are NULL, instead of their type's default.").with(CHANGES_CLAUSES);
   public static final SettingKey<String> TOTALS_MODE =
       KEYS.choice(
               "totals_mode",
               "TotalsMode",
               "after_having_exclusive|before_having|after_having_inclusive|after_having_auto",
               "With before_having, WITH TOTALS also counts the groups that HAVING removes.")
-          .refusing(ErrorCode.UNKNOWN_TOTALS_MODE);
+          .refusing(ErrorCode.UNKNOWN_TOTALS_MODE).with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> OPTIMIZE_AGGREGATION_IN_ORDER =
       KEYS.flag(
           "optimize_aggregation_in_order",
@@ -111,7 +114,7 @@ public final class QueryKeys {
       KEYS.flag(
           "use_skip_indexes",
           true,
-          "A SELECT uses skip indexes, and searches with the tokenizers of text indexes.");
+          "A SELECT uses skip indexes. A search has its text index's tokenizer either way.");
   public static final SettingKey<Boolean> USE_QUERY_CONDITION_CACHE =
       KEYS.flag(
           "use_query_condition_cache",
@@ -192,6 +195,6 @@ public final class QueryKeys {
             "SetOperationMode",
             modes,
             "What " + operator + " without ALL or DISTINCT means; empty refuses it.")
-        .refusing(ErrorCode.UNKNOWN_UNION);
+        .refusing(ErrorCode.UNKNOWN_UNION).with(CHANGES_CLAUSES);
   }
 }

@@ -41,6 +41,14 @@ public final class SettingKey<T> {
     NOT_SENT_WITH_QUERY,
     /** It is applied before a statement is planned, so a subquery cannot change it. */
     WHOLE_STATEMENT,
+    /** It can change the value or the type of an expression. */
+    CHANGES_VALUES,
+    /** It decides what the names and clauses of a query mean, or whether they are allowed. */
+    CHANGES_CLAUSES,
+    /** A reader chooses with it which rows a query reads, also through a view of its own rights. */
+    CHANGES_ROWS,
+    /** Stating its default is not the same as leaving it out. */
+    DIFFERS_IF_STATED,
     /** It is read from the URL of an HTTP request or from the profile. */
     OF_HTTP,
     /** ClickHouse has no such setting at this level. */
@@ -123,6 +131,23 @@ public final class SettingKey<T> {
 
   public boolean has(Trait trait) {
     return traits.contains(trait);
+  }
+
+  /** Whether a query that is stored or sent needs its value to keep its meaning. */
+  public boolean isPartOfMeaning() {
+    return has(Trait.CHANGES_VALUES) || has(Trait.CHANGES_CLAUSES);
+  }
+
+  /** Whether it has the same effect among both settings. */
+  public boolean agrees(Map<String, Literal> some, Map<String, Literal> others) {
+    Optional<T> one = given(some);
+    Optional<T> other = given(others);
+    return one.equals(other) || !has(Trait.DIFFERS_IF_STATED) && in(some).equals(in(others));
+  }
+
+  /** As {@link #in}, as a literal. */
+  public Literal literalIn(Map<String, Literal> settings) {
+    return names.stream().filter(settings::containsKey).findFirst().map(settings::get).orElse(standard);
   }
 
   public T defaultValue() {

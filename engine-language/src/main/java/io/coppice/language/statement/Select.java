@@ -154,6 +154,11 @@ public record Select(
     return copy(with, items, all);
   }
 
+  /** This SELECT with another SETTINGS clause. */
+  public Select withSettings(Map<String, Literal> all) {
+    return copy(with, items, all);
+  }
+
   private Select copy(List<With> otherWith, List<Expression> otherItems, Map<String, Literal> all) {
     return new Select(
         otherWith,

@@ -1,5 +1,7 @@
 package io.coppice.parts.text;
 
+import io.coppice.language.setting.SettingKey;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingType;
 import io.coppice.language.text.ByteText;
@@ -34,7 +36,9 @@ public final class CastTexts implements TextMembers {
       BufferAllocator allocator) {
     FormatSettings settings = FormatSettings.DEFAULT;
     for (Map.Entry<String, Literal> entry : surroundings.settings().entrySet()) {
-      Optional<FormatSetting> setting = FormatSetting.named(entry.getKey());
+      Optional<FormatSetting> setting =
+          FormatSetting.named(entry.getKey())
+              .filter(any -> SettingsRegistry.has(entry.getKey(), SettingKey.Trait.CHANGES_VALUES));
       settings =
           setting.isPresent()
               ? settings.with(setting.get(), SettingType.text(entry.getValue()))

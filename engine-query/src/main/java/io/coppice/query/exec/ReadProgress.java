@@ -32,6 +32,7 @@ public final class ReadProgress {
   private final boolean breaks;
   private volatile boolean anyBreaks;
   private boolean checksView;
+  private boolean ignoresBreaks;
 
   public ReadProgress(Cancellation cancellation, Runnable progress) {
     this(cancellation, progress, Optional.empty());
@@ -75,18 +76,30 @@ public final class ReadProgress {
         : new ReadProgress(this, rowLimit, byteLimit, breaking);
   }
 
+  /** A counter that adds to this one, whose reads fail at the limits instead of ending there. */
+  public ReadProgress withoutBreaks(Map<String, Literal> settings) {
+    if (!mayBreak()) {
+      return this;
+    }
+    ReadProgress strict =
+        new ReadProgress(
+            this, LimitKeys.MAX_ROWS_TO_READ.in(settings), LimitKeys.MAX_BYTES_TO_READ.in(settings), false);
+    strict.ignoresBreaks = true;
+    return strict;
+  }
+
   /**
    * Whether reads may have to end early. They then go batch by batch, and ask {@link #exhausted}.
    */
   public boolean mayBreak() {
-    return breaks || (whole.isPresent() && whole.get().mayBreak());
+    return breaks || (!ignoresBreaks && whole.isPresent() && whole.get().mayBreak());
   }
 
   /** Whether a read must end here. */
   public boolean exhausted() {
     boolean reached =
         (mostRows > 0 && rows() >= mostRows) || (mostBytes > 0 && bytes() >= mostBytes);
-    return (breaks && reached) || (whole.isPresent() && whole.get().exhausted());
+    return (breaks && reached) || (!ignoresBreaks && whole.isPresent() && whole.get().exhausted());
   }
 
   /** Whether any part of the statement so far may end its reads at a limit, here or on a shard. */

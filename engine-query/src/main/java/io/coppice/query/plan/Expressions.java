@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import java.util.LinkedHashMap;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -71,6 +72,12 @@ public final class Expressions {
     if (children.equals(expression.children())) {
       return expression;
     }
+    if (expression instanceof Expression.Aliased aliased) {
+      return new Expression.Aliased(children.get(0), aliased.alias());
+    }
+    if (expression instanceof Expression.Parenthesized) {
+      return new Expression.Parenthesized(children.get(0));
+    }
     return expression instanceof FunctionCall call
         ? new FunctionCall(call.name(), call.parameters(), children, call.operator())
         : new Expression.Lambda(((Expression.Lambda) expression).parameters(), children.get(0));
@@ -96,6 +103,28 @@ public final class Expressions {
             }
           }
           return Optional.empty();
+        });
+  }
+
+  /**
+   * An expression whose lambdas have parameters that no column is named like, so that other
+   * expressions can be put into it.
+   *
+   * @param owner begins the new names
+   */
+  public static Expression withOwnParameters(Expression expression, String owner) {
+    return replace(
+        expression,
+        part -> {
+          if (!(part instanceof Expression.Lambda lambda)) {
+            return Optional.empty();
+          }
+          Map<String, Identifier> names = new LinkedHashMap<>();
+          lambda.parameters().forEach(name -> names.put(name, Identifier.of(owner + "'" + name)));
+          return Optional.of(
+              new Expression.Lambda(
+                  lambda.parameters().stream().map(name -> names.get(name).name()).toList(),
+                  renamed(withOwnParameters(lambda.body(), owner), names)));
         });
   }
 

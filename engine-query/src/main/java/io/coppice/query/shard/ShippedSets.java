@@ -1,5 +1,7 @@
 package io.coppice.query.shard;
 
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -70,6 +72,18 @@ public final class ShippedSets implements AutoCloseable {
     /** The distinct rows of a query; the caller closes them. */
     Rows run(Query.Body query) throws IOException;
 
+    /**
+     * A query that means on a shard what it means here; empty if it reads a table of the session.
+     */
+    default Optional<Query.Body> forShards(Query.Body query) {
+      return Optional.of(query);
+    }
+
+    /** Knows the columns of this server's tables. */
+    default NameScope scope() {
+      return NameScope.of(source -> Optional.empty());
+    }
+
     /** Refuses a query that the shards would run with more rights than its user has. */
     default void requireShippable(Query.Body query) {}
 
@@ -104,22 +118,21 @@ public final class ShippedSets implements AutoCloseable {
    */
   public Join.Table prepare(Join.Table join, List<String> columns) {
     needsThisServer = join.global() || settings.get(ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN);
-    Select.Source source = needsThisServer ? join.source() : qualified(join.source(), Set.of());
     List<Expression> items =
         columns.isEmpty()
             ? List.of(Literal.IntegerLiteral.of(1))
             : columns.stream().<Expression>map(Identifier::of).toList();
     Select read = Trees.select(items, join.source(), join.finalRead(), join.sample());
-    if (!needsThisServer) {
-      environment.requireShippable(read);
-      return join.withSource(source);
+    Optional<Query.Body> sent = sent(read);
+    if (sent.isPresent()) {
+      return join.withSource(((Select) sent.get()).from().orElseThrow());
     }
     String name = table(read, Optional.of(columns));
     return new Join.Table(
         join.kind(),
         join.strictness(),
         false,
-        new Select.Source.Table(TableName.of(name), source.alias()),
+        new Select.Source.Table(TableName.of(name), join.source().alias()),
         false,
         Optional.empty(),
         join.on(),
@@ -149,107 +162,48 @@ public final class ShippedSets implements AutoCloseable {
     Query.Body body = (Query.Body) subquery.body();
     needsThisServer =
         call.name().startsWith("global") || settings.get(ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN);
-    Query.Body qualified = needsThisServer ? body : qualified(body, Set.of());
-    if (!needsThisServer) {
-      environment.requireShippable(body);
-    }
     Expression set =
-        needsThisServer
-            ? Identifier.of(names.computeIfAbsent(body, one -> table(one, Optional.empty())))
-            : new Subquery(qualified, false);
+        sent(body)
+            .<Expression>map(query -> new Subquery(query, false))
+            .orElseGet(
+                () -> Identifier.of(names.computeIfAbsent(body, one -> table(one, Optional.empty()))));
     return Optional.of(
         FunctionCall.of(
             PLAIN.get(call.name()), Trees.replace(call.arguments().get(0), this::shipped), set));
   }
 
-  /**
-   * A query whose tables have their database, as a shard's current one may differ.
-   *
-   * @param named what the WITH clauses around it name
-   */
-  private Query.Body qualified(Query.Body body, Set<String> named) {
-    if (body instanceof Query.Union union) {
-      Set<String> shared = new HashSet<>(named);
-      if (union.operands().get(0) instanceof Select first) {
-        first.with().forEach(element -> shared.add(Trees.name(element)));
-      }
-      List<Query.Body> operands = new ArrayList<>();
-      for (Query.Body operand : union.operands()) {
-        operands.add(qualified(operand, operands.isEmpty() ? named : shared));
-      }
-      return new Query.Union(operands, union.operators());
-    }
-    Select select = (Select) body;
-    Set<String> inner = new HashSet<>(named);
-    List<Select.With> with = new ArrayList<>();
-    for (Select.With element : select.with()) {
-      if (element instanceof Select.With.Table table && table.recursive()) {
-        inner.add(table.name());
-      }
-      with.add(
-          element instanceof Select.With.Table table
-              ? table.withBody(qualified(table.body(), inner))
-              : new Select.With.Value(
-                  qualified(((Select.With.Value) element).expression(), inner),
-                  Trees.name(element)));
-      inner.add(Trees.name(element));
-    }
-    return Trees.withSource(
-            Trees.withExpressions(select, one -> qualified(one, inner)), with, select.from())
-        .withSources(from -> qualified(from, inner));
-  }
-
-  private Expression qualified(Expression expression, Set<String> named) {
-    return Trees.replace(
-        expression,
-        part -> {
-          if (part instanceof Subquery subquery) {
-            return Optional.of(
-                new Subquery(qualified((Query.Body) subquery.body(), named), subquery.exists()));
-          }
-          return inTable(part, named).map(call -> qualified(call, named));
-        });
-  }
-
-  /** {@code x IN table} as {@code x IN (SELECT * FROM table)}, if that is what it is. */
-  private Optional<Expression> inTable(Expression part, Set<String> named) {
-    if (!(part instanceof FunctionCall call && PLAIN.containsKey(call.name()))
-        || call.arguments().size() != 2
-        || !(call.arguments().get(1).bare() instanceof Identifier set)
-        || named.contains(set.name())) {
+  /** A query as each shard is to run it, once it is checked; empty if it must run here. */
+  private Optional<Query.Body> sent(Query.Body query) {
+    Optional<Query.Body> resolved =
+        needsThisServer ? Optional.empty() : environment.forShards(query);
+    Optional<Query.Body> sent =
+        resolved.map(one -> new ShardTables().query(one, environment.scope()));
+    if (sent.isEmpty() || needsThisServer) {
       return Optional.empty();
     }
-    TableName table =
-        set.parts().size() == 2
-            ? TableName.of(set.parts().get(0), set.parts().get(1))
-            : TableName.of(set.name());
-    return environment.isInput(set.name())
-            || environment.storage(table.in(environment.database())).isPresent()
-        ? Optional.of(
-            FunctionCall.of(
-                call.name(), call.arguments().get(0), new Subquery(Trees.all(table), false)))
-        : Optional.empty();
+    environment.requireShippable(resolved.get());
+    return sent;
   }
 
-  private Select.Source qualified(Select.Source from, Set<String> named) {
-    if (from instanceof Select.Source.Subquery subquery) {
-      return subquery.withBody(qualified(subquery.body(), named));
+  /** Applies {@code distributed_product_mode} to the tables of a query. */
+  private final class ShardTables extends TableRewriter {
+    @Override
+    protected Select.Source table(Select.Source.Table table, NameScope scope) {
+      needsThisServer |=
+          table.name().database().isEmpty() && environment.isInput(table.name().table());
+      TableName full = table.name().in(environment.database());
+      return severalShards
+              && environment.storage(full).orElse(null) instanceof DistributedTable distributed
+              && distributed.cluster().shards().size() > 1
+          ? product(table, full, distributed)
+          : new Select.Source.Table(full, table.alias());
     }
-    if (!(from instanceof Select.Source.Table table)) {
-      return from;
+
+    @Override
+    protected Optional<Expression> set(TableName name, NameScope scope) {
+      return environment.storage(name.in(environment.database()))
+          .map(any -> new Subquery(query(Trees.all(name), scope), false));
     }
-    boolean bare = table.name().database().isEmpty();
-    if (bare && named.contains(table.name().table())) {
-      return from;
-    }
-    needsThisServer |= bare && environment.isInput(table.name().table());
-    TableName full = table.name().in(environment.database());
-    if (severalShards
-        && environment.storage(full).orElse(null) instanceof DistributedTable distributed
-        && distributed.cluster().shards().size() > 1) {
-      return product(table, full, distributed);
-    }
-    return new Select.Source.Table(full, from.alias());
   }
 
   /** A Distributed table in a subquery that every shard would run. */

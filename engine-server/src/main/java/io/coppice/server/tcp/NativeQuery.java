@@ -177,7 +177,8 @@ final class NativeQuery implements AutoCloseable {
             lasting.readOnly(),
             Admission.queryId(Optional.of(packet.queryId()).filter(id -> !id.isEmpty())),
             () -> {},
-            secondary() ? Math.max(1, packet.client().distributedDepth()) : 0);
+            secondary() ? Math.max(1, packet.client().distributedDepth()) : 0,
+ Optional.of(packet.client().initialUser()).filter(name -> secondary() && !name.isEmpty()));
     Session own = lasting.copyFor(caller);
     session = Optional.of(own);
     CustomSettings names = CustomSettings.of(client.admission().engine());
@@ -185,7 +186,8 @@ final class NativeQuery implements AutoCloseable {
     if (!custom.isEmpty()) {
       own.execute(new SetSettings(custom)).close();
     }
-    Admission.configure(own, ClientSettings.accepted(packet, custom.keySet()));
+    var sent = ClientSettings.accepted(packet, custom.keySet());
+    Admission.configure(own, sent);
     connection.timeouts(timeouts(own));
     externalTables.addTo(own);
     ClientStatement text =
@@ -195,6 +197,9 @@ final class NativeQuery implements AutoCloseable {
             own.parameters(packet.parameters()),
             own.maxQueryBytes());
     Statement statement = withoutClientFiles(text.item().statement());
+    if (secondary() && statement instanceof Query) {
+      own.runFor(sent.keySet());
+    }
     logged = own.logs(statement);
     slot.admit(statement, own.database());
     list(caller, own.database(), text.item().text().strip());

@@ -46,7 +46,7 @@ public final class SessionZone {
   private final String zone;
   private final Map<String, DataType> types = new LinkedHashMap<>();
 
-  private SessionZone(TableDefinition table, String zone) {
+  SessionZone(TableDefinition table, String zone) {
     this.table = table;
     this.zone = zone;
     table.columns().forEach(column -> types.put(column.name(), column.type()));
@@ -58,7 +58,9 @@ public final class SessionZone {
    *
    * @param settings of the statement and its session
    * @throws EngineException NOT_IMPLEMENTED where the zone cannot be written into an expression
+   * @deprecated Use {@link MutationSettings}, which also keeps the other settings.
    */
+  @Deprecated
   public static Command pin(TableDefinition table, Command command, Map<String, Literal> settings) {
     if (!(settings.get(QueryKeys.SESSION_TIMEZONE.name()) instanceof Literal.StringLiteral name)
         || name.value().isEmpty()
@@ -76,6 +78,22 @@ public final class SessionZone {
           session.pinned(update.where()));
     }
     return command;
+  }
+
+  /**
+   * An expression with the zone wherever it matters.
+   *
+   * @param column which is to store it. A conversion to its type is then part of the expression
+   * @throws EngineException NOT_IMPLEMENTED where the zone cannot be written into it
+   */
+  Expression pinned(Expression expression, Optional<String> column) {
+    Expression value =
+        column.isPresent() && expression instanceof FunctionCall call && call.name().equals("_CAST")
+            ? call.arguments().get(0)
+            : expression;
+    return column
+        .map(name -> pinned(new CreateTable.Assignment(name, value)).expression())
+        .orElseGet(() -> pinned(value));
   }
 
   private CreateTable.Assignment pinned(CreateTable.Assignment assignment) {

@@ -1,0 +1,91 @@
+package io.coppice.parts.expression;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingType;
+import io.coppice.parts.table.SettingsRegistry;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * An expression that carries its own settings: {@code __withSettings(_ -> expression, 'name',
+ * 'value', …)}. The settings that it does not name have their defaults, whatever the session says.
+ * The lambda keeps the rules of the planner out of it. Internal. Stateless.
+ */
+public final class PinnedSettings {
+  private static final String FUNCTION = "__withSettings";
+
+  private PinnedSettings() {}
+
+  /** An expression with the zone and the settings in which it was written. */
+  public static Expression of(Expression body, Surroundings written) {
+    List<Expression> arguments = new ArrayList<>();
+    arguments.add(new Expression.Lambda(List.of("__unused"), body));
+    for (SettingKey<?> key : SettingsRegistry.queryKeys(one -> one.has(SettingKey.Trait.CHANGES_VALUES))) {
+      Optional<String> value =
+          key == QueryKeys.SESSION_TIMEZONE
+              ? Optional.of(written.zone()).filter(zone -> !isUtc(zone)).map(ZoneId::getId)
+              : key.names().stream()
+                  .filter(written.settings()::containsKey)
+                  .findFirst()
+                  .map(name -> SettingType.text(written.settings().get(name)));
+      if (value.isPresent()) {
+        arguments.add(new Literal.StringLiteral(key.name()));
+        arguments.add(new Literal.StringLiteral(value.get()));
+      }
+    }
+    return new FunctionCall(FUNCTION, List.of(), arguments, false);
+  }
+
+  /** Whether a zone is UTC under any of its names. */
+  public static boolean isUtc(ZoneId zone) {
+    return zone.getRules().equals(ZoneOffset.UTC.getRules());
+  }
+
+  public static boolean isCall(FunctionCall call) {
+    return call.name().equals(FUNCTION);
+  }
+
+  static Expression body(FunctionCall call) {
+    if (call.arguments().size() % 2 == 0
+        || !(call.arguments().get(0).bare() instanceof Expression.Lambda lambda)) {
+      throw malformed();
+    }
+    return lambda.body();
+  }
+
+  /** The surroundings of the body, with the clock and the objects of those around the call. */
+  static Surroundings surroundings(FunctionCall call, Surroundings around) {
+    Map<String, Literal> settings = new HashMap<>();
+    List<Expression> arguments = call.arguments();
+    for (int i = 1; i + 1 < arguments.size(); i += 2) {
+      if (!(arguments.get(i) instanceof Literal.StringLiteral name)
+          || !(arguments.get(i + 1) instanceof Literal value)) {
+        throw malformed();
+      }
+      SettingKey<?> key =
+          SettingsRegistry.queryKey(name.value())
+              .filter(one -> one.has(SettingKey.Trait.CHANGES_VALUES))
+              .orElseThrow(PinnedSettings::malformed);
+      settings.put(key.name(), key.canonical(value));
+    }
+    return around.under(settings);
+  }
+
+  private static EngineException malformed() {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "%s: expected a lambda, and then the names and values of settings that change values",
+        FUNCTION);
+  }
+}

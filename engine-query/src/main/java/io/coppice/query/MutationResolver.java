@@ -1,0 +1,183 @@
+package io.coppice.query;
+
+import io.coppice.query.plan.Relation;
+import io.coppice.language.statement.Select;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Table;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Expression.Subquery;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.expression.ValueSet;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.shard.Trees;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * Resolves the expressions of a mutation as a SELECT on its table would, by {@link Names}. Its
+ * subqueries run once, and their results become constants. The stored mutation then means the same
+ * for every part, on every replica and after a restart. Used for one statement.
+ */
+final class MutationResolver {
+
+  /** A mutation's text is parsed again at every start, and compiled for every part. */
+  private static final int MOST_BYTES = 4 << 20;
+
+  /** A znode holds less than 1 MiB. */
+  private static final int MOST_REPLICATED_BYTES = 512 << 10;
+
+  private final Context context;
+  private final TableName table;
+  private final QueryPlanner planner;
+  private long bytes;
+  private boolean hasSubqueries;
+
+  MutationResolver(Context context, TableName table) {
+    this.context = context;
+    this.table = table;
+    this.planner = QueryPlanner.ofSubqueries(context);
+  }
+
+  /** The statement with its UPDATE and DELETE commands resolved. */
+  static Alter of(Context context, Alter alter) {
+    MutationResolver resolver = new MutationResolver(context, alter.table());
+    return new Alter(
+        alter.table(), alter.commands().stream().map(resolver::resolve).toList(), alter.settings());
+  }
+
+  private Alter.Command resolve(Alter.Command command) {
+    if (command instanceof Alter.Delete delete) {
+      return new Alter.Delete(delete.partition(), condition(delete.where()));
+    }
+    return command instanceof Alter.Update update ? resolve(update) : command;
+  }
+
+  Alter.Update resolve(Alter.Update update) {
+    return new Alter.Update(
+        update.assignments().stream()
+            .map(set -> new CreateTable.Assignment(set.column(), resolve(set.expression())))
+            .toList(),
+        update.partition(),
+        condition(update.where()));
+  }
+
+  /** A WHERE, with the table's condition in {@code additional_table_filters}. */
+  Expression condition(Expression where) {
+    Expression resolved = resolve(where);
+    return TableFilters.of(context, new Select.Source.Table(table, Optional.empty()))
+        .<Expression>map(filter -> FunctionCall.operator("and", resolve(filter), resolved))
+        .orElse(resolved);
+  }
+
+  private Expression resolve(Expression written) {
+    Relation columns =
+        new DeclaredColumns(table, Optional.empty(), context.engine().storage(table).columns());
+    Expression resolved;
+    try (Subqueries subqueries = new Subqueries(context, planner, Subqueries.Left.FOR_MUTATION)) {
+      // The engine knows the virtual columns, and those that the same ALTER adds.
+      Names names = new Names(columns, subqueries).leavingUnknown();
+      names.collect(written);
+      resolved = asWritten(written, names.resolve(written), columns.types());
+    }
+    if (context.read().mayBePartial() && hasSubqueries) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "a subquery with read_overflow_mode = 'break' can be partial, and the mutation would change the wrong rows; use 'throw'");
+    }
+    return resolved;
+  }
+
+  /**
+   * A resolved expression with the operators and brackets that the user wrote, as ClickHouse stores
+   * them, and with the members of its sets.
+   */
+  private Expression asWritten(Expression written, Expression resolved, Map<String, DataType> columns) {
+    if (written instanceof Expression.Parenthesized brackets && !(resolved instanceof Subquery)) {
+      return new Expression.Parenthesized(asWritten(brackets.inner(), resolved, columns));
+    }
+    if (written.bare() instanceof Subquery) {
+      hasSubqueries = true;
+      return counted(resolved);
+    }
+    if (resolved instanceof Expression.Lambda lambda) {
+      Expression body = written instanceof Expression.Lambda own ? own.body() : lambda.body();
+      return new Expression.Lambda(lambda.parameters(), asWritten(body, lambda.body(), columns));
+    }
+    if (!(resolved instanceof FunctionCall call)) {
+      return resolved;
+    }
+    FunctionCall form =
+        written.bare() instanceof FunctionCall own
+                && own.name().equals(call.name())
+                && own.arguments().size() == call.arguments().size()
+            ? own
+            : call;
+    List<Expression> arguments = new ArrayList<>();
+    for (Expression argument : call.arguments()) {
+      arguments.add(
+          argument instanceof Subquery set
+              ? set((Query.Body) set.body(), Constants.mayHoldDates(context, arguments.get(0), columns))
+              : asWritten(form.arguments().get(arguments.size()), argument, columns));
+    }
+    return new FunctionCall(call.name(), call.parameters(), arguments, form.operator());
+  }
+
+  /** The distinct rows without NULL, which is a member of no set. */
+  private Expression set(Query.Body body, boolean besideDates) {
+    hasSubqueries = true;
+    List<Expression> members = new ArrayList<>();
+    try (Rows rows = planner.plan(body)) {
+      // The limit on the mutation's text bounds its memory.
+      ValueSet distinct =
+          new ValueSet(
+              "set", rows.columns().stream().map(OutputColumn::type).toList(), moreBytes -> {});
+      while (rows.next()) {
+        List<FieldVector> vectors = rows.batch().getFieldVectors();
+        Arrays.stream(distinct.add(vectors, rows.batch().getRowCount()))
+            .mapToObj(Constants.members(rows.columns(), vectors, besideDates))
+            .map(this::counted)
+            .forEach(members::add);
+        SizeLimit.SET.check(context.settings(), members.size(), bytes);
+      }
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "a subquery can't be read: " + e, e);
+    }
+    return new FunctionCall("tuple", List.of(), List.copyOf(members), false);
+  }
+
+  private Expression counted(Expression constant) {
+    bytes += constant.text().getBytes(StandardCharsets.UTF_8).length + ", ".length();
+    if (bytes > MOST_REPLICATED_BYTES && (bytes > MOST_BYTES || replicated())) {
+      throw EngineException.of(
+          ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
+          "table %s: the results of subqueries are stored in the mutation, and take more than %d bytes; change fewer rows at a time",
+          table.text(),
+          replicated() ? MOST_REPLICATED_BYTES : MOST_BYTES);
+    }
+    return constant;
+  }
+
+  private boolean replicated() {
+    return context.engine().storage(table).table().flatMap(Table::replica).isPresent();
+  }
+}

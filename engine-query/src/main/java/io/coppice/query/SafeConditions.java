@@ -1,0 +1,105 @@
+package io.coppice.query;
+
+import io.coppice.language.type.DataType;
+import io.coppice.language.expression.Expression;
+import io.coppice.query.plan.Expressions;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import java.util.List;
+import io.coppice.language.expression.Literal;
+import java.util.Map;
+import java.util.regex.Pattern;
+import io.coppice.language.type.PlainType;
+import java.util.Set;
+import java.util.stream.Stream;
+import io.coppice.parts.expression.ValueSet;
+
+/**
+ * Tells which conditions may be computed for rows that their author must not see. Any other could
+ * fail for such a row, and show a value in its error. Immutable.
+ */
+final class SafeConditions {
+  private static final Set<String> LOGICAL = Set.of("and", "or", "not");
+
+  /** Functions of a column and constants that fail for no value of the column. */
+  private static final Pattern TESTS =
+      Pattern.compile(
+          "equals|notEquals|(less|greater)(OrEquals)?|in|notIn|globalIn|globalNotIn|is(Not)?Null|like|notLike|startsWith|has(Any|All)?Tokens?|hasPhrase|has");
+
+  private static final Pattern OF_TIME =
+      Pattern.compile("to(Date|Year|Month|Monday|YYYYMM(DD)?|StartOf(Year|Month|Day|Hour|Minute))");
+
+  private final Map<String, DataType> columns;
+
+  SafeConditions(Map<String, DataType> columns) {
+    this.columns = columns;
+  }
+
+  /** Whether a condition only compares columns with literals, so that it is a truth value. */
+  static boolean isComparison(Expression condition) {
+    return condition.bare() instanceof FunctionCall call
+        && (LOGICAL.contains(call.name())
+            ? call.arguments().stream().allMatch(SafeConditions::isComparison)
+            : TESTS.matcher(call.name()).matches()
+                && call.arguments().size() == 2
+                && call.arguments().get(0) instanceof Identifier
+                && call.arguments().get(1) instanceof Literal);
+  }
+
+  boolean cannotFail(Expression condition) {
+    if (isConstant(condition)) {
+      return true;
+    }
+    if (!(condition instanceof FunctionCall call)) {
+      return isPlain(condition);
+    }
+    List<Expression> arguments = call.arguments();
+    if (LOGICAL.contains(call.name())) {
+      return arguments.stream().allMatch(this::cannotFail);
+    }
+    return TESTS.matcher(call.name()).matches()
+        && !arguments.isEmpty()
+        && isPlain(arguments.get(0))
+        && arguments.stream().skip(1).allMatch(SafeConditions::isConstant)
+        && !convertsText(call);
+  }
+
+  /** A string is converted to the type of a set that a subquery gave, which may fail. */
+  private boolean convertsText(FunctionCall test) {
+    return typeOf(test.arguments().get(0)).contains("String")
+        && test.arguments().stream()
+            .flatMap(set -> ValueSet.of(set).stream())
+            .anyMatch(set -> !set.types().stream().allMatch(type -> type.bare() == PlainType.STRING));
+  }
+
+  private static boolean isConstant(Expression expression) {
+    return !Expressions.any(expression, Identifier.class::isInstance)
+        && Expressions.deterministic(expression);
+  }
+
+  /** A column whose values all have one type, or a part of a date. */
+  private boolean isPlain(Expression value) {
+    if (inAnyZone(value) instanceof FunctionCall call) {
+      return OF_TIME.matcher(call.name()).matches()
+          && call.arguments().size() == 1
+          && typeOf(call.arguments().get(0)).matches("Date|DateTime(\\(.*\\))?");
+    }
+    String type = typeOf(value);
+    return !type.isEmpty() && Stream.of("Dynamic", "Variant", "JSON").noneMatch(type::contains);
+  }
+
+  private static Expression inAnyZone(Expression value) {
+    return value instanceof FunctionCall call
+            && call.name().equals("toTimeZone")
+            && call.arguments().size() == 2
+            && call.arguments().get(1) instanceof Literal
+        ? call.arguments().get(0)
+        : value;
+  }
+
+  private String typeOf(Expression value) {
+    return inAnyZone(value) instanceof Identifier name && columns.containsKey(name.name())
+        ? columns.get(name.name()).text()
+        : "";
+  }
+}

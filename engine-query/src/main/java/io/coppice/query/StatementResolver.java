@@ -1,0 +1,170 @@
+package io.coppice.query;
+
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.Kill;
+import java.util.List;
+import io.coppice.language.statement.OnCluster;
+import java.util.Optional;
+import io.coppice.language.statement.Query;
+import io.coppice.language.parse.QueryTables;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Statement;
+import java.util.stream.Stream;
+import io.coppice.query.system.SystemTables;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.UpdateRows;
+
+/**
+ * Gives a statement its meaning once, where it enters. Whatever of it will be stored, or sent to
+ * the hosts of a cluster or database, then needs nothing of this session. Access is checked on the
+ * result. A query that runs at once is resolved as it is planned, by {@link Names}.
+ */
+final class StatementResolver {
+  private final Context context;
+
+  /** Present if other servers will run the statement. */
+  private final Optional<QualifiedNames.Place> hosts;
+
+  /** False for a statement that another server has resolved already. */
+  private final boolean entersHere;
+
+  private StatementResolver(
+      Context context, Optional<QualifiedNames.Place> hosts, boolean entersHere) {
+    this.context = context;
+    this.hosts = hosts;
+    this.entersHere = entersHere;
+  }
+
+  static Statement resolve(Context context, Statement given, boolean entersHere) {
+    if (given instanceof Query || given instanceof Insert) {
+      return SecretColumns.named(given);
+    }
+    Statement statement = SecretColumns.named(ObjectStatements.resolved(given, context));
+    if (statement instanceof OnCluster on) {
+      QualifiedNames.Place place =
+          context.engine().distribution().clusters().find(on.cluster()).map(QualifiedNames.Place::of).orElse(QualifiedNames.Place.OTHER_SERVERS);
+      return new OnCluster(
+          on.cluster(),
+          new StatementResolver(context, Optional.of(place), entersHere).resolve(on.statement()));
+    }
+    boolean logged = new DatabaseStatements(context).logs(statement);
+    return new StatementResolver(
+            context, Optional.of(QualifiedNames.Place.OTHER_SERVERS).filter(any -> logged), entersHere)
+        .resolve(statement);
+  }
+
+  private Statement resolve(Statement statement) {
+    if (statement instanceof CreateTable create) {
+      return resolve(create);
+    }
+    if (statement instanceof Alter alter) {
+      return new Alter(
+          alter.table(),
+          alter.commands().stream().map(command -> resolve(alter.table(), command)).toList(),
+          alter.settings());
+    }
+    if (statement instanceof DeleteRows delete) {
+      return new DeleteRows(
+          delete.table(), delete.partition(), sent(delete.table(), delete.where()), delete.settings());
+    }
+    if (statement instanceof UpdateRows update) {
+      return new UpdateRows(
+          update.table(), (Alter.Update) resolve(update.table(), update.update()), update.settings());
+    }
+    if (statement instanceof Kill kill && hosts.isPresent()) {
+      TableName table = TableName.of(SystemTables.DATABASE, kill.queries() ? "processes" : "mutations");
+      return new Kill(kill.queries(), sent(table, kill.where()), kill.mode(), kill.format());
+    }
+    return statement;
+  }
+
+  private CreateTable resolve(CreateTable given) {
+    CreateTable create =
+        hosts.equals(Optional.of(QualifiedNames.Place.OTHER_SERVERS))
+            ? new Definitions(context).here(given)
+            : given;
+    if (create.view().isPresent()) {
+      CreateTable.Source.View view = create.view().get();
+      Query.Body query = stored(create.name(), view, view.body(), entersHere && !create.attach());
+      return create.from(Optional.of(view.with(query, view.to())));
+    }
+    if (hosts.isPresent() && create.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
+      TableFilters.requireQualified(context);
+      QualifiedNames names = new QualifiedNames(context, hosts.get());
+      Query.Body query = names.query(rows.body(), KnownColumns.scope(context));
+      if (!rows.empty()) {
+        names.refuseTableOfSession("other servers");
+      }
+      return create.from(Optional.of(new CreateTable.Source.Rows(query, rows.empty())));
+    }
+    return create;
+  }
+
+  private Alter.Command resolve(TableName table, Alter.Command command) {
+    if (command instanceof Alter.Delete delete) {
+      return new Alter.Delete(delete.partition(), sent(table, delete.where()));
+    }
+    if (command instanceof Alter.Update update) {
+      return new Alter.Update(
+          update.assignments().stream()
+              .map(set -> new CreateTable.Assignment(set.column(), sent(table, set.expression())))
+              .toList(),
+          update.partition(),
+          sent(table, update.where()));
+    }
+    if (command instanceof Alter.ModifyQuery modify) {
+      CreateTable.Source.View view =
+          new ViewStatements(context).find(table).flatMap(one -> one.create().view()).orElse(null);
+      return new Alter.ModifyQuery(stored(table, view, modify.query(), entersHere));
+    }
+    return command;
+  }
+
+  /** An expression over a table as other servers get it. */
+  private Expression sent(TableName table, Expression expression) {
+    if (hosts.isEmpty()) {
+      return expression;
+    }
+    TableFilters.requireQualified(context);
+    Select.Source source = new Select.Source.Table(table.in(context.database()), Optional.empty());
+    QualifiedNames names = new QualifiedNames(context, hosts.get());
+    Expression sent =
+        names.expression(
+            expression, KnownColumns.scope(context).over(List.of(source), List.of(expression)));
+    names.refuseTableOfSession("other servers");
+    return sent;
+  }
+
+  /**
+   * A query as a view stores it.
+   *
+   * @param view null if only other servers have it
+   */
+  private Query.Body stored(
+      TableName name, CreateTable.Source.View view, Query.Body query, boolean withSettings) {
+    Context author = context.under(ViewQuery.withTrailingSettings(context, query));
+    Query.Body qualified = query;
+    if (!hosts.equals(Optional.of(QualifiedNames.Place.SERVERS_WITH_DATABASE))) {
+      QualifiedNames names =
+          new QualifiedNames(
+              author,
+              runsHere(name, view, query) ? QualifiedNames.Place.VIEW : QualifiedNames.Place.VIEW_ELSEWHERE);
+      qualified = names.query(query, KnownColumns.scope(author));
+      names.refuseTableOfSession("a view");
+    }
+    return withSettings ? ViewQuery.stored(author, Optional.ofNullable(view), qualified) : qualified;
+  }
+
+  /** A view runs in its own database, or for an insert in that of its source. */
+  private boolean runsHere(TableName name, CreateTable.Source.View view, Query.Body query) {
+    Stream<TableName> places =
+        view != null && !view.materialized()
+            ? Stream.of(name)
+            : Stream.concat(Stream.of(name), QueryTables.of(query).first().stream());
+    return places.allMatch(one -> one.database().stream().allMatch(context.database()::equals));
+  }
+}

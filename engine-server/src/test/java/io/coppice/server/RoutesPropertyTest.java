@@ -1,0 +1,275 @@
+package io.coppice.server;
+
+import static io.coppice.server.OneHostCluster.run;
+import static io.coppice.server.OneHostCluster.values;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.time.Duration;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import io.coppice.language.parse.Parser;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import io.coppice.base.seed.Seeds;
+import io.coppice.query.Session;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import java.util.TreeMap;
+import io.coppice.fixtures.Sweep;
+import java.util.function.Function;
+
+/**
+ * A random condition, in a random session, selects the same rows by every route: in mutations, on
+ * the hosts of a cluster, on shards, in views, policies, SQL functions and correlated subqueries.
+ * A route may refuse it only as {@link #REFUSALS} says. {@code -Dcoppice.minutes=N} goes on with
+ * further seeds.
+ */
+@Tag("sweep")
+class RoutesPropertyTest {
+  /** The limits that the manual states. */
+  private static final Pattern REFUSALS = Pattern.compile("a correlated subquery is not supported");
+
+  private static final String PATCHED = " SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1";
+
+  @TempDir Path directory;
+  private OneHostCluster cluster;
+  private final Map<String, Function<Trial, List<String>>> routes = new LinkedHashMap<>();
+  private int marks;
+
+  /** A condition in the session of its author. What is stored is read in another session. */
+  private record Trial(String condition, List<String> author, List<String> reader) {}
+
+  @Test
+  void aConditionSelectsTheSameRowsByEveryRoute() throws IOException {
+    long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
+    long first = Seeds.seed();
+    System.out.println("RoutesPropertyTest: seeds from " + first);
+    Map<String, Integer> answered = new TreeMap<>();
+    List<String> wrong = new ArrayList<>();
+    try (OneHostCluster started = new OneHostCluster(directory)) {
+      cluster = started;
+      createTables();
+      addRoutes();
+      int count = Seeds.count(Sweep.size(12, 120));
+      long seed = first;
+      for (; (seed < first + count || System.nanoTime() < end) && wrong.size() < 10; seed++) {
+        compare(seed, answered, wrong);
+      }
+      System.out.println("RoutesPropertyTest: " + (seed - first) + " conditions, answers " + answered);
+    }
+    assertThat(wrong).isEmpty();
+    assertThat(answered.keySet()).containsExactlyInAnyOrderElementsOf(routes.keySet());
+  }
+
+  private void compare(long seed, Map<String, Integer> answered, List<String> wrong) {
+    RandomConditions random = new RandomConditions(seed);
+    Trial trial;
+    Optional<List<String>> expected;
+    do {
+      trial = new Trial(random.condition(), random.session(), random.session());
+      expected = selected(trial.author(), trial.condition());
+    } while (expected.isEmpty());
+    for (Map.Entry<String, Function<Trial, List<String>>> route : routes.entrySet()) {
+      // A policy is computed in its table's database with the default settings.
+      Optional<List<String>> rows =
+          route.getKey().startsWith("policy") ? selected(List.of("USE shop"), trial.condition()) : expected;
+      String where = "seed %d, route %s, %s: ".formatted(seed, route.getKey(), trial);
+      try {
+        if (rows.isPresent()) {
+          List<String> found = route.getValue().apply(trial);
+          answered.merge(route.getKey(), 1, Integer::sum);
+          if (!found.equals(rows.get())) {
+            wrong.add(where + "expected " + rows.get() + ", found " + found + "\n");
+          }
+        }
+      } catch (EngineException e) {
+        if (!REFUSALS.matcher(e.getMessage()).find()) {
+          wrong.add(where + e.getMessage() + "\n");
+        }
+      }
+    }
+  }
+
+  /** Empty if a plain SELECT fails for any row, as for a NULL that is cast. */
+  private Optional<List<String>> selected(List<String> session, String condition) {
+    try {
+      Session own = session(session);
+      // An operand that a WHERE happens to skip may be computed by another route.
+      Expression parsed = Parser.expression(condition);
+      values(own, "SELECT ignore(" + String.join(", ", operands(parsed)) + ") FROM shop.t");
+      return Optional.of(values(own, "SELECT k FROM shop.t WHERE " + condition));
+    } catch (EngineException e) {
+      assertThat(e.code()).as(condition + ": " + e.getMessage()).isNotIn(ErrorCode.LOGICAL_ERROR, ErrorCode.SYNTAX_ERROR);
+      return Optional.empty();
+    }
+  }
+
+  private static List<String> operands(Expression expression) {
+    List<String> all = new ArrayList<>();
+    if (expression.bare() instanceof FunctionCall call) {
+      boolean lazy = call.name().matches("and|or|if");
+      for (Expression argument : call.arguments()) {
+        all.addAll(lazy ? List.of(argument.text()) : List.of());
+        all.addAll(operands(argument));
+      }
+    }
+    all.add("1");
+    return all;
+  }
+
+  private Session session(List<String> statements) {
+    return cluster.admin(statements.toArray(String[]::new));
+  }
+
+  private void createTables() {
+    cluster.admin(
+        "CREATE DATABASE shop",
+        "CREATE DATABASE pub",
+        "CREATE DATABASE logged ENGINE = Replicated('/logged', 'one', 'one')",
+        "CREATE USER ann",
+        "GRANT SELECT, dictGet, REMOTE ON *.* TO ann",
+        "CREATE FUNCTION above AS (v) -> v + (SELECT count() FROM gone WHERE k > 3)",
+        "CREATE FUNCTION is_gone AS (k) -> k IN (SELECT k FROM gone)");
+    for (String table :
+        List.of(
+            "shop.t MergeTree ORDER BY (at, k) SETTINGS index_granularity = 4",
+            "shop.fed Null",
+            "shop.patched MergeTree ORDER BY k" + PATCHED,
+            "shop.marked MergeTree ORDER BY k",
+            "shop.replica ReplicatedMergeTree('/replica', 'one') ORDER BY k",
+            "logged.marked MergeTree ORDER BY k")) {
+      String[] parts = table.split(" ", 2);
+      cluster.admin(
+          "CREATE TABLE %s (%s) ENGINE = %s".formatted(parts[0], RandomConditions.COLUMNS, parts[1]),
+          "INSERT INTO " + parts[0] + " " + RandomConditions.ROWS);
+    }
+    cluster.admin("CREATE TABLE shop.far AS shop.t ENGINE = Distributed(c, shop, t)");
+    for (String database : List.of("shop", "default", "pub")) {
+      cluster.admin(
+          "USE " + database,
+          "CREATE TABLE gone (k UInt64, at DateTime, doc JSON, n UInt8) ENGINE = MergeTree ORDER BY k",
+          "INSERT INTO gone SELECT k, at, doc, 1 FROM shop.t WHERE k = 3 OR k %% %d = 1".formatted(database.length()),
+          "INSERT INTO gone SETTINGS input_format_try_infer_datetimes = 0 SELECT 30, at, line, 2 FROM shop.t WHERE k = 2",
+          "CREATE TABLE gone_keys ENGINE = Memory AS SELECT k FROM gone",
+          "CREATE DICTIONARY names (k UInt64, n UInt8) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'gone')) LAYOUT(HASHED()) LIFETIME(0)");
+    }
+  }
+
+  private void addRoutes() {
+    query("shard", "SELECT k FROM shop.far WHERE $");
+    query("subquery on a shard", "SELECT k FROM shop.far WHERE k IN (SELECT k FROM shop.t WHERE $)");
+    query("join on a shard", "SELECT a.k FROM shop.far AS a JOIN (SELECT k FROM shop.t WHERE $) AS b ON a.k = b.k");
+    query("view on a shard", "SELECT k FROM cluster(c, view(SELECT k FROM shop.t WHERE $))");
+    query("correlated", "SELECT number FROM numbers(24) AS o WHERE EXISTS (SELECT 1 FROM shop.t WHERE k = o.number AND ($))");
+    query("outer columns", "SELECT k FROM shop.t WHERE EXISTS (SELECT 1 FROM numbers(1) WHERE number <= k AND ($))");
+    marked("mutation", "shop.marked", "ALTER TABLE shop.marked");
+    marked("replicated mutation", "shop.replica", "ALTER TABLE shop.replica");
+    marked("on cluster", "shop.marked", "ALTER TABLE shop.marked ON CLUSTER c");
+    marked("replicated database", "logged.marked", "ALTER TABLE logged.marked");
+    routes.put("lightweight update", trial -> marked(trial, "shop.patched", "UPDATE shop.patched SET"));
+    stored(
+        "assignment",
+        "SELECT k FROM shop.marked WHERE mark = 1",
+        "ALTER TABLE shop.marked UPDATE mark = ifNull(($) != 0, 0) WHERE 1");
+    stored(
+        "delete",
+        "SELECT k FROM shop.t WHERE k NOT IN (SELECT k FROM shop.rest)",
+        "CREATE OR REPLACE TABLE shop.rest CLONE AS shop.t",
+        "DELETE FROM shop.rest WHERE $");
+    stored(
+        "table on cluster",
+        "SELECT k FROM pub.copy",
+        "CREATE OR REPLACE TABLE pub.copy ON CLUSTER c ENGINE = MergeTree ORDER BY k AS SELECT k FROM shop.t WHERE $");
+    stored(
+        "definer's view",
+        "SELECT k FROM pub.v",
+        "CREATE OR REPLACE VIEW pub.v SQL SECURITY NONE AS SELECT k FROM shop.t WHERE $");
+    stored(
+        "view on cluster",
+        "SELECT k FROM cluster(c, pub.v)",
+        "CREATE OR REPLACE VIEW pub.v ON CLUSTER c SQL SECURITY NONE AS SELECT k FROM shop.t WHERE $");
+    stored(
+        "view with parameters",
+        "SELECT k FROM pub.v(least = 0)",
+        "CREATE OR REPLACE VIEW pub.v SQL SECURITY NONE AS SELECT k FROM shop.t WHERE k >= {least:UInt8} AND ($)");
+    routes.put("view", this::invokersView);
+    routes.put("around a view", this::aroundView);
+    routes.put("materialized view", this::materializedView);
+    routes.put("function", this::function);
+    routes.put("policy", trial -> policy(trial, "shop.t"));
+    routes.put("policy on shards", trial -> policy(trial, "shop.far"));
+  }
+
+  private void query(String route, String query) {
+    routes.put(route, trial -> values(session(trial.author()), query.replace("$", trial.condition())));
+  }
+
+  private void stored(String route, String read, String... statements) {
+    routes.put(
+        route,
+        trial -> {
+          Session author = session(trial.author());
+          for (String sql : statements) {
+            run(author, sql.replace("$", trial.condition()));
+          }
+          return values(session(trial.reader()), read);
+        });
+  }
+
+  private void marked(String route, String table, String alter) {
+    routes.put(route, trial -> marked(trial, table, alter + " UPDATE"));
+  }
+
+  private List<String> marked(Trial trial, String table, String update) {
+    int mark = ++marks + 1;
+    run(session(trial.author()), "SET mutations_sync = 2", update + " mark = " + mark + " WHERE " + trial.condition());
+    return values(cluster.admin(), "SELECT k FROM " + table + " WHERE mark = " + mark);
+  }
+
+  /** Its reader chooses the zone unless its author has named one. */
+  private List<String> invokersView(Trial trial) {
+    run(session(trial.author()), "CREATE OR REPLACE VIEW pub.v AS SELECT k FROM shop.t WHERE " + trial.condition());
+    Session reader = session(trial.reader());
+    if (trial.author().stream().noneMatch(sql -> sql.contains("session_timezone"))) {
+      run(reader, "SET session_timezone = ''");
+    }
+    return values(reader, "SELECT k FROM pub.v");
+  }
+
+  /** The condition moves into a view that has other settings. */
+  private List<String> aroundView(Trial trial) {
+    run(session(trial.reader()), "CREATE OR REPLACE VIEW pub.v AS SELECT * FROM shop.t");
+    return values(session(trial.author()), "SELECT k FROM pub.v WHERE " + trial.condition().replaceAll("\\bhour\\b(?!')", "toHour(v.at)"));
+  }
+
+  private List<String> materializedView(Trial trial) {
+    run(
+        session(trial.author()),
+        "CREATE OR REPLACE MATERIALIZED VIEW pub.fed ENGINE = Memory AS SELECT k FROM shop.fed WHERE " + trial.condition());
+    try {
+      return values(run(session(trial.reader()), "INSERT INTO shop.fed SELECT * FROM shop.t"), "SELECT k FROM pub.fed");
+    } finally {
+      cluster.admin("DROP VIEW pub.fed SYNC");
+    }
+  }
+
+  private List<String> function(Trial trial) {
+    String columns = "k, x, n, s, at, precise, tokyo, day, times, list, doc, line, d, hour";
+    run(session(trial.reader()), "CREATE OR REPLACE FUNCTION chosen AS (" + columns + ") -> " + trial.condition());
+    return values(session(trial.author()), "SELECT k FROM shop.t WHERE chosen(" + columns + ")");
+  }
+
+  private List<String> policy(Trial trial, String table) {
+    run(session(trial.author()), "CREATE ROW POLICY OR REPLACE p ON shop.t USING " + trial.condition() + " TO ann");
+    return values(cluster.login("ann", trial.reader().toArray(String[]::new)), "SELECT k FROM " + table);
+  }
+}
