@@ -1,7 +1,7 @@
 package io.coppice.query;
 
-import java.util.Optional;
 import io.coppice.query.system.ServerState;
+import java.util.Optional;
 
 /**
  * A server's client, whose statement is carried out.
@@ -23,7 +23,12 @@ public record Caller(
     Optional<String> initialUser) {
   /** A client that names no other user. */
   public Caller(
-      ServerState server, String user, boolean readOnly, String queryId, Runnable progress, int distributedDepth) {
+      ServerState server,
+      String user,
+      boolean readOnly,
+      String queryId,
+      Runnable progress,
+      int distributedDepth) {
     this(server, user, readOnly, queryId, progress, distributedDepth, Optional.empty());
   }
 

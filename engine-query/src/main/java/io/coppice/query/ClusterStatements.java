@@ -1,11 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.language.statement.Alter;
-import io.coppice.language.statement.DeleteRows;
-import io.coppice.language.setting.QueryKeys;
-import io.coppice.language.setting.SettingKey;
-import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.language.statement.UpdateRows;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -19,13 +13,19 @@ import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.UpdateRows;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
 import java.time.Duration;
@@ -110,12 +110,14 @@ final class ClusterStatements {
         || statement instanceof UpdateRows
         || DdlStatements.hasQuery(statement)
         || statement instanceof Alter alter
-            && alter.commands().stream().anyMatch(one -> one instanceof Alter.Delete || one instanceof Alter.Update);
+            && alter.commands().stream()
+                .anyMatch(one -> one instanceof Alter.Delete || one instanceof Alter.Update);
   }
 
   private void requireDefaultMeaning() {
     for (SettingKey<?> key :
-        SettingsRegistry.queryKeys(one -> one.isPartOfMeaning() || one == QueryKeys.ADDITIONAL_TABLE_FILTERS)) {
+        SettingsRegistry.queryKeys(
+            one -> one.isPartOfMeaning() || one == QueryKeys.ADDITIONAL_TABLE_FILTERS)) {
       if (!key.agrees(settings, Map.of())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,

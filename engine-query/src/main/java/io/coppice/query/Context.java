@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import java.util.List;
-import io.coppice.language.access.Privilege;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -10,6 +8,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
@@ -31,6 +30,7 @@ import io.coppice.query.settings.Settings;
 import io.coppice.query.system.SystemTables;
 import java.time.ZoneOffset;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
@@ -203,7 +203,8 @@ record Context(
         || engine.distribution().clusters().all().stream()
             .flatMap(cluster -> cluster.shards().stream())
             .flatMap(shard -> shard.replicas().stream())
-            .anyMatch(replica -> !replica.password().isEmpty() && replica.user().equals(own.name()));
+            .anyMatch(
+                replica -> !replica.password().isEmpty() && replica.user().equals(own.name()));
   }
 
   /** Whether a name is that of a temporary table or an input. */

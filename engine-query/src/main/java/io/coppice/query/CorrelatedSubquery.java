@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.expression.Functions;
-import io.coppice.query.shard.Trees;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -13,12 +11,15 @@ import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.JoinRewrite;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.shard.Trees;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -50,7 +50,8 @@ final class CorrelatedSubquery {
 
   /** The usual functions that fail for some values. */
   private static final Pattern FAILING =
-      Pattern.compile("(?i)(?!.*Or(Null|Zero|Default)$)((accurate)?cast|to\\w+|parse\\w+|intDiv|modulo|throwIf)");
+      Pattern.compile(
+          "(?i)(?!.*Or(Null|Zero|Default)$)((accurate)?cast|to\\w+|parse\\w+|intDiv|modulo|throwIf)");
 
   private final Context context;
   private final String name;
@@ -103,7 +104,8 @@ final class CorrelatedSubquery {
     UnaryOperator<Expression> joined =
         one ->
             Expressions.replace(
-                Expressions.renamed(Expressions.withOwnParameters(one, name), names), part -> Optional.ofNullable(values.get(part)));
+                Expressions.renamed(Expressions.withOwnParameters(one, name), names),
+                part -> Optional.ofNullable(values.get(part)));
     this.conditions = conjuncts.get(true).stream().map(joined).toList();
     this.item = body.item().map(joined).map(one -> aggregated(one, body.single())).orElse(mark);
   }
@@ -165,7 +167,8 @@ final class CorrelatedSubquery {
     both.putAll(rows.types());
     List<Expression> on =
         conditions.stream()
-            .flatMap(one -> JoinRewrite.conjuncts(FloatEqualities.asKeys(context, one, both)).stream())
+            .flatMap(
+                one -> JoinRewrite.conjuncts(FloatEqualities.asKeys(context, one, both)).stream())
             .toList();
     Map<String, Expression> columns = new LinkedHashMap<>();
     kept.forEach(one -> columns.put(one, Identifier.of(one)));
@@ -208,7 +211,8 @@ final class CorrelatedSubquery {
                   results))
           : Optional.empty();
     }
-    return Optional.of(isNullOfNoRows(part, column, compiler) ? ifPartner(column, results) : column);
+    return Optional.of(
+        isNullOfNoRows(part, column, compiler) ? ifPartner(column, results) : column);
   }
 
   private static boolean isNullOfNoRows(
@@ -327,8 +331,7 @@ final class CorrelatedSubquery {
     Set<FunctionCall> all = new LinkedHashSet<>(ofPartners.values());
     all.add(any);
     Map<Expression, Identifier> columns = new HashMap<>();
-    PlanNode groups =
-        grouped(pairs, keys, all, columns);
+    PlanNode groups = grouped(pairs, keys, all, columns);
     ofPartners.forEach((call, filtered) -> results.put(call, columns.get(filtered)));
     results.put(mark, columns.get(any));
     return groups;

@@ -111,7 +111,10 @@ final class DatabaseStatements {
   private CreateTable withColumns(CreateTable create) throws IOException {
     if (create.source().orElse(null) instanceof CreateTable.Source.Rows rows && rows.empty()) {
       return create
-          .with(create.columns().isEmpty() ? new Definitions(context).columns(rows.body()) : create.columns())
+          .with(
+              create.columns().isEmpty()
+                  ? new Definitions(context).columns(rows.body())
+                  : create.columns())
           .from(Optional.empty());
     }
     return create;

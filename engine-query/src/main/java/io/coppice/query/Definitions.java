@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import java.util.stream.Collectors;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -38,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The statements that make, rename and drop databases and tables, in the current database. */
 final class Definitions {
@@ -184,7 +184,9 @@ final class Definitions {
           @Override
           public Set<TableName> sources() {
             QualifiedNames names = new QualifiedNames(context, QualifiedNames.Place.VIEW);
-            return QueryTables.of(names.query(source.body(), KnownColumns.scope(context))).all().stream()
+            return QueryTables.of(names.query(source.body(), KnownColumns.scope(context)))
+                .all()
+                .stream()
                 .filter(name -> name.database().isPresent())
                 .collect(Collectors.toSet());
           }

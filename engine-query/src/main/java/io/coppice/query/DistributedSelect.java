@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -8,6 +7,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -182,9 +182,10 @@ final class DistributedSelect {
         select,
         one ->
             ConstantExpressions.withDocumentTexts(
-            context
-                .surroundings()
-                .fixed(Trees.replace(one, part -> Optional.ofNullable(values.get(part)))), context.surroundings()));
+                context
+                    .surroundings()
+                    .fixed(Trees.replace(one, part -> Optional.ofNullable(values.get(part)))),
+                context.surroundings()));
   }
 
   private static Expression uint32(int number) {

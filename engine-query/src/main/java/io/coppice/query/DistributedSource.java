@@ -1,7 +1,6 @@
 package io.coppice.query;
 
 import io.coppice.distributed.cluster.Cluster;
-import io.coppice.language.statement.Query;
 import io.coppice.engine.DistributedTable;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -10,6 +9,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.DescribeTable;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
@@ -120,7 +120,9 @@ final class DistributedSource implements Relation {
     ShardedTable table = ShardFunctions.table(call, access);
     ShardGuards.requireSome(context, table);
     if (table.remote() instanceof Select.Source.Function function) {
-      table = new ShardedTable(table.cluster(), sent(context, table.cluster(), function), table.shardingKey());
+      table =
+          new ShardedTable(
+              table.cluster(), sent(context, table.cluster(), function), table.shardingKey());
     }
     List<ColumnDefinition> columns = new ArrayList<>();
     try (ShardRows rows = ShardRows.connectToAny(access.shardContext(), table, access)) {

@@ -1,8 +1,8 @@
 package io.coppice.query;
 
-import io.coppice.language.type.DataType;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Select;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.exec.OutputColumn;

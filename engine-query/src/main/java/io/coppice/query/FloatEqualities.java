@@ -1,14 +1,14 @@
 package io.coppice.query;
 
-import java.util.ArrayList;
-import io.coppice.language.type.DataType;
 import io.coppice.language.expression.Expression;
-import io.coppice.query.plan.Expressions;
 import io.coppice.language.expression.Expression.FunctionCall;
-import java.util.List;
 import io.coppice.language.expression.Literal;
-import java.util.Map;
+import io.coppice.language.type.DataType;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Keeps the meaning of {@code =} in a WHERE that becomes the condition of a join. A join compares
@@ -28,7 +28,8 @@ final class FloatEqualities {
     if (!call.name().equals("equals")
         || !Expressions.deterministic(call)
         || ArrayExpansions.in(call)
-        || call.arguments().stream().anyMatch(one -> Needed.columns(List.of(one), columns).isEmpty())) {
+        || call.arguments().stream()
+            .anyMatch(one -> Needed.columns(List.of(one), columns).isEmpty())) {
       return condition;
     }
     List<Expression> sides = new ArrayList<>();

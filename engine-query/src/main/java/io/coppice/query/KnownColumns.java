@@ -1,17 +1,17 @@
 package io.coppice.query;
 
-import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.HashSet;
-import java.io.IOException;
-import io.coppice.language.rewrite.NameScope;
-import java.util.Optional;
-import java.util.regex.Pattern;
-import io.coppice.parts.scan.Scan;
-import io.coppice.language.statement.Select;
-import java.util.Set;
 import io.coppice.engine.Storage;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.Select;
+import io.coppice.parts.scan.Scan;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The columns of the tables that a statement names, as far as this server knows them. No row is
@@ -20,7 +20,8 @@ import io.coppice.engine.Storage;
 final class KnownColumns implements NameScope.Tables {
   /** The table functions whose columns follow from their arguments and the catalog. */
   private static final Pattern LOCAL =
-      Pattern.compile("(?i)(numbers|zeros)(_mt)?|generate_?series|values|null|format|merge|dictionary|view");
+      Pattern.compile(
+          "(?i)(numbers|zeros)(_mt)?|generate_?series|values|null|format|merge|dictionary|view");
 
   private final Context context;
 
@@ -42,13 +43,17 @@ final class KnownColumns implements NameScope.Tables {
         stored.get().columns().stream()
             .filter(column -> column.defaultKind() != DefaultKind.EPHEMERAL)
             .forEach(column -> names.add(column.name()));
-        stored.get().table().ifPresent(one -> names.addAll(Scan.virtualColumns(one.definition()).keySet()));
+        stored
+            .get()
+            .table()
+            .ifPresent(one -> names.addAll(Scan.virtualColumns(one.definition()).keySet()));
         return Optional.of(names);
       }
     }
     boolean cheap =
         source instanceof Select.Source.Table table
-            ? table.name().database().isPresent() || !context.inputs().containsKey(table.name().table())
+            ? table.name().database().isPresent()
+                || !context.inputs().containsKey(table.name().table())
             : LOCAL.matcher(((Select.Source.Function) source).call().name()).matches();
     if (!cheap) {
       return Optional.empty();

@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import java.util.stream.Collectors;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The table function {@code merge([database,] 'regular expression')}. Stateless. */

@@ -1,35 +1,28 @@
 package io.coppice.query;
 
-import io.coppice.query.plan.Relation;
-import io.coppice.language.statement.Select;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.ValueSet;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.shard.Trees;
+import io.coppice.query.plan.Relation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -110,7 +103,8 @@ final class MutationResolver {
    * A resolved expression with the operators and brackets that the user wrote, as ClickHouse stores
    * them, and with the members of its sets.
    */
-  private Expression asWritten(Expression written, Expression resolved, Map<String, DataType> columns) {
+  private Expression asWritten(
+      Expression written, Expression resolved, Map<String, DataType> columns) {
     if (written instanceof Expression.Parenthesized brackets && !(resolved instanceof Subquery)) {
       return new Expression.Parenthesized(asWritten(brackets.inner(), resolved, columns));
     }
@@ -135,7 +129,9 @@ final class MutationResolver {
     for (Expression argument : call.arguments()) {
       arguments.add(
           argument instanceof Subquery set
-              ? set((Query.Body) set.body(), Constants.mayHoldDates(context, arguments.get(0), columns))
+              ? set(
+                  (Query.Body) set.body(),
+                  Constants.mayHoldDates(context, arguments.get(0), columns))
               : asWritten(form.arguments().get(arguments.size()), argument, columns));
     }
     return new FunctionCall(call.name(), call.parameters(), arguments, form.operator());

@@ -1,8 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.plan.Expressions;
-import java.util.HashSet;
-import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -27,6 +24,7 @@ import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.parts.expression.VariantTypes;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.Trees;
@@ -35,10 +33,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 

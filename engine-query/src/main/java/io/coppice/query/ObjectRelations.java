@@ -1,8 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.expression.ConstantExpressions;
-import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.EngineObjects;
@@ -19,8 +16,12 @@ import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.LookupRows;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.CountedRows;
 import io.coppice.query.exec.NumbersRows;
 import io.coppice.query.exec.OutputColumn;
@@ -34,7 +35,6 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import io.coppice.query.exec.Batches;
 
 /** What FROM reads for a dictionary, a table of engine Join and a parameterized view. Stateless. */
 final class ObjectRelations {
@@ -122,14 +122,16 @@ final class ObjectRelations {
                 .statement();
     Optional<String> name = alias.or(() -> Optional.of(view.name().table()));
     ViewQuery bound = ViewQuery.read(context, view, query.body());
-    Relation rows = bound.planner().relation(new Select.Source.Subquery(bound.body(), name), analysis);
+    Relation rows =
+        bound.planner().relation(new Select.Source.Subquery(bound.body(), name), analysis);
     if (!ViewQuery.hasOwnRights(view) && bound.context().settings().equals(context.settings())) {
       return Optional.of(rows); // it is one plan with the reader's
     }
     List<ColumnDefinition> columns =
         rows.visible().stream().map(one -> ColumnDefinition.of(one.name(), one.type())).toList();
     return Optional.of(
-        new ViewSource(context, new DeclaredColumns(view.name(), name, columns), view, query.body()));
+        new ViewSource(
+            context, new DeclaredColumns(view.name(), name, columns), view, query.body()));
   }
 
   private static Expression value(
@@ -148,7 +150,8 @@ final class ObjectRelations {
     TypedExpression compiled = context.compiler(Map.of()).compile(value);
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector vector = compiled.evaluate(one, context.allocator())) {
-      return ConstantExpressions.typed(Values.of(vector, compiled.type()), 0, compiled.declaredType());
+      return ConstantExpressions.typed(
+          Values.of(vector, compiled.type()), 0, compiled.declaredType());
     }
   }
 }

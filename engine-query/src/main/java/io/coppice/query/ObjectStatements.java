@@ -51,7 +51,11 @@ final class ObjectStatements {
     if (!WITH_EXPRESSIONS.contains(local.getClass())) {
       return statement;
     }
-    Statement resolved = context.engine().objects().resolved(local, context.database(), ObjectCalls.sqlFunctions(context));
+    Statement resolved =
+        context
+            .engine()
+            .objects()
+            .resolved(local, context.database(), ObjectCalls.sqlFunctions(context));
     return statement instanceof OnCluster on ? new OnCluster(on.cluster(), resolved) : resolved;
   }
 

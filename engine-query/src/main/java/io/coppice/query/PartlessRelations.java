@@ -55,7 +55,9 @@ final class PartlessRelations {
   }
 
   private static Context inside(Context context, TableName table) {
-    return context.under(TableFilters.qualified(context, table.database().orElseThrow())).inside(table);
+    return context
+        .under(TableFilters.qualified(context, table.database().orElseThrow()))
+        .inside(table);
   }
 
   private static Relation inMemory(Context context, Storage table, Optional<String> alias) {
@@ -93,7 +95,8 @@ final class PartlessRelations {
     // The conditions of the reader's filters must not be computed with the definer's grants.
     boolean widened = reader != context.access() && !context.access().readsAll();
     Context inside =
-        inside(widened ? context.under(TableFilters.without(context)) : context, view.name()).as(reader);
+        inside(widened ? context.under(TableFilters.without(context)) : context, view.name())
+            .as(reader);
     Relation target =
         QueryPlanner.of(inside)
             .relation(

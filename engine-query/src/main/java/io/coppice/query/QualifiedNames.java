@@ -1,37 +1,37 @@
 package io.coppice.query;
 
-import io.coppice.parts.function.FunctionDeclaration.Trait;
-import java.util.ArrayList;
-import io.coppice.distributed.cluster.Cluster;
-import io.coppice.query.exec.ColumnNames;
 import io.coppice.base.error.EngineException;
-import io.coppice.engine.EngineObjects;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.EngineObjects;
+import io.coppice.engine.ViewTable;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
-import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.query.plan.Expressions;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.TableRewriter;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.query.exec.ColumnNames;
+import io.coppice.query.plan.Expressions;
+import io.coppice.query.shard.ShardFunctions;
+import io.coppice.query.shard.Trees;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import io.coppice.language.expression.Expression.Identifier;
 import java.util.List;
-import io.coppice.language.expression.Literal;
 import java.util.Map;
-import io.coppice.language.rewrite.NameScope;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import io.coppice.language.access.Privilege;
-import io.coppice.language.statement.Query;
-import io.coppice.language.parse.QueryTables;
-import io.coppice.language.statement.Select;
 import java.util.Set;
-import io.coppice.query.shard.ShardFunctions;
-import io.coppice.language.statement.TableName;
-import io.coppice.language.rewrite.TableRewriter;
-import io.coppice.query.shard.Trees;
-import io.coppice.engine.ViewTable;
+import java.util.regex.Pattern;
 
 /**
  * Rewrites a query so that it needs nothing of its session but the settings: tables, dictionaries
@@ -186,9 +186,7 @@ final class QualifiedNames extends TableRewriter {
     if (place == Place.SERVERS_WITH_DATABASE) {
       return call;
     }
-    return objectName(first, scope)
-        .map(name -> withArgument(call, 0, name.text()))
-        .orElse(call);
+    return objectName(first, scope).map(name -> withArgument(call, 0, name.text())).orElse(call);
   }
 
   /** The dictionary or table that an argument names; empty if that is known only later. */
@@ -249,8 +247,12 @@ final class QualifiedNames extends TableRewriter {
         ? call
         : new ViewStatements(context)
             .find(TableName.of(call.name()))
-            .filter(view -> view instanceof ViewTable one && QueryTables.isParameterized(one.query()))
-            .map(view -> new FunctionCall(context.database() + "." + call.name(), List.of(), call.arguments(), false))
+            .filter(
+                view -> view instanceof ViewTable one && QueryTables.isParameterized(one.query()))
+            .map(
+                view ->
+                    new FunctionCall(
+                        context.database() + "." + call.name(), List.of(), call.arguments(), false))
             .orElse(call);
   }
 
@@ -301,7 +303,8 @@ final class QualifiedNames extends TableRewriter {
         : withArgument(qualified, 1, MergeFunction.exactly(context, qualified));
   }
 
-  private static FunctionCall withArgument(FunctionCall call, int index, String text) {
+  /** A call with a string as one of its arguments. */
+  static FunctionCall withArgument(FunctionCall call, int index, String text) {
     List<Expression> arguments = new ArrayList<>(call.arguments());
     arguments.set(index, new Literal.StringLiteral(text));
     return new FunctionCall(call.name(), call.parameters(), arguments, call.operator());

@@ -23,7 +23,6 @@ import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.StagedSelect;
-import io.coppice.query.shard.Trees;
 import io.coppice.query.system.InformationSchema;
 import io.coppice.query.system.SystemAccess;
 import io.coppice.query.system.SystemTables;
@@ -80,7 +79,8 @@ final class QueryPlanner {
 
   /** A planner of subqueries: it applies their SETTINGS clauses. */
   static QueryPlanner ofSubqueries(Context context) {
-    return new QueryPlanner(context, WithQueries.NONE, Map.of(), OuterNames.NONE, Map.of(), Set.of(), true);
+    return new QueryPlanner(
+        context, WithQueries.NONE, Map.of(), OuterNames.NONE, Map.of(), Set.of(), true);
   }
 
   /** A planner of whole statements, whose settings are in the context. */

@@ -1,12 +1,9 @@
 package io.coppice.query;
 
-import io.coppice.parts.expression.Aliases;
-import io.coppice.expression.setting.SettingEffects;
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.search.TextIndexes;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
+import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
 import io.coppice.language.expression.Expression;
@@ -14,7 +11,10 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Aliases;
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
@@ -29,8 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * What a user may read of one table: which columns, and the condition of the row policies. Every
@@ -175,20 +173,27 @@ final class ReadGuard {
     Context neutral = context.ofPolicy(TableName.of(path.get(0), path.get(1)));
     try {
       Names names =
-          new Names(relation, analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))));
+          new Names(
+              relation, analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))));
       names.collect(condition);
       Expression policy = names.resolve(condition);
       if (!SafeConditions.isComparison(condition)
-          && !Conditions.compile(neutral, policy, relation.types()).type().text().matches("(\\w+\\()*(UInt8|Bool)\\)*")) {
+          && !Conditions.compile(neutral, policy, relation.types())
+              .type()
+              .text()
+              .matches("(\\w+\\()*(UInt8|Bool)\\)*")) {
         policy = Expression.FunctionCall.of("notEquals", policy, Literal.IntegerLiteral.of(0));
       }
-      Optional<TableDefinition> table = relation instanceof Source source ? source.storedTable() : Optional.empty();
+      Optional<TableDefinition> table =
+          relation instanceof Source source ? source.storedTable() : Optional.empty();
       if (table.isPresent()) {
         policy = TextIndexes.bind(table.get(), policy);
       }
       SettingEffects effects =
           new SettingEffects(relation.types(), neutral.surroundings(), context.surroundings());
-      return effects.any() ? effects.pinned(withoutAliases(policy, table, columns, relation)) : policy;
+      return effects.any()
+          ? effects.pinned(withoutAliases(policy, table, columns, relation))
+          : policy;
     } catch (EngineException e) {
       // Its message may quote what the user may not read.
       throw e.code().kind() != ErrorCode.Kind.USAGE
@@ -204,7 +209,10 @@ final class ReadGuard {
 
   /** A reader's query would compute an ALIAS column under the reader's settings. */
   private static Expression withoutAliases(
-      Expression policy, Optional<TableDefinition> table, List<ColumnDefinition> columns, Relation relation) {
+      Expression policy,
+      Optional<TableDefinition> table,
+      List<ColumnDefinition> columns,
+      Relation relation) {
     if (table.isPresent()) {
       return Aliases.expand(table.get(), policy);
     }
@@ -212,7 +220,11 @@ final class ReadGuard {
     columns.stream()
         .filter(column -> column.defaultKind() == DefaultKind.ALIAS)
         .forEach(column -> stored.remove(column.name()));
-    DeclaredColumns declared = new DeclaredColumns(TableName.of("policy"), Optional.empty(), columns.stream().filter(column -> column.defaultKind() == DefaultKind.ALIAS).toList());
+    DeclaredColumns declared =
+        new DeclaredColumns(
+            TableName.of("policy"),
+            Optional.empty(),
+            columns.stream().filter(column -> column.defaultKind() == DefaultKind.ALIAS).toList());
     return new ColumnSupply(declared, stored, Map.of()).over(policy);
   }
 

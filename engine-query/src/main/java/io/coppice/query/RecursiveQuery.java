@@ -104,14 +104,16 @@ final class RecursiveQuery {
   /** A planner for which the query's name means these batches. */
   private QueryPlanner over(List<VectorSchemaRoot> batches) {
     List<Select.With> shared = union.operands().get(0) instanceof Select s ? s.with() : List.of();
-    return planner.with(shared).withRows(
-        element.name(),
-        () -> {
-          readsItself = true;
-          return batches.isEmpty()
-              ? FixedRows.empty(columns, context.allocator())
-              : new NamedRows(new BorrowedRows(batches), columns);
-        });
+    return planner
+        .with(shared)
+        .withRows(
+            element.name(),
+            () -> {
+              readsItself = true;
+              return batches.isEmpty()
+                  ? FixedRows.empty(columns, context.allocator())
+                  : new NamedRows(new BorrowedRows(batches), columns);
+            });
   }
 
   private Rows step(long depth, List<VectorSchemaRoot> before) throws IOException {

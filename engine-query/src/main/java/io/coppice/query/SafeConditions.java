@@ -1,18 +1,18 @@
 package io.coppice.query;
 
-import io.coppice.language.type.DataType;
 import io.coppice.language.expression.Expression;
-import io.coppice.query.plan.Expressions;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import java.util.List;
 import io.coppice.language.expression.Literal;
-import java.util.Map;
-import java.util.regex.Pattern;
+import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import java.util.Set;
-import java.util.stream.Stream;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.query.plan.Expressions;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Tells which conditions may be computed for rows that their author must not see. Any other could
@@ -69,7 +69,8 @@ final class SafeConditions {
     return typeOf(test.arguments().get(0)).contains("String")
         && test.arguments().stream()
             .flatMap(set -> ValueSet.of(set).stream())
-            .anyMatch(set -> !set.types().stream().allMatch(type -> type.bare() == PlainType.STRING));
+            .anyMatch(
+                set -> !set.types().stream().allMatch(type -> type.bare() == PlainType.STRING));
   }
 
   private static boolean isConstant(Expression expression) {

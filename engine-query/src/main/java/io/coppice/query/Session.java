@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.language.setting.SettingKey;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -17,6 +16,7 @@ import io.coppice.engine.access.UserLimits;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
 import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CheckTable;
@@ -363,7 +363,9 @@ public final class Session {
         .removeIf(
             name ->
                 !sent.contains(name)
-                    && SettingsRegistry.queryKey(name).filter(SettingKey::isPartOfMeaning).isPresent());
+                    && SettingsRegistry.queryKey(name)
+                        .filter(SettingKey::isPartOfMeaning)
+                        .isPresent());
     settings = kept;
   }
 
@@ -431,10 +433,7 @@ public final class Session {
       access = permissions();
       requireAllowed(statement);
       changed |= !READING.contains(statement.getClass()) && !(statement instanceof CheckTable);
-      return charged(
-          statement,
-          data,
-          access);
+      return charged(statement, data, access);
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       if (statement instanceof Insert
           && read.rows() == 0
@@ -609,7 +608,8 @@ public final class Session {
               login,
               access);
       Statement prepared =
- new AccessStatements(context).prepared(StatementResolver.resolve(context, given, !forwarded));
+          new AccessStatements(context)
+              .prepared(StatementResolver.resolve(context, given, !forwarded));
       Statement statement = login.isEmpty() ? prepared : StatementRules.check(context, prepared);
       if (changesSession(statement)) {
         changeSession(statement, context);

@@ -1,10 +1,10 @@
 package io.coppice.query;
 
-import io.coppice.language.expression.Literal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Literal.IntegerLiteral;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.QueryKeys;

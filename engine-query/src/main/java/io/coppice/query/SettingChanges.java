@@ -1,19 +1,15 @@
 package io.coppice.query;
 
-import io.coppice.engine.access.AccessState;
-import java.util.ArrayList;
-import io.coppice.engine.access.Entity;
-import io.coppice.language.access.EntityKind;
-import io.coppice.language.access.EntityName;
-import java.util.HashSet;
-import io.coppice.language.access.Ref;
-import java.util.Set;
-import java.util.UUID;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.access.AccessState;
+import io.coppice.engine.access.Entity;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.EntityName;
 import io.coppice.language.access.ProfileElement;
+import io.coppice.language.access.Ref;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
@@ -22,10 +18,14 @@ import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.settings.Settings;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 
 /** Which settings a statement may change, given those that hold already. Stateless. */
 final class SettingChanges {
@@ -115,7 +115,8 @@ final class SettingChanges {
 
   private static void collect(
       AccessState state, Entity profile, Set<UUID> seen, List<ProfileElement.Setting> to) {
-    for (ProfileElement element : seen.add(profile.id()) ? profile.settings() : List.<ProfileElement>of()) {
+    for (ProfileElement element :
+        seen.add(profile.id()) ? profile.settings() : List.<ProfileElement>of()) {
       if (element instanceof ProfileElement.Setting setting) {
         to.add(setting);
       } else if (((ProfileElement.Parent) element).profile() instanceof Ref.Id parent) {

@@ -1,12 +1,12 @@
 package io.coppice.query;
 
-import io.coppice.engine.catalog.Catalog;
-import io.coppice.language.rewrite.NameScope;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Storage;
+import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Query;
@@ -164,7 +164,9 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
     Map<String, InputTable> inputs = new HashMap<>();
     tables.forEach((name, batches) -> inputs.put(name, InputTable.of(name, batches)));
     Context shard =
-        context.under(TableFilters.qualified(context, database(self))).ofLocalShard(database(self), inputs);
+        context
+            .under(TableFilters.qualified(context, database(self)))
+            .ofLocalShard(database(self), inputs);
     return statement instanceof Query query
         ? QueryPlanner.of(shard).plan(query.body())
         : new Descriptions(shard).describe((DescribeTable) statement);

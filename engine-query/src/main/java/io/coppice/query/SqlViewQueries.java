@@ -206,7 +206,12 @@ public final class SqlViewQueries implements ViewQueries {
               reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());
           ViewQuery view = ViewQuery.of(context, reading.query());
           try (Rows result = view.planner().plan(view.body())) {
-            pass(view.context(), named(result, reading.names(), target), target, reading.keyCount(), outside);
+            pass(
+                view.context(),
+                named(result, reading.names(), target),
+                target,
+                reading.keyCount(),
+                outside);
           }
           return Optional.empty();
         });

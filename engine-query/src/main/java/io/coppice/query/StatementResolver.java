@@ -1,22 +1,23 @@
 package io.coppice.query;
 
+import io.coppice.language.expression.Expression;
+import io.coppice.language.parse.QueryTables;
+import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Kill;
-import java.util.List;
 import io.coppice.language.statement.OnCluster;
-import java.util.Optional;
 import io.coppice.language.statement.Query;
-import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
-import java.util.stream.Stream;
-import io.coppice.query.system.SystemTables;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.query.system.SystemTables;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Gives a statement its meaning once, where it enters. Whatever of it will be stored, or sent to
@@ -46,14 +47,22 @@ final class StatementResolver {
     Statement statement = SecretColumns.named(ObjectStatements.resolved(given, context));
     if (statement instanceof OnCluster on) {
       QualifiedNames.Place place =
-          context.engine().distribution().clusters().find(on.cluster()).map(QualifiedNames.Place::of).orElse(QualifiedNames.Place.OTHER_SERVERS);
+          context
+              .engine()
+              .distribution()
+              .clusters()
+              .find(on.cluster())
+              .map(QualifiedNames.Place::of)
+              .orElse(QualifiedNames.Place.OTHER_SERVERS);
       return new OnCluster(
           on.cluster(),
           new StatementResolver(context, Optional.of(place), entersHere).resolve(on.statement()));
     }
     boolean logged = new DatabaseStatements(context).logs(statement);
     return new StatementResolver(
-            context, Optional.of(QualifiedNames.Place.OTHER_SERVERS).filter(any -> logged), entersHere)
+            context,
+            Optional.of(QualifiedNames.Place.OTHER_SERVERS).filter(any -> logged),
+            entersHere)
         .resolve(statement);
   }
 
@@ -69,14 +78,23 @@ final class StatementResolver {
     }
     if (statement instanceof DeleteRows delete) {
       return new DeleteRows(
-          delete.table(), delete.partition(), sent(delete.table(), delete.where()), delete.settings());
+          delete.table(),
+          delete.partition(),
+          sent(delete.table(), delete.where()),
+          delete.settings());
     }
     if (statement instanceof UpdateRows update) {
       return new UpdateRows(
-          update.table(), (Alter.Update) resolve(update.table(), update.update()), update.settings());
+          update.table(),
+          (Alter.Update) resolve(update.table(), update.update()),
+          update.settings());
+    }
+    if (statement instanceof AccessStatement.Define define && entersHere) {
+      return PolicyNames.resolved(context, define);
     }
     if (statement instanceof Kill kill && hosts.isPresent()) {
-      TableName table = TableName.of(SystemTables.DATABASE, kill.queries() ? "processes" : "mutations");
+      TableName table =
+          TableName.of(SystemTables.DATABASE, kill.queries() ? "processes" : "mutations");
       return new Kill(kill.queries(), sent(table, kill.where()), kill.mode(), kill.format());
     }
     return statement;
@@ -152,11 +170,15 @@ final class StatementResolver {
       QualifiedNames names =
           new QualifiedNames(
               author,
-              runsHere(name, view, query) ? QualifiedNames.Place.VIEW : QualifiedNames.Place.VIEW_ELSEWHERE);
+              runsHere(name, view, query)
+                  ? QualifiedNames.Place.VIEW
+                  : QualifiedNames.Place.VIEW_ELSEWHERE);
       qualified = names.query(query, KnownColumns.scope(author));
       names.refuseTableOfSession("a view");
     }
-    return withSettings ? ViewQuery.stored(author, Optional.ofNullable(view), qualified) : qualified;
+    return withSettings
+        ? ViewQuery.stored(author, Optional.ofNullable(view), qualified)
+        : qualified;
   }
 
   /** A view runs in its own database, or for an insert in that of its source. */

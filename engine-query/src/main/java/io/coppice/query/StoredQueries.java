@@ -107,7 +107,8 @@ final class StoredQueries {
     }
     ViewQuery checked = ViewQuery.of(context.checkingView(), query);
     if (view.materialized()) {
-      requireUnfiltered(checked.context(), checked.body(), "a materialized view would copy its rows");
+      requireUnfiltered(
+          checked.context(), checked.body(), "a materialized view would copy its rows");
     } else {
       plan(checked.context(), checked.body());
     }

@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -17,6 +16,7 @@ import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.TypeKind;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.function.FunctionDeclaration.Trait;

@@ -1,22 +1,22 @@
 package io.coppice.query;
 
-import io.coppice.engine.catalog.Catalog;
-import io.coppice.engine.EngineObjects;
-import io.coppice.language.text.Identifiers;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.EngineObjects;
+import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
 import io.coppice.query.plan.Expressions;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -88,10 +88,12 @@ final class TableFilters {
     Expression condition = Parser.expression(entry.getValue());
     Context plain = context.under(without(context));
     Select.Source table =
-        new Select.Source.Table(EngineObjects.name(entry.getKey(), context.database()), Optional.empty());
+        new Select.Source.Table(
+            EngineObjects.name(entry.getKey(), context.database()), Optional.empty());
     QualifiedNames names = new QualifiedNames(plain, QualifiedNames.Place.VIEW_ELSEWHERE);
     Expression qualified =
-        names.expression(condition, KnownColumns.scope(plain).over(List.of(table), List.of(condition)));
+        names.expression(
+            condition, KnownColumns.scope(plain).over(List.of(table), List.of(condition)));
     names.refuseTableOfSession("the filters in a view or on a shard");
     return qualified;
   }
@@ -104,7 +106,8 @@ final class TableFilters {
             .anyMatch(
                 entry ->
                     !entry.getKey().contains(".")
-                        || !qualified(context, entry).equals(Parser.expression(entry.getValue())))) {
+                        || !qualified(context, entry)
+                            .equals(Parser.expression(entry.getValue())))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "other servers run this statement, so name the database of each table in %s",

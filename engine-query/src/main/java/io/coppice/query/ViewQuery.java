@@ -1,26 +1,26 @@
 package io.coppice.query;
 
-import io.coppice.language.statement.CreateTable;
 import io.coppice.engine.Engine;
-import io.coppice.parts.text.FormatSetting;
-import io.coppice.language.setting.LimitKeys;
-import java.util.LinkedHashMap;
+import io.coppice.engine.ViewTable;
+import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingKey.Trait;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.query.settings.Settings;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.engine.access.Permissions;
-import io.coppice.language.statement.Query;
-import io.coppice.language.setting.QueryKeys;
-import io.coppice.language.statement.Select;
 import java.util.Set;
-import io.coppice.language.setting.SettingKey;
-import io.coppice.query.settings.Settings;
-import io.coppice.parts.table.SettingsRegistry;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import io.coppice.engine.access.UserAccess;
-import io.coppice.engine.ViewTable;
-import io.coppice.language.setting.SettingKey.Trait;
 
 /**
  * The query of a view with the context in which it has its meaning.
@@ -36,7 +36,9 @@ record ViewQuery(Context context, Query.Body body) {
   /** A set operator is stored with its mode instead. */
   private static final Set<SettingKey<?>> SET_MODES =
       Set.of(
-          QueryKeys.UNION_DEFAULT_MODE, QueryKeys.INTERSECT_DEFAULT_MODE, QueryKeys.EXCEPT_DEFAULT_MODE);
+          QueryKeys.UNION_DEFAULT_MODE,
+          QueryKeys.INTERSECT_DEFAULT_MODE,
+          QueryKeys.EXCEPT_DEFAULT_MODE);
 
   /** The settings of a statement, and those behind its query that are part of its meaning. */
   static Map<String, Literal> withTrailingSettings(Context context, Query.Body query) {
@@ -50,7 +52,8 @@ record ViewQuery(Context context, Query.Body body) {
    *
    * @param view empty if only other servers have it
    */
-  static Query.Body stored(Context author, Optional<CreateTable.Source.View> view, Query.Body query) {
+  static Query.Body stored(
+      Context author, Optional<CreateTable.Source.View> view, Query.Body query) {
     Map<String, Literal> unstated =
         view.filter(one -> !one.materialized()).isPresent()
             ? unstated(author.engine(), definer(author, view.get()))
@@ -161,7 +164,9 @@ record ViewQuery(Context context, Query.Body body) {
             definer
                 .map(user -> SettingChanges.ofProfile(engine, user))
                 .orElseGet(() -> SettingChanges.ofDefaultProfile(engine)));
-    profile.keySet().removeIf(name -> definer.isPresent() ? !changesResult(name) : !isFixedByAuthor(name));
+    profile
+        .keySet()
+        .removeIf(name -> definer.isPresent() ? !changesResult(name) : !isFixedByAuthor(name));
     LimitKeys.READ_OVERFLOW_MODE.names().forEach(profile::remove);
     return profile;
   }

@@ -1,15 +1,14 @@
 package io.coppice.query;
 
-import io.coppice.engine.access.UserAccess;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.AccessControl;
-import io.coppice.engine.access.Entity;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
 import io.coppice.language.access.Privilege;

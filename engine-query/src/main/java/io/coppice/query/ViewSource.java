@@ -1,19 +1,17 @@
 package io.coppice.query;
 
-import io.coppice.query.exec.FilterRows;
-import io.coppice.expression.setting.SettingEffects;
-import io.coppice.engine.ViewTable;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.ViewTable;
+import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Query;
-import io.coppice.language.statement.Select;
 import io.coppice.parts.search.TextIndexes;
+import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
-import io.coppice.query.plan.Relation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,7 +81,8 @@ final class ViewSource extends DeclaredSource {
       throw e;
     }
     Rows declared =
-        new ColumnSupply(columns, rows.types(), Map.of()).rows(inside, rows, needed, Optional.empty());
+        new ColumnSupply(columns, rows.types(), Map.of())
+            .rows(inside, rows, needed, Optional.empty());
     try {
       return late.isEmpty()
           ? declared
@@ -112,7 +111,8 @@ final class ViewSource extends DeclaredSource {
       PlanNode whole, Context inside, Optional<Expression> filter, List<Expression> late) {
     PlanNode plan = whole;
     ColumnSupply supply = new ColumnSupply(columns, whole.types(), Map.of());
-    SettingEffects effects = new SettingEffects(types(), context.surroundings(), inside.surroundings());
+    SettingEffects effects =
+        new SettingEffects(types(), context.surroundings(), inside.surroundings());
     for (Expression condition : Conjuncts.of(context, filter)) {
       Optional<Expression> same = effects.portable(condition);
       FilterDescent descent = new FilterDescent(hidesRows);

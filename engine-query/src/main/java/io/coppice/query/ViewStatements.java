@@ -131,7 +131,8 @@ final class ViewStatements {
 
     Population(TableName view, Query.Body query) {
       // Later inserts will not have the filters and the limits that end a read either.
-      Context whole = context.under(ViewQuery.withoutChoiceOfRows(context.settings())).readingWhole();
+      Context whole =
+          context.under(ViewQuery.withoutChoiceOfRows(context.settings())).readingWhole();
       this.query = ViewQuery.of(whole.inside(view), query);
     }
 
@@ -149,7 +150,8 @@ final class ViewStatements {
     public InsertResult insert(InsertRoute inner) throws IOException {
       try (StorageInsert into =
           inner.table().insert(Inserts.settings(context, inner)).withoutDeduplication()) {
-        SqlViewQueries.pass(query.context(), rows.orElseThrow(), inner.definition().columns(), into::add);
+        SqlViewQueries.pass(
+            query.context(), rows.orElseThrow(), inner.definition().columns(), into::add);
         return into.finish();
       }
     }

@@ -1,14 +1,14 @@
 package io.coppice.query;
 
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
+import io.coppice.query.shard.Trees;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.language.statement.Query;
-import io.coppice.language.statement.Select;
-import io.coppice.language.statement.TableName;
-import io.coppice.query.shard.Trees;
 
 /**
  * The queries that the WITH clauses around a place name. Such a query sees the names of the place

@@ -3,18 +3,18 @@ package io.coppice.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.coppice.distributed.cluster.DdlConfig;
-import io.coppice.fixtures.peer.FreePorts;
-import io.coppice.engine.ReplicationConfig;
-import io.coppice.coordination.sim.SimKeeper;
-import io.coppice.base.time.TimeSource;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.ReplicationConfig;
 import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.FreePorts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -256,7 +256,8 @@ class AccessPropertyTest {
         Engine plain = open(1, policy, List.of(), List.of())) {
       for (int i = 0; i < 150; i++) {
         String sql =
-            "USE d; SET %s, %s; %s".formatted(pick(random, SETTINGS), pick(random, SETTINGS), query(random));
+            "USE d; SET %s, %s; %s"
+                .formatted(pick(random, SETTINGS), pick(random, SETTINGS), query(random));
         String answer = answer(one, Session.of(one, "u", ""), sql);
         String context =
             "seed %d, hidden %s, policy %s: %s"
@@ -385,13 +386,19 @@ class AccessPropertyTest {
       admin.update("INSERT INTO d." + table + " " + rows.replace("W", "" + world));
     }
     String secret =
-        "SELECT number * 2 + 1, 2, %s FROM numbers(%d)".formatted(String.join(", ", hidden), 4 * world).replace("W", "" + world);
+        "SELECT number * 2 + 1, 2, %s FROM numbers(%d)"
+            .formatted(String.join(", ", hidden), 4 * world)
+            .replace("W", "" + world);
     admin.update("INSERT INTO default.t " + secret);
     admin.update(
         "INSERT INTO vault.t SELECT number * 2 AS k, number %% 2, %s FROM numbers(10) UNION ALL %s"
             .formatted(String.join(", ", usual), secret));
     for (String view : DEFINED_VIEWS) {
-      admin.execute("CREATE VIEW d." + view.replaceFirst(" AS ", " DEFINER = owner SQL SECURITY DEFINER AS ")).close();
+      admin
+          .execute(
+              "CREATE VIEW d."
+                  + view.replaceFirst(" AS ", " DEFINER = owner SQL SECURITY DEFINER AS "))
+          .close();
     }
     admin.update("INSERT INTO d.j SELECT k, g, v FROM d.t");
     for (String rule : rules) {

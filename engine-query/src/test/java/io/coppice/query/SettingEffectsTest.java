@@ -2,27 +2,27 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
-import io.coppice.parts.expression.ConstantExpressions;
-import io.coppice.language.type.DataType;
-import io.coppice.language.expression.Expression;
-import io.coppice.parts.function.FunctionDeclaration;
-import io.coppice.parts.expression.Functions;
-import java.util.HashMap;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import io.coppice.language.parse.Parser;
 import io.coppice.base.seed.Seeds;
-import io.coppice.language.statement.SetSettings;
 import io.coppice.expression.setting.SettingEffects;
-import io.coppice.parts.expression.Surroundings;
-import io.coppice.language.statement.TableName;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import io.coppice.fixtures.SampleColumns.Call;
 import io.coppice.fixtures.Sweep;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.SetSettings;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ConstantExpressions;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.function.FunctionDeclaration;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /**
  * Walks all scalar functions. A call that {@link SettingEffects} has rewritten gives under other
@@ -45,7 +45,11 @@ class SettingEffectsTest {
     int wrapped = 0;
     try (DeclaredCalls samples = new DeclaredCalls()) {
       Map<String, DataType> types = new HashMap<>();
-      samples.engine.storage(TableName.of("default", "samples")).columns().forEach(one -> types.put(one.name(), one.type()));
+      samples
+          .engine
+          .storage(TableName.of("default", "samples"))
+          .columns()
+          .forEach(one -> types.put(one.name(), one.type()));
       for (Call call : calls()) {
         for (int turn = 0; turn < Sweep.size(1, 3); turn++) {
           if (random.nextInt(Sweep.size(6, 1)) > 0) {
@@ -56,7 +60,12 @@ class SettingEffectsTest {
           String written = SESSIONS.get(forth ? 0 : other);
           String evaluated = SESSIONS.get(forth ? other : 0);
           // A time is compared as a moment, because it may have got a zone.
-          String shown = samples.answer("SELECT toTypeName(" + call.sql() + ") FROM samples LIMIT 1").matches("(?s)(Nullable.)?DateTime.*") ? "toTimeZone(%s, 'UTC')" : "%s";
+          String shown =
+              samples
+                      .answer("SELECT toTypeName(" + call.sql() + ") FROM samples LIMIT 1")
+                      .matches("(?s)(Nullable.)?DateTime.*")
+                  ? "toTimeZone(%s, 'UTC')"
+                  : "%s";
           String expected = answer(samples, shown.formatted(call.sql()), written);
           if (expected.startsWith("error")) {
             continue; // the function has no value for these samples under these settings
@@ -67,12 +76,15 @@ class SettingEffectsTest {
           compared++;
           wrapped += ConstantExpressions.needsCoppice(pinned) ? 1 : 0;
           if (!answer(samples, shown.formatted(pinned.text()), evaluated).equals(expected)) {
-            wrong.add("%s under %s as %s under %s".formatted(call.sql(), written, pinned.text(), evaluated));
+            wrong.add(
+                "%s under %s as %s under %s"
+                    .formatted(call.sql(), written, pinned.text(), evaluated));
           }
         }
       }
     }
-    System.out.printf("SettingEffectsTest: seed %d, %d calls, %d wrapped%n", Seeds.seed(), compared, wrapped);
+    System.out.printf(
+        "SettingEffectsTest: seed %d, %d calls, %d wrapped%n", Seeds.seed(), compared, wrapped);
     assertThat(wrong).isEmpty();
     assertThat(compared).isGreaterThan(100);
     assertThat(wrapped).as("most calls stay plain SQL").isLessThan(compared / 3);
@@ -86,7 +98,8 @@ class SettingEffectsTest {
   }
 
   private static Surroundings surroundings(String settings) {
-    return Surroundings.system().under(((SetSettings) Parser.statement("SET " + settings)).settings());
+    return Surroundings.system()
+        .under(((SetSettings) Parser.statement("SET " + settings)).settings());
   }
 
   private static String answer(DeclaredCalls samples, String value, String settings) {

@@ -4,15 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.List;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.parts.table.SettingsRegistry;
-import org.junit.jupiter.api.Test;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
-/** A reader's settings and conditions reach neither a row policy nor what a definer's view hides. */
+/**
+ * A reader's settings and conditions reach neither a row policy nor what a definer's view hides.
+ */
 class ViewIsolationTest {
   private static final String DEFINED = " DEFINER = admin SQL SECURITY DEFINER AS ";
 
@@ -36,27 +38,44 @@ class ViewIsolationTest {
   void aReadersFiltersDoNotEnterAViewWithOtherRights() {
     String rest = "SELECT * FROM d.pay WHERE id NOT IN (SELECT id FROM d.keys)";
     db.admin(
-        "CREATE VIEW pub.rest" + DEFINED + rest
-            + "; CREATE VIEW pub.none SQL SECURITY NONE AS " + rest
-            + "; CREATE VIEW pub.some" + DEFINED + rest + " AND id >= {least:UInt8}"
+        "CREATE VIEW pub.rest"
+            + DEFINED
+            + rest
+            + "; CREATE VIEW pub.none SQL SECURITY NONE AS "
+            + rest
+            + "; CREATE VIEW pub.some"
+            + DEFINED
+            + rest
+            + " AND id >= {least:UInt8}"
             + "; CREATE VIEW pub.over AS SELECT * FROM pub.rest"
             + "; CREATE TABLE pub.merged AS d.pay ENGINE = Merge(pub, '^rest$')");
     for (String view : List.of("rest", "none", "some(least = 0)", "over", "merged")) {
       for (String filter :
-          List.of("'d.keys': '0'", "'d.pay': 'toUInt8(assumeNotNull((SELECT max(s) FROM d.keys)))'")) {
-        assertThat(db.ann("SELECT * FROM pub." + view + " SETTINGS additional_table_filters = {" + filter + "}"))
+          List.of(
+              "'d.keys': '0'", "'d.pay': 'toUInt8(assumeNotNull((SELECT max(s) FROM d.keys)))'")) {
+        assertThat(
+                db.ann(
+                    "SELECT * FROM pub."
+                        + view
+                        + " SETTINGS additional_table_filters = {"
+                        + filter
+                        + "}"))
             .as(view)
             .isEqualTo("1\t100");
       }
     }
-    assertThat(db.ann("SELECT count() FROM pub.rest SETTINGS additional_table_filters = {'pub.rest': 'id > 1'}"))
+    assertThat(
+            db.ann(
+                "SELECT count() FROM pub.rest SETTINGS additional_table_filters = {'pub.rest': 'id > 1'}"))
         .isEqualTo("0");
   }
 
   @Test
   void aReadThatEndsAtALimitDoesNotShortenTheViewsSet() {
     db.admin(
-        "CREATE VIEW pub.rest" + DEFINED + "SELECT 2 AS id WHERE id NOT IN (SELECT id FROM d.keys)");
+        "CREATE VIEW pub.rest"
+            + DEFINED
+            + "SELECT 2 AS id WHERE id NOT IN (SELECT id FROM d.keys)");
     db.annFails(
         ErrorCode.TOO_MANY_ROWS,
         "SELECT * FROM pub.rest SETTINGS max_rows_to_read = 1, read_overflow_mode = 'break'");
@@ -73,7 +92,8 @@ class ViewIsolationTest {
             + " CREATE TABLE pub.far AS pub.news ENGINE = Distributed(c, pub, news);"
             + " CREATE ROW POLICY p ON pub.news USING at < '2025-03-01 12:00:00' AND hour < 12 AND NOT hasAnyTokens(msg, 'secret')"
             + " AND toTypeName(CAST(n, 'UInt8')) = 'UInt8' AND dynamicType(CAST(line, 'JSON').a) = 'Date' TO ann;"
-            + " CREATE VIEW pub.joined" + DEFINED
+            + " CREATE VIEW pub.joined"
+            + DEFINED
             + "SELECT k + 10 AS k, toHour(at) AS h, s IS NULL AS lone FROM pub.news LEFT JOIN d.keys ON news.k = keys.id"
             + " WHERE k < 13 AND dynamicType(CAST(line, 'JSON').a) = 'Date' ORDER BY 1 DESC");
     String sql =
@@ -84,7 +104,9 @@ class ViewIsolationTest {
     for (SettingKey<?> key : SettingsRegistry.queryKeys(any -> !any.name().startsWith("output_"))) {
       for (String value : otherValues(key)) {
         try {
-          assertThat(db.ann(sql + " SETTINGS " + key.name() + " = " + value)).as(key.name()).isEqualTo(expected);
+          assertThat(db.ann(sql + " SETTINGS " + key.name() + " = " + value))
+              .as(key.name())
+              .isEqualTo(expected);
           answered++;
         } catch (EngineException e) {
           assertThat(key.isPartOfMeaning()).as("%s: %s", key, e.getMessage()).isFalse();
@@ -105,6 +127,25 @@ class ViewIsolationTest {
   }
 
   @Test
+  void aPolicyReadsTheTablesThatItsAuthorMeant() {
+    db.admin(
+        "GRANT SELECT ON d.pay TO ann; CREATE TABLE own.allowed ENGINE = Memory AS SELECT 1 AS id;"
+            + " CREATE DICTIONARY own.known (id UInt64) PRIMARY KEY id SOURCE(CLICKHOUSE(TABLE 'allowed')) LAYOUT(FLAT()) LIFETIME(0)");
+    for (String condition :
+        List.of(
+            "id IN allowed",
+            "id IN (SELECT id FROM allowed)",
+            "dictHas('known', id)",
+            "id NOT IN (SELECT id FROM keys)")) {
+      db.admin("USE own; CREATE ROW POLICY OR REPLACE p ON d.pay USING " + condition + " TO ann");
+      assertThat(db.ann("SELECT id FROM d.pay")).as(condition).isEqualTo("1");
+    }
+    db.adminFails(
+        ErrorCode.BAD_ARGUMENTS,
+        "CREATE TABLE d.allowed AS own.allowed; USE own; CREATE ROW POLICY q ON d.pay USING id IN allowed TO ann");
+  }
+
+  @Test
   void anErrorShowsNoRowThatAViewWithOtherRightsHides() {
     List<String> queries =
         List.of(
@@ -115,10 +156,21 @@ class ViewIsolationTest {
             "SELECT id, toString(toUInt32(pay.salary)) AS salary FROM d.pay JOIN (SELECT 1 AS id) AS mine USING id");
     for (String query : queries) {
       db.admin(
-          "CREATE OR REPLACE VIEW pub.own" + DEFINED + query
-              + "; CREATE OR REPLACE VIEW pub.some" + DEFINED + "SELECT * FROM (" + query + ") WHERE id >= {least:UInt8}");
-      for (String view : List.of("pub.own", "pub.some(least = 0)", "merge(pub, '^own$')", "cluster(c, pub.own)")) {
-        for (String condition : List.of("toUInt32(salary) > 5", "salary = '100'", "salary IN (SELECT number FROM numbers(5000))")) {
+          "CREATE OR REPLACE VIEW pub.own"
+              + DEFINED
+              + query
+              + "; CREATE OR REPLACE VIEW pub.some"
+              + DEFINED
+              + "SELECT * FROM ("
+              + query
+              + ") WHERE id >= {least:UInt8}");
+      for (String view :
+          List.of("pub.own", "pub.some(least = 0)", "merge(pub, '^own$')", "cluster(c, pub.own)")) {
+        for (String condition :
+            List.of(
+                "toUInt32(salary) > 5",
+                "salary = '100'",
+                "salary IN (SELECT number FROM numbers(5000))")) {
           assertThat(db.ann("SELECT id, salary FROM " + view + " WHERE " + condition))
               .as("%s of %s", view, query)
               .isEqualTo("1\t100");
@@ -132,11 +184,17 @@ class ViewIsolationTest {
     db.admin(
         "CREATE TABLE d.hits (at DateTime) ENGINE = MergeTree ORDER BY at SETTINGS index_granularity = 10;"
             + " INSERT INTO d.hits SELECT number * 3600 FROM numbers(1000);"
-            + " CREATE VIEW pub.hits" + DEFINED + "SELECT at FROM d.hits");
-    for (String condition : List.of("at >= '1970-01-05 00:00:00' AND at < '1970-01-06 00:00:00'", "toDate(at) = '1970-01-05'")) {
+            + " CREATE VIEW pub.hits"
+            + DEFINED
+            + "SELECT at FROM d.hits");
+    for (String condition :
+        List.of(
+            "at >= '1970-01-05 00:00:00' AND at < '1970-01-06 00:00:00'",
+            "toDate(at) = '1970-01-05'")) {
       assertThat(
               db.ann(
-                  "SELECT count(), toString(min(at)) FROM pub.hits WHERE " + condition
+                  "SELECT count(), toString(min(at)) FROM pub.hits WHERE "
+                      + condition
                       + " SETTINGS session_timezone = 'Asia/Tokyo', max_rows_to_read = 100"))
           .isEqualTo("24\t1970-01-05 00:00:00");
     }
@@ -145,9 +203,13 @@ class ViewIsolationTest {
   @Test
   void aViewThatNamesNoSettingsHasThoseOfItsDefinersProfile() {
     db.admin(
-        "CREATE VIEW pub.lone" + DEFINED + "SELECT count() AS n FROM d.pay LEFT JOIN d.keys USING id WHERE s IS NULL;"
+        "CREATE VIEW pub.lone"
+            + DEFINED
+            + "SELECT count() AS n FROM d.pay LEFT JOIN d.keys USING id WHERE s IS NULL;"
             + " ALTER USER admin SETTINGS join_use_nulls = 1;"
-            + " CREATE VIEW pub.later" + DEFINED + "SELECT count() AS n FROM d.pay LEFT JOIN d.keys USING id WHERE s IS NULL");
+            + " CREATE VIEW pub.later"
+            + DEFINED
+            + "SELECT count() AS n FROM d.pay LEFT JOIN d.keys USING id WHERE s IS NULL");
     assertThat(db.ann("SELECT n FROM pub.lone")).isEqualTo("1");
     assertThat(db.ann("SELECT n FROM pub.later")).as("its author had the default").isEqualTo("0");
   }

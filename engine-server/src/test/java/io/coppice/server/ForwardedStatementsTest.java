@@ -5,25 +5,25 @@ import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.coppice.protocol.ClientInfo;
-import io.coppice.protocol.Endpoint;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.io.IOException;
-import java.util.List;
+import io.coppice.protocol.ClientInfo;
+import io.coppice.protocol.Endpoint;
 import io.coppice.protocol.NativeClient;
-import java.util.Optional;
-import java.nio.file.Path;
 import io.coppice.protocol.QueryPacket;
-import io.coppice.query.Session;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import io.coppice.protocol.Timeouts;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts and shards read what the initiator has checked, in the name of the user who asked. */
 class ForwardedStatementsTest {
@@ -43,7 +43,8 @@ class ForwardedStatementsTest {
         "GRANT CLUSTER, REMOTE, CREATE TEMPORARY TABLE ON *.* TO ann, bob");
     for (String database : List.of("shop", "default", "vault")) {
       cluster.admin(
-          "CREATE TABLE %s.t (id UInt64, s String) ENGINE = MergeTree ORDER BY id".formatted(database),
+          "CREATE TABLE %s.t (id UInt64, s String) ENGINE = MergeTree ORDER BY id"
+              .formatted(database),
           "INSERT INTO %s.t VALUES (1, '%s')".formatted(database, database),
           "CREATE TABLE %s.gone ENGINE = MergeTree ORDER BY id AS SELECT toUInt64(%d) AS id"
               .formatted(database, database.equals("shop") ? 1 : 2));
@@ -66,7 +67,10 @@ class ForwardedStatementsTest {
             "DELETE FROM ev ON CLUSTER c WHERE id IN (SELECT id FROM merge('^gone$'))",
             "DELETE FROM ev ON CLUSTER c WHERE id = if(currentUser() = 'ann' AND currentDatabase() = 'shop', 1, 2)",
             "DELETE FROM ev ON CLUSTER c WHERE id = 1 AND (SELECT max(s) FROM t) = 'shop'")) {
-      run(ann, "CREATE OR REPLACE TABLE ev ENGINE = MergeTree ORDER BY id AS SELECT number + 1 AS id FROM numbers(3)", mutation);
+      run(
+          ann,
+          "CREATE OR REPLACE TABLE ev ENGINE = MergeTree ORDER BY id AS SELECT number + 1 AS id FROM numbers(3)",
+          mutation);
       assertThat(values(ann, "SELECT id FROM ev")).as(mutation).containsExactly("2", "3");
     }
     run(ann, "CREATE TEMPORARY TABLE gone (id UInt64)");
@@ -80,7 +84,8 @@ class ForwardedStatementsTest {
         admin,
         "CREATE TABLE vault.copy ON CLUSTER c ENGINE = MergeTree ORDER BY s AS SELECT s, currentDatabase() FROM t",
         "CREATE TABLE vault.far ON CLUSTER c AS t ENGINE = Distributed(c, currentDatabase(), t)");
-    assertThat(values(admin, "SELECT s || `currentDatabase()` FROM vault.copy")).containsExactly("shopshop");
+    assertThat(values(admin, "SELECT s || `currentDatabase()` FROM vault.copy"))
+        .containsExactly("shopshop");
     assertThat(values(admin, "SELECT s FROM vault.far")).containsExactly("shop");
   }
 
@@ -88,7 +93,8 @@ class ForwardedStatementsTest {
   void shardsReadTheTablesThatWereChecked() {
     for (String user : List.of("ann", "bob")) {
       for (int local = 0; local < 2; local++) {
-        Session session = cluster.login(user, "USE shop", "SET prefer_localhost_replica = " + local);
+        Session session =
+            cluster.login(user, "USE shop", "SET prefer_localhost_replica = " + local);
         for (String source :
             List.of(
                 "merge('^t$')",
@@ -96,15 +102,19 @@ class ForwardedStatementsTest {
                 "merge(if(currentDatabase() = 'shop', 'shop', 'vault'), '^t$')",
                 "merge(if(currentUser() = '" + user + "', 'shop', 'vault'), '^t$')",
                 "(SELECT id, currentDatabase() AS s FROM t)")) {
-          assertThat(values(session, "SELECT b.s FROM dist AS a JOIN " + source + " AS b ON a.id = b.id"))
+          assertThat(
+                  values(
+                      session, "SELECT b.s FROM dist AS a JOIN " + source + " AS b ON a.id = b.id"))
               .as(source)
               .containsExactly("shop");
-          assertThat(values(session, "SELECT s FROM dist WHERE s IN (SELECT s FROM " + source + ")"))
+          assertThat(
+                  values(session, "SELECT s FROM dist WHERE s IN (SELECT s FROM " + source + ")"))
               .as(source)
               .containsExactly("shop");
         }
         run(session, "CREATE TEMPORARY TABLE gone (id UInt64)", "INSERT INTO gone VALUES (7)");
-        assertThat(values(session, "SELECT s FROM dist WHERE id + 6 IN gone")).containsExactly("shop");
+        assertThat(values(session, "SELECT s FROM dist WHERE id + 6 IN gone"))
+            .containsExactly("shop");
       }
     }
   }
@@ -113,8 +123,15 @@ class ForwardedStatementsTest {
   void tableFiltersNameTheSameTablesOnAShard() {
     for (int local = 0; local < 2; local++) {
       Session admin = cluster.admin("USE shop", "SET prefer_localhost_replica = " + local);
-      assertThat(values(admin, "SELECT s FROM dist SETTINGS additional_table_filters = {'t': 'id NOT IN gone'}")).isEmpty();
-      assertThat(values(admin, "SELECT s FROM cluster(c, default.t) SETTINGS additional_table_filters = {'t': '0'}"))
+      assertThat(
+              values(
+                  admin,
+                  "SELECT s FROM dist SETTINGS additional_table_filters = {'t': 'id NOT IN gone'}"))
+          .isEmpty();
+      assertThat(
+              values(
+                  admin,
+                  "SELECT s FROM cluster(c, default.t) SETTINGS additional_table_filters = {'t': '0'}"))
           .containsExactly("default");
     }
   }
@@ -137,7 +154,9 @@ class ForwardedStatementsTest {
                 new Endpoint("127.0.0.1", cluster.port, "", "ann", "", Optional.empty()),
                 Timeouts.of(Duration.ofMinutes(1)),
                 allocator)) {
-      QueryPacket asBob = QueryPacket.of("SELECT owner FROM shop.mine").withClient(ClientInfo.secondary("bob", "", 1));
+      QueryPacket asBob =
+          QueryPacket.of("SELECT owner FROM shop.mine")
+              .withClient(ClientInfo.secondary("bob", "", 1));
       assertThat(NativeSql.text(ann.query(asBob), allocator).strip())
           .as("a client that names another user stays itself")
           .isEqualTo("ann");
@@ -146,6 +165,7 @@ class ForwardedStatementsTest {
 
   private static void refused(ErrorCode code, Session session, String sql) {
     assertThatThrownBy(() -> run(session, sql))
-        .isInstanceOfSatisfying(EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
   }
 }

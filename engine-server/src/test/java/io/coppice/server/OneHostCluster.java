@@ -1,14 +1,14 @@
 package io.coppice.server;
 
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import java.nio.file.Path;
+import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
-import io.coppice.fixtures.peer.FreePorts;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A server with a keeper, which is the one host of the cluster {@code c}. With {@code
@@ -39,7 +39,8 @@ final class OneHostCluster implements AutoCloseable {
   OneHostCluster(Path directory) throws IOException {
     String yaml = YAML.replace("DIR", directory.toString()).replace("PORT", "" + port);
     server =
-        new CoppiceServer(ServerConfig.read(Files.writeString(directory.resolve("config.yaml"), yaml)));
+        new CoppiceServer(
+            ServerConfig.read(Files.writeString(directory.resolve("config.yaml"), yaml)));
   }
 
   /** A session with all rights, after some statements. */

@@ -3,9 +3,9 @@ package io.coppice.server;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.SplittableRandom;
 
 /** Random conditions on the table of {@link RoutesPropertyTest}, and random sessions for them. */
 final class RandomConditions {
@@ -25,7 +25,10 @@ final class RandomConditions {
         if(number % 2 = 0, CAST(x, 'Dynamic'), CAST(s, 'Dynamic')) AS d, 0 AS mark
       FROM numbers(24)""";
 
-  /** {@code $T} is a time, {@code $D} a date, {@code $N} a number, {@code $S} a string, {@code $C} a condition. */
+  /**
+   * {@code $T} is a time, {@code $D} a date, {@code $N} a number, {@code $S} a string, {@code $C} a
+   * condition.
+   */
   private static final Map<String, List<String>> GRAMMAR =
       Map.of(
           "$T",
@@ -88,12 +91,14 @@ final class RandomConditions {
     List<String> choices = GRAMMAR.get(hole);
     String choice =
         pick(depth > 0 ? choices : choices.stream().filter(one -> !one.contains("$")).toList());
-    return HOLE.matcher(choice).replaceAll(found -> Matcher.quoteReplacement(expand(found.group(), depth - 1)));
+    return HOLE.matcher(choice)
+        .replaceAll(found -> Matcher.quoteReplacement(expand(found.group(), depth - 1)));
   }
 
   /** The USE and SET statements of a session. */
   List<String> session() {
-    List<String> statements = new ArrayList<>(List.of("USE " + pick(List.of("shop", "shop", "default"))));
+    List<String> statements =
+        new ArrayList<>(List.of("USE " + pick(List.of("shop", "shop", "default"))));
     for (int i = random.nextInt(5); i > 0; i--) {
       statements.add("SET " + pick(SETTINGS));
     }

@@ -4,33 +4,33 @@ import static io.coppice.server.OneHostCluster.run;
 import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
-import java.time.Duration;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.fixtures.Sweep;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.parse.Parser;
+import io.coppice.query.Session;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.language.parse.Parser;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import io.coppice.base.seed.Seeds;
-import io.coppice.query.Session;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import java.util.TreeMap;
-import io.coppice.fixtures.Sweep;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A random condition, in a random session, selects the same rows by every route: in mutations, on
- * the hosts of a cluster, on shards, in views, policies, SQL functions and correlated subqueries.
- * A route may refuse it only as {@link #REFUSALS} says. {@code -Dcoppice.minutes=N} goes on with
+ * the hosts of a cluster, on shards, in views, policies, SQL functions and correlated subqueries. A
+ * route may refuse it only as {@link #REFUSALS} says. {@code -Dcoppice.minutes=N} goes on with
  * further seeds.
  */
 @Tag("sweep")
@@ -38,7 +38,8 @@ class RoutesPropertyTest {
   /** The limits that the manual states. */
   private static final Pattern REFUSALS = Pattern.compile("a correlated subquery is not supported");
 
-  private static final String PATCHED = " SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1";
+  private static final String PATCHED =
+      " SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1";
 
   @TempDir Path directory;
   private OneHostCluster cluster;
@@ -64,7 +65,8 @@ class RoutesPropertyTest {
       for (; (seed < first + count || System.nanoTime() < end) && wrong.size() < 10; seed++) {
         compare(seed, answered, wrong);
       }
-      System.out.println("RoutesPropertyTest: " + (seed - first) + " conditions, answers " + answered);
+      System.out.println(
+          "RoutesPropertyTest: " + (seed - first) + " conditions, answers " + answered);
     }
     assertThat(wrong).isEmpty();
     assertThat(answered.keySet()).containsExactlyInAnyOrderElementsOf(routes.keySet());
@@ -81,7 +83,9 @@ class RoutesPropertyTest {
     for (Map.Entry<String, Function<Trial, List<String>>> route : routes.entrySet()) {
       // A policy is computed in its table's database with the default settings.
       Optional<List<String>> rows =
-          route.getKey().startsWith("policy") ? selected(List.of("USE shop"), trial.condition()) : expected;
+          route.getKey().startsWith("policy")
+              ? selected(List.of("USE shop"), trial.condition())
+              : expected;
       String where = "seed %d, route %s, %s: ".formatted(seed, route.getKey(), trial);
       try {
         if (rows.isPresent()) {
@@ -108,7 +112,9 @@ class RoutesPropertyTest {
       values(own, "SELECT ignore(" + String.join(", ", operands(parsed)) + ") FROM shop.t");
       return Optional.of(values(own, "SELECT k FROM shop.t WHERE " + condition));
     } catch (EngineException e) {
-      assertThat(e.code()).as(condition + ": " + e.getMessage()).isNotIn(ErrorCode.LOGICAL_ERROR, ErrorCode.SYNTAX_ERROR);
+      assertThat(e.code())
+          .as(condition + ": " + e.getMessage())
+          .isNotIn(ErrorCode.LOGICAL_ERROR, ErrorCode.SYNTAX_ERROR);
       return Optional.empty();
     }
   }
@@ -149,7 +155,8 @@ class RoutesPropertyTest {
             "logged.marked MergeTree ORDER BY k")) {
       String[] parts = table.split(" ", 2);
       cluster.admin(
-          "CREATE TABLE %s (%s) ENGINE = %s".formatted(parts[0], RandomConditions.COLUMNS, parts[1]),
+          "CREATE TABLE %s (%s) ENGINE = %s"
+              .formatted(parts[0], RandomConditions.COLUMNS, parts[1]),
           "INSERT INTO " + parts[0] + " " + RandomConditions.ROWS);
     }
     cluster.admin("CREATE TABLE shop.far AS shop.t ENGINE = Distributed(c, shop, t)");
@@ -157,7 +164,8 @@ class RoutesPropertyTest {
       cluster.admin(
           "USE " + database,
           "CREATE TABLE gone (k UInt64, at DateTime, doc JSON, n UInt8) ENGINE = MergeTree ORDER BY k",
-          "INSERT INTO gone SELECT k, at, doc, 1 FROM shop.t WHERE k = 3 OR k %% %d = 1".formatted(database.length()),
+          "INSERT INTO gone SELECT k, at, doc, 1 FROM shop.t WHERE k = 3 OR k %% %d = 1"
+              .formatted(database.length()),
           "INSERT INTO gone SETTINGS input_format_try_infer_datetimes = 0 SELECT 30, at, line, 2 FROM shop.t WHERE k = 2",
           "CREATE TABLE gone_keys ENGINE = Memory AS SELECT k FROM gone",
           "CREATE DICTIONARY names (k UInt64, n UInt8) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'gone')) LAYOUT(HASHED()) LIFETIME(0)");
@@ -166,16 +174,24 @@ class RoutesPropertyTest {
 
   private void addRoutes() {
     query("shard", "SELECT k FROM shop.far WHERE $");
-    query("subquery on a shard", "SELECT k FROM shop.far WHERE k IN (SELECT k FROM shop.t WHERE $)");
-    query("join on a shard", "SELECT a.k FROM shop.far AS a JOIN (SELECT k FROM shop.t WHERE $) AS b ON a.k = b.k");
+    query(
+        "subquery on a shard", "SELECT k FROM shop.far WHERE k IN (SELECT k FROM shop.t WHERE $)");
+    query(
+        "join on a shard",
+        "SELECT a.k FROM shop.far AS a JOIN (SELECT k FROM shop.t WHERE $) AS b ON a.k = b.k");
     query("view on a shard", "SELECT k FROM cluster(c, view(SELECT k FROM shop.t WHERE $))");
-    query("correlated", "SELECT number FROM numbers(24) AS o WHERE EXISTS (SELECT 1 FROM shop.t WHERE k = o.number AND ($))");
-    query("outer columns", "SELECT k FROM shop.t WHERE EXISTS (SELECT 1 FROM numbers(1) WHERE number <= k AND ($))");
+    query(
+        "correlated",
+        "SELECT number FROM numbers(24) AS o WHERE EXISTS (SELECT 1 FROM shop.t WHERE k = o.number AND ($))");
+    query(
+        "outer columns",
+        "SELECT k FROM shop.t WHERE EXISTS (SELECT 1 FROM numbers(1) WHERE number <= k AND ($))");
     marked("mutation", "shop.marked", "ALTER TABLE shop.marked");
     marked("replicated mutation", "shop.replica", "ALTER TABLE shop.replica");
     marked("on cluster", "shop.marked", "ALTER TABLE shop.marked ON CLUSTER c");
     marked("replicated database", "logged.marked", "ALTER TABLE logged.marked");
-    routes.put("lightweight update", trial -> marked(trial, "shop.patched", "UPDATE shop.patched SET"));
+    routes.put(
+        "lightweight update", trial -> marked(trial, "shop.patched", "UPDATE shop.patched SET"));
     stored(
         "assignment",
         "SELECT k FROM shop.marked WHERE mark = 1",
@@ -210,7 +226,8 @@ class RoutesPropertyTest {
   }
 
   private void query(String route, String query) {
-    routes.put(route, trial -> values(session(trial.author()), query.replace("$", trial.condition())));
+    routes.put(
+        route, trial -> values(session(trial.author()), query.replace("$", trial.condition())));
   }
 
   private void stored(String route, String read, String... statements) {
@@ -231,13 +248,18 @@ class RoutesPropertyTest {
 
   private List<String> marked(Trial trial, String table, String update) {
     int mark = ++marks + 1;
-    run(session(trial.author()), "SET mutations_sync = 2", update + " mark = " + mark + " WHERE " + trial.condition());
+    run(
+        session(trial.author()),
+        "SET mutations_sync = 2",
+        update + " mark = " + mark + " WHERE " + trial.condition());
     return values(cluster.admin(), "SELECT k FROM " + table + " WHERE mark = " + mark);
   }
 
   /** Its reader chooses the zone unless its author has named one. */
   private List<String> invokersView(Trial trial) {
-    run(session(trial.author()), "CREATE OR REPLACE VIEW pub.v AS SELECT k FROM shop.t WHERE " + trial.condition());
+    run(
+        session(trial.author()),
+        "CREATE OR REPLACE VIEW pub.v AS SELECT k FROM shop.t WHERE " + trial.condition());
     Session reader = session(trial.reader());
     if (trial.author().stream().noneMatch(sql -> sql.contains("session_timezone"))) {
       run(reader, "SET session_timezone = ''");
@@ -248,15 +270,21 @@ class RoutesPropertyTest {
   /** The condition moves into a view that has other settings. */
   private List<String> aroundView(Trial trial) {
     run(session(trial.reader()), "CREATE OR REPLACE VIEW pub.v AS SELECT * FROM shop.t");
-    return values(session(trial.author()), "SELECT k FROM pub.v WHERE " + trial.condition().replaceAll("\\bhour\\b(?!')", "toHour(v.at)"));
+    return values(
+        session(trial.author()),
+        "SELECT k FROM pub.v WHERE "
+            + trial.condition().replaceAll("\\bhour\\b(?!')", "toHour(v.at)"));
   }
 
   private List<String> materializedView(Trial trial) {
     run(
         session(trial.author()),
-        "CREATE OR REPLACE MATERIALIZED VIEW pub.fed ENGINE = Memory AS SELECT k FROM shop.fed WHERE " + trial.condition());
+        "CREATE OR REPLACE MATERIALIZED VIEW pub.fed ENGINE = Memory AS SELECT k FROM shop.fed WHERE "
+            + trial.condition());
     try {
-      return values(run(session(trial.reader()), "INSERT INTO shop.fed SELECT * FROM shop.t"), "SELECT k FROM pub.fed");
+      return values(
+          run(session(trial.reader()), "INSERT INTO shop.fed SELECT * FROM shop.t"),
+          "SELECT k FROM pub.fed");
     } finally {
       cluster.admin("DROP VIEW pub.fed SYNC");
     }
@@ -264,12 +292,17 @@ class RoutesPropertyTest {
 
   private List<String> function(Trial trial) {
     String columns = "k, x, n, s, at, precise, tokyo, day, times, list, doc, line, d, hour";
-    run(session(trial.reader()), "CREATE OR REPLACE FUNCTION chosen AS (" + columns + ") -> " + trial.condition());
+    run(
+        session(trial.reader()),
+        "CREATE OR REPLACE FUNCTION chosen AS (" + columns + ") -> " + trial.condition());
     return values(session(trial.author()), "SELECT k FROM shop.t WHERE chosen(" + columns + ")");
   }
 
   private List<String> policy(Trial trial, String table) {
-    run(session(trial.author()), "CREATE ROW POLICY OR REPLACE p ON shop.t USING " + trial.condition() + " TO ann");
-    return values(cluster.login("ann", trial.reader().toArray(String[]::new)), "SELECT k FROM " + table);
+    run(
+        session(trial.author()),
+        "CREATE ROW POLICY OR REPLACE p ON shop.t USING " + trial.condition() + " TO ann");
+    return values(
+        cluster.login("ann", trial.reader().toArray(String[]::new)), "SELECT k FROM " + table);
   }
 }

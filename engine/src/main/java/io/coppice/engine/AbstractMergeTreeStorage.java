@@ -1,13 +1,12 @@
 package io.coppice.engine;
 
-import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
-import io.coppice.engine.alter.SessionZone;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Literal;
@@ -437,7 +436,12 @@ abstract class AbstractMergeTreeStorage implements ManagedStorage, InsertPipelin
     Cancellation.current().check();
     TableProtection.requireFewMutations(this, settings);
     commitMutation(
-        given.stream().map(new MutationSettings(table.definition(), settings, context.resources().config().time())::pinned).toList(),
+        given.stream()
+            .map(
+                new MutationSettings(
+                        table.definition(), settings, context.resources().config().time())
+                    ::pinned)
+            .toList(),
         settings,
         sync);
   }

@@ -1,12 +1,11 @@
 package io.coppice.engine;
 
-import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
-import io.coppice.engine.alter.SessionZone;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.language.expression.Literal;
@@ -263,7 +262,9 @@ final class MergeTreeStorage extends AbstractMergeTreeStorage {
     requireConvertible(planned);
     TableDefinition after = table.definition(planned.create());
     List<Alter.Command> pinned =
-        rows.stream().map(new MutationSettings(after, settings, context.resources().config().time())::pinned).toList();
+        rows.stream()
+            .map(new MutationSettings(after, settings, context.resources().config().time())::pinned)
+            .toList();
     if (!rows.isEmpty()) {
       table.refuseIfReadOnly("change rows of");
       TableProtection.requireFewMutations(this, settings);

@@ -1,6 +1,5 @@
 package io.coppice.engine;
 
-import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Signal;
@@ -8,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.engine.alter.Alteration;
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;

@@ -1,12 +1,11 @@
 package io.coppice.engine;
 
-import io.coppice.engine.alter.MutationSettings;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
-import io.coppice.engine.alter.SessionZone;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -122,7 +121,8 @@ final class TableUpdates {
     table.commits().readLock().lock();
     try {
       requireEnabled(); // an ALTER may have come between
-      return patch((Alter.Update) new MutationSettings(table.definition(), settings, time).pinned(update));
+      return patch(
+          (Alter.Update) new MutationSettings(table.definition(), settings, time).pinned(update));
     } finally {
       table.commits().readLock().unlock();
     }

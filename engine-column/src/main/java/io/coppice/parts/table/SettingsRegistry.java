@@ -1,6 +1,5 @@
 package io.coppice.parts.table;
 
-import java.util.function.Predicate;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingKey.Trait;
@@ -19,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Every query setting and table setting of ClickHouse 26.7, each honoured, ignored or refused. The
@@ -72,7 +72,10 @@ public final class SettingsRegistry {
 
   /** The honoured query settings that pass a test, in the order of their declarations. */
   public static List<SettingKey<?>> queryKeys(Predicate<SettingKey<?>> test) {
-    return SettingTopic.ofQueries().stream().flatMap(topic -> topic.keys().stream()).filter(test).toList();
+    return SettingTopic.ofQueries().stream()
+        .flatMap(topic -> topic.keys().stream())
+        .filter(test)
+        .toList();
   }
 
   /** The honoured table setting with a name. */

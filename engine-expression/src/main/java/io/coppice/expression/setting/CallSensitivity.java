@@ -1,16 +1,16 @@
 package io.coppice.expression.setting;
 
-import java.util.stream.Stream;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
-import io.coppice.language.type.TypeKind;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Tells from the types of one call whether a setting may change its result for the same arguments.
@@ -45,7 +45,8 @@ record CallSensitivity(String function, List<DataType> arguments, DataType resul
   static boolean takesZoneOfArgument(String function) {
     return COMPARISONS.contains(function)
         || Functions.has(function, Trait.TAKES_SET)
-        || Stream.of(Trait.ZONE, Trait.ZONE_FOR_DATES, Trait.ZONE_FOR_NUMBERS, Trait.ZONE_FOR_STRINGS)
+        || Stream.of(
+                Trait.ZONE, Trait.ZONE_FOR_DATES, Trait.ZONE_FOR_NUMBERS, Trait.ZONE_FOR_STRINGS)
             .anyMatch(trait -> Functions.has(function, trait));
   }
 
@@ -72,7 +73,10 @@ record CallSensitivity(String function, List<DataType> arguments, DataType resul
           && !(Functions.has(function, Trait.TAKES_SET) && arguments.get(0).bare().isInstant());
     }
     return result.contains(DataType::isInstant)
-        || result.contains(DataType::isDateOrDate32) && !arguments.stream().limit(1).allMatch(type -> type.contains(DataType::isDateOrDate32))
+        || result.contains(DataType::isDateOrDate32)
+            && !arguments.stream()
+                .limit(1)
+                .allMatch(type -> type.contains(DataType::isDateOrDate32))
         || arguments.isEmpty() && Functions.has(function, Trait.ZONE)
         || Functions.has(function, Trait.ZONE_FOR_DATES) && takes(DataType::isDateOrDate32)
         || Functions.has(function, Trait.ZONE_FOR_NUMBERS) && first().isNumber()
@@ -91,7 +95,8 @@ record CallSensitivity(String function, List<DataType> arguments, DataType resul
     return OF_MEMBERS.contains(key)
         || result.contains(DataType::isSemiStructured)
         || !(COMPARISONS.contains(function) || function.equals("CAST") || arguments.size() == 1)
-        || COMPARISONS.contains(function) && takes(type -> type.isSemiStructured() && type.kind() != TypeKind.DYNAMIC);
+        || COMPARISONS.contains(function)
+            && takes(type -> type.isSemiStructured() && type.kind() != TypeKind.DYNAMIC);
   }
 
   private DataType first() {

@@ -34,7 +34,8 @@ import java.util.stream.Collectors;
 public final class SettingEffects {
   private static final Set<String> LOGICAL = Set.of("and", "or", "not");
   private static final List<SettingKey<?>> VALUE_KEYS =
-      SettingsRegistry.queryKeys(key -> key.has(SettingKey.Trait.CHANGES_VALUES) && key != QueryKeys.SESSION_TIMEZONE);
+      SettingsRegistry.queryKeys(
+          key -> key.has(SettingKey.Trait.CHANGES_VALUES) && key != QueryKeys.SESSION_TIMEZONE);
 
   private final Map<String, DataType> columns;
   private final Surroundings written;

@@ -8,7 +8,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.TypedRows;
-import io.coppice.parts.value.ValuePrinter;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -138,8 +137,8 @@ public final class ConstantExpressions {
   }
 
   /**
-   * A document is its bytes. A string goes through {@code ifNull}, so that no CAST reads a type from
-   * its text.
+   * A document is its bytes. A string goes through {@code ifNull}, so that no CAST reads a type
+   * from its text.
    */
   private static Expression semiStructured(Values.Strings one, DataType type) {
     if (type.isJson()) {

@@ -19,14 +19,14 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
@@ -61,7 +61,8 @@ public final class ExpressionCompiler {
       String defaultZone,
       boolean deterministicOnly,
       Surroundings surroundings) {
-    this(schema, defaultZone, deterministicOnly, surroundings, false, Map.of(), (part, typed) -> {});
+    this(
+        schema, defaultZone, deterministicOnly, surroundings, false, Map.of(), (part, typed) -> {});
   }
 
   private ExpressionCompiler(
@@ -190,7 +191,8 @@ public final class ExpressionCompiler {
   }
 
   /**
-   * The subcolumn of a name with dots. The name of a tuple's element may have dots itself. Internal.
+   * The subcolumn of a name with dots. The name of a tuple's element may have dots itself.
+   * Internal.
    *
    * @param whole for the error
    */
@@ -501,7 +503,8 @@ public final class ExpressionCompiler {
               : LambdaFunctions.element(call, i - accumulators));
     }
     TypedExpression body =
-        new ExpressionCompiler(inner, defaultZone, deterministicOnly, surroundings, false, Map.of(), observer)
+        new ExpressionCompiler(
+                inner, defaultZone, deterministicOnly, surroundings, false, Map.of(), observer)
             .compile(lambda.body());
     List<String> captured =
         body.columns().stream().filter(column -> !parameters.contains(column)).toList();

@@ -31,7 +31,8 @@ public final class PinnedSettings {
   public static Expression of(Expression body, Surroundings written) {
     List<Expression> arguments = new ArrayList<>();
     arguments.add(new Expression.Lambda(List.of("__unused"), body));
-    for (SettingKey<?> key : SettingsRegistry.queryKeys(one -> one.has(SettingKey.Trait.CHANGES_VALUES))) {
+    for (SettingKey<?> key :
+        SettingsRegistry.queryKeys(one -> one.has(SettingKey.Trait.CHANGES_VALUES))) {
       Optional<String> value =
           key == QueryKeys.SESSION_TIMEZONE
               ? Optional.of(written.zone()).filter(zone -> !isUtc(zone)).map(ZoneId::getId)

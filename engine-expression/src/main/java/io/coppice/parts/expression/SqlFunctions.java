@@ -5,23 +5,21 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.parse.QueryTables;
-import io.coppice.language.statement.Query;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
-import java.util.LinkedHashSet;
-import java.util.function.UnaryOperator;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /** Writes calls of SQL functions out. Internal. Used for one statement or call, by one thread. */
 public final class SqlFunctions {
@@ -98,7 +96,8 @@ public final class SqlFunctions {
 
   /** Equal arguments get equal aliases, so the calls in one query cannot disagree. */
   private static String alias(Expression argument) {
-    return "__argument_" + UUID.nameUUIDFromBytes(ByteText.bytes(argument.text())).toString().replace("-", "");
+    return "__argument_"
+        + UUID.nameUUIDFromBytes(ByteText.bytes(argument.text())).toString().replace("-", "");
   }
 
   private static Expression elements(Expression whole, Expression.Identifier name) {
@@ -194,7 +193,9 @@ public final class SqlFunctions {
     @Override
     protected Optional<Expression> set(TableName name, NameScope scope) {
       return Optional.of(name)
-          .filter(any -> scope.isComplete() && !values.containsKey(name.database().orElse(name.table())))
+          .filter(
+              any ->
+                  scope.isComplete() && !values.containsKey(name.database().orElse(name.table())))
           .map(qualified)
           .map(table -> identifier(table));
     }

@@ -1,9 +1,9 @@
 package io.coppice.parts.expression;
 
-import io.coppice.language.setting.QueryKeys;
 import io.coppice.base.time.TimeSource;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.ZoneId;

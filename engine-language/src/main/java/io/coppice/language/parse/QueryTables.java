@@ -102,7 +102,9 @@ public final class QueryTables {
 
   /** An element sees the others, but no later one that reads it, as in {@code NameScope}. */
   private static boolean isVisible(
-      ClickHouseParser.WithQueryContext query, ClickHouseParser.SelectContext select, ParserRuleContext place) {
+      ClickHouseParser.WithQueryContext query,
+      ClickHouseParser.SelectContext select,
+      ParserRuleContext place) {
     if (holds(query, place)) {
       return select.recursive != null
           && query.selectUnion().selectOperand().size() > 1
@@ -124,8 +126,11 @@ public final class QueryTables {
 
   private static boolean reads(ParserRuleContext node, Set<String> names) {
     return !names.isEmpty()
-        && (table(node, any -> true).filter(one -> one.database().isEmpty() && names.contains(one.table())).isPresent()
-            || node.getRuleContexts(ParserRuleContext.class).stream().anyMatch(child -> reads(child, names)));
+        && (table(node, any -> true)
+                .filter(one -> one.database().isEmpty() && names.contains(one.table()))
+                .isPresent()
+            || node.getRuleContexts(ParserRuleContext.class).stream()
+                .anyMatch(child -> reads(child, names)));
   }
 
   /** All tables after FROM and JOIN, and those after IN that are named with their database. */

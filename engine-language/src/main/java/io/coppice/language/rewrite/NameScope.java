@@ -1,7 +1,5 @@
 package io.coppice.language.rewrite;
 
-import io.coppice.language.text.Identifiers;
-import java.util.regex.Pattern;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
@@ -9,6 +7,7 @@ import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The names that are bound at one place of a query: by WITH, aliases, lambdas and the columns of
@@ -116,7 +116,9 @@ public final class NameScope {
 
   private static boolean reads(Select.With.Table query, String name) {
     String word = Pattern.quote(Identifiers.backQuoteIfNeeded(name));
-    return Pattern.compile("(FROM|JOIN|IN|,)\\s+\\(?" + word + "(?![\\w.])").matcher(query.body().text(0)).find();
+    return Pattern.compile("(FROM|JOIN|IN|,)\\s+\\(?" + word + "(?![\\w.])")
+        .matcher(query.body().text(0))
+        .find();
   }
 
   /** The scope of the expression of an alias. */
@@ -169,7 +171,8 @@ public final class NameScope {
 
   /** Whether the columns of all sources are known, so that {@link #binds} misses none. */
   public boolean isComplete() {
-    return columns().stream().allMatch(Optional::isPresent) && (outer == null || outer.isComplete());
+    return columns().stream().allMatch(Optional::isPresent)
+        && (outer == null || outer.isComplete());
   }
 
   private boolean hasColumn(Identifier name) {

@@ -62,7 +62,9 @@ public abstract class TableRewriter extends QueryRewriter {
 
   private static TableName tableName(Identifier name) {
     List<String> parts = name.parts();
-    return parts.size() == 1 ? TableName.of(parts.get(0)) : TableName.of(parts.get(0), parts.get(1));
+    return parts.size() == 1
+        ? TableName.of(parts.get(0))
+        : TableName.of(parts.get(0), parts.get(1));
   }
 
   /** The name of a table as it stands behind IN. */

@@ -84,14 +84,16 @@ public final class ClusterKeys {
           "If all replicas of a shard are delayed, the least delayed one is read.");
   public static final SettingKey<Boolean> SKIP_UNAVAILABLE_SHARDS =
       KEYS.flag(
-          "skip_unavailable_shards",
-          false,
-          "A query leaves out the shards that have no usable replica.").with(CHANGES_ROWS);
+              "skip_unavailable_shards",
+              false,
+              "A query leaves out the shards that have no usable replica.")
+          .with(CHANGES_ROWS);
   public static final SettingKey<Boolean> OPTIMIZE_SKIP_UNUSED_SHARDS =
       KEYS.flag(
-          "optimize_skip_unused_shards",
-          false,
-          "A filter on the sharding key limits the shards that are read.").with(CHANGES_ROWS);
+              "optimize_skip_unused_shards",
+              false,
+              "A filter on the sharding key limits the shards that are read.")
+          .with(CHANGES_ROWS);
   public static final SettingKey<Long> OPTIMIZE_SKIP_UNUSED_SHARDS_LIMIT =
       KEYS.count(
           "optimize_skip_unused_shards_limit",
@@ -114,10 +116,14 @@ public final class ClusterKeys {
               "DistributedProductMode",
               "deny|local|global|allow",
               "What a Distributed table inside IN or JOIN means on the shards.")
-          .refusing(ErrorCode.UNKNOWN_DISTRIBUTED_PRODUCT_MODE).with(CHANGES_CLAUSES, CHANGES_ROWS);
+          .refusing(ErrorCode.UNKNOWN_DISTRIBUTED_PRODUCT_MODE)
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Boolean> PREFER_GLOBAL_IN_AND_JOIN =
       KEYS.flag(
-          "prefer_global_in_and_join", false, "IN and JOIN over a Distributed table are GLOBAL.").with(CHANGES_CLAUSES, CHANGES_ROWS);
+              "prefer_global_in_and_join",
+              false,
+              "IN and JOIN over a Distributed table are GLOBAL.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Long> TABLE_FUNCTION_REMOTE_MAX_ADDRESSES =
       KEYS.count(
           "table_function_remote_max_addresses",

@@ -1,8 +1,8 @@
 package io.coppice.language.setting;
 
-import static io.coppice.language.setting.SettingKey.Trait.DIFFERS_IF_STATED;
-import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
 import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
+import static io.coppice.language.setting.SettingKey.Trait.DIFFERS_IF_STATED;
 import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
 import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
 
@@ -32,9 +32,10 @@ public final class FormatKeys {
           "Columns of the input that the table does not have are skipped; else they are an error.");
   public static final SettingKey<Boolean> INPUT_FORMAT_NULL_AS_DEFAULT =
       KEYS.flag(
-          "input_format_null_as_default",
-          true,
-          "NULL for a column that is not Nullable stands for its default; else it is an error.").with(CHANGES_VALUES);
+              "input_format_null_as_default",
+              true,
+              "NULL for a column that is not Nullable stands for its default; else it is an error.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_DEFAULTS_FOR_OMITTED_FIELDS =
       KEYS.flag(
           "input_format_defaults_for_omitted_fields",
@@ -117,29 +118,34 @@ public final class FormatKeys {
           "Columns whose types are not inferred, as in a CREATE TABLE: zip String, n UInt8.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_INTEGERS =
       KEYS.flag(
-          "input_format_try_infer_integers",
-          true,
-          "Numbers without a fraction are inferred as integers; else as Float64.").with(CHANGES_VALUES);
+              "input_format_try_infer_integers",
+              true,
+              "Numbers without a fraction are inferred as integers; else as Float64.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATES =
       KEYS.flag(
-          "input_format_try_infer_dates",
-          true,
-          "Dates are inferred as Date or Date32; else as String.").with(CHANGES_VALUES);
+              "input_format_try_infer_dates",
+              true,
+              "Dates are inferred as Date or Date32; else as String.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATETIMES =
       KEYS.flag(
-          "input_format_try_infer_datetimes",
-          true,
-          "Times are inferred as DateTime or DateTime64; else as String.").with(CHANGES_VALUES);
+              "input_format_try_infer_datetimes",
+              true,
+              "Times are inferred as DateTime or DateTime64; else as String.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_DATETIMES_ONLY_DATETIME64 =
       KEYS.flag(
-          "input_format_try_infer_datetimes_only_datetime64",
-          false,
-          "Times are never inferred as DateTime.").with(CHANGES_VALUES);
+              "input_format_try_infer_datetimes_only_datetime64",
+              false,
+              "Times are never inferred as DateTime.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_TRY_INFER_EXPONENT_FLOATS =
       KEYS.flag(
-          "input_format_try_infer_exponent_floats",
-          false,
-          "12E3 in CSV and TSV is inferred as a number. Unless it is set to 0, 1.2e3 and 1e-3 are.").with(CHANGES_VALUES, DIFFERS_IF_STATED);
+              "input_format_try_infer_exponent_floats",
+              false,
+              "12E3 in CSV and TSV is inferred as a number. Unless it is set to 0, 1.2e3 and 1e-3 are.")
+          .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
           "input_format_csv_try_infer_numbers_from_strings",
@@ -147,14 +153,16 @@ public final class FormatKeys {
           "Numbers in quotes in CSV are inferred as numbers. Unless it is set to 0, they are if every field is in quotes.");
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
-          "input_format_json_try_infer_numbers_from_strings",
-          false,
-          "Numbers in quotes in JSON are inferred as numbers.").with(CHANGES_VALUES);
+              "input_format_json_try_infer_numbers_from_strings",
+              false,
+              "Numbers in quotes in JSON are inferred as numbers.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_TRY_INFER_NAMED_TUPLES_FROM_OBJECTS =
       KEYS.flag(
-          "input_format_json_try_infer_named_tuples_from_objects",
-          true,
-          "Objects in rows of JSON are inferred as named tuples; else as String.").with(CHANGES_VALUES);
+              "input_format_json_try_infer_named_tuples_from_objects",
+              true,
+              "Objects in rows of JSON are inferred as named tuples; else as String.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<String> FORMAT_CSV_DELIMITER =
       KEYS.character(
           "format_csv_delimiter",
@@ -210,10 +218,11 @@ public final class FormatKeys {
           "Time, rows and bytes read are printed at the end of JSON.");
   public static final SettingKey<String> DATE_TIME_INPUT_FORMAT =
       KEYS.choice(
-          "date_time_input_format",
-          "DateTimeInputFormat",
-          "best_effort|basic|best_effort_us",
-          "Set it to read 03/04/2024: best_effort has the day first, best_effort_us the month, and basic refuses it. All read the other forms.").with(CHANGES_VALUES, DIFFERS_IF_STATED);
+              "date_time_input_format",
+              "DateTimeInputFormat",
+              "best_effort|basic|best_effort_us",
+              "Set it to read 03/04/2024: best_effort has the day first, best_effort_us the month, and basic refuses it. All read the other forms.")
+          .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<String> DATE_TIME_OUTPUT_FORMAT =
       KEYS.choice(
           "date_time_output_format",
@@ -285,30 +294,35 @@ public final class FormatKeys {
           "Names of columns are backquoted in SQLInsert.");
   public static final SettingKey<Boolean> TYPE_JSON_SKIP_DUPLICATED_PATHS =
       KEYS.flag(
-          "type_json_skip_duplicated_paths",
-          false,
-          "Of a path that a JSON value has twice, the first is kept; else it is an error.").with(CHANGES_VALUES);
+              "type_json_skip_duplicated_paths",
+              false,
+              "Of a path that a JSON value has twice, the first is kept; else it is an error.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean>
       TYPE_JSON_ALLOW_DUPLICATED_KEY_WITH_LITERAL_AND_NESTED_OBJECT =
           KEYS.flag(
-              "type_json_allow_duplicated_key_with_literal_and_nested_object",
-              true,
-              "A key of a JSON value may occur once with an object and once with another value.").with(CHANGES_VALUES);
+                  "type_json_allow_duplicated_key_with_literal_and_nested_object",
+                  true,
+                  "A key of a JSON value may occur once with an object and once with another value.")
+              .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> TYPE_JSON_USE_PARTIAL_MATCH_TO_SKIP_PATHS_BY_REGEXP =
       KEYS.flag(
-          "type_json_use_partial_match_to_skip_paths_by_regexp",
-          true,
-          "SKIP REGEXP drops the paths in which it is found; else those that it matches whole.").with(CHANGES_VALUES);
+              "type_json_use_partial_match_to_skip_paths_by_regexp",
+              true,
+              "SKIP REGEXP drops the paths in which it is found; else those that it matches whole.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> TYPE_JSON_SKIP_INVALID_TYPED_PATHS =
       KEYS.flag(
-          "type_json_skip_invalid_typed_paths",
-          false,
-          "A value that its typed path does not hold is replaced by the type's default; else it is an error.").with(CHANGES_VALUES);
+              "type_json_skip_invalid_typed_paths",
+              false,
+              "A value that its typed path does not hold is replaced by the type's default; else it is an error.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> JSON_TYPE_ESCAPE_DOTS_IN_KEYS =
       KEYS.flag(
-          "json_type_escape_dots_in_keys",
-          false,
-          "A dot in a key of a JSON value is %2E in its path, and is printed as a dot; else it separates keys.").with(CHANGES_VALUES);
+              "json_type_escape_dots_in_keys",
+              false,
+              "A dot in a key of a JSON value is %2E in its path, and is printed as a dot; else it separates keys.")
+          .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_BINARY_READ_JSON_AS_STRING =
       KEYS.flag(
           "input_format_binary_read_json_as_string",

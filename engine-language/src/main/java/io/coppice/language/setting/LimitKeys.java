@@ -103,7 +103,8 @@ public final class LimitKeys {
               "OverflowMode",
               "throw|break",
               "Whether a query fails at a limit of its reads, or returns a partial result.")
-          .refusing(ErrorCode.UNKNOWN_OVERFLOW_MODE).with(CHANGES_ROWS);
+          .refusing(ErrorCode.UNKNOWN_OVERFLOW_MODE)
+          .with(CHANGES_ROWS);
   public static final SettingKey<Long> MAX_COLUMNS_TO_READ =
       KEYS.count(
           "max_columns_to_read",

@@ -1,9 +1,9 @@
 package io.coppice.language.setting;
 
+import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
-import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
 import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
 import static io.coppice.language.setting.SettingKey.Trait.SENT_WITH_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.WHOLE_STATEMENT;
@@ -27,17 +27,20 @@ public final class QueryKeys {
   public static final SettingKey<Long> MAX_BLOCK_SIZE =
       KEYS.positive("max_block_size", 65_409, "Rows of a batch that a query reads and returns.");
   public static final SettingKey<Boolean> FINAL =
-      KEYS.flag("final", false, "Adds FINAL to every table whose engine combines rows.").with(CHANGES_CLAUSES, CHANGES_ROWS);
+      KEYS.flag("final", false, "Adds FINAL to every table whose engine combines rows.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Boolean> DO_NOT_MERGE_ACROSS_PARTITIONS_SELECT_FINAL =
       KEYS.flag(
-          "do_not_merge_across_partitions_select_final",
-          false,
-          "FINAL combines rows only within each partition.").with(CHANGES_CLAUSES, CHANGES_ROWS);
+              "do_not_merge_across_partitions_select_final",
+              false,
+              "FINAL combines rows only within each partition.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
   public static final SettingKey<Boolean> JOIN_USE_NULLS =
       KEYS.flag(
-          "join_use_nulls",
-          false,
-          "The columns of a side without a match are NULL, instead of their type's default.").with(CHANGES_CLAUSES);
+              "join_use_nulls",
+              false,
+              "The columns of a side without a match are NULL, instead of their type's default.")
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<String> JOIN_DEFAULT_STRICTNESS =
       KEYS.choice(
               "join_default_strictness",
@@ -57,9 +60,10 @@ public final class QueryKeys {
           "max_recursive_cte_evaluation_depth", 1000, "How many steps a recursive query may take.");
   public static final SettingKey<Boolean> USE_WITH_FILL_BY_SORTING_PREFIX =
       KEYS.flag(
-          "use_with_fill_by_sorting_prefix",
-          true,
-          "WITH FILL begins anew for each value of the columns before it in ORDER BY.").with(CHANGES_CLAUSES);
+              "use_with_fill_by_sorting_prefix",
+              true,
+              "WITH FILL begins anew for each value of the columns before it in ORDER BY.")
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<Long> LIMIT =
       KEYS.count("limit", 0, "The most rows that a query gives, behind its own LIMIT; 0 for all.")
           .with(CHANGES_ROWS, SettingKey.Trait.NOT_SENT_WITH_QUERY);
@@ -68,37 +72,44 @@ public final class QueryKeys {
           .with(CHANGES_ROWS, SettingKey.Trait.NOT_SENT_WITH_QUERY);
   public static final SettingKey<String> ADDITIONAL_TABLE_FILTERS =
       KEYS.map(
-          "additional_table_filters",
-          "A map from tables to conditions, which each read of such a table applies.").with(CHANGES_ROWS);
+              "additional_table_filters",
+              "A map from tables to conditions, which each read of such a table applies.")
+          .with(CHANGES_ROWS);
   public static final SettingKey<Boolean> PREFER_COLUMN_NAME_TO_ALIAS =
       KEYS.flag(
-          "prefer_column_name_to_alias",
-          false,
-          "A name that both a column and an alias have means the column.").with(CHANGES_CLAUSES);
+              "prefer_column_name_to_alias",
+              false,
+              "A name that both a column and an alias have means the column.")
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ASTERISK_INCLUDE_ALIAS_COLUMNS =
-      KEYS.flag("asterisk_include_alias_columns", false, "An asterisk includes ALIAS columns.").with(CHANGES_CLAUSES);
+      KEYS.flag("asterisk_include_alias_columns", false, "An asterisk includes ALIAS columns.")
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ASTERISK_INCLUDE_MATERIALIZED_COLUMNS =
       KEYS.flag(
-          "asterisk_include_materialized_columns",
-          false,
-          "An asterisk includes MATERIALIZED columns.").with(CHANGES_CLAUSES);
+              "asterisk_include_materialized_columns",
+              false,
+              "An asterisk includes MATERIALIZED columns.")
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> ENABLE_POSITIONAL_ARGUMENTS =
       KEYS.flag(
-          "enable_positional_arguments",
-          true,
-          "A whole number in GROUP BY, ORDER BY or LIMIT BY means the item at that position.").with(CHANGES_CLAUSES);
+              "enable_positional_arguments",
+              true,
+              "A whole number in GROUP BY, ORDER BY or LIMIT BY means the item at that position.")
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> GROUP_BY_USE_NULLS =
       KEYS.flag(
-          "group_by_use_nulls",
-          false,
-          "The keys that a subtotal leaves out are NULL, instead of their type's default.").with(CHANGES_CLAUSES);
+              "group_by_use_nulls",
+              false,
+              "The keys that a subtotal leaves out are NULL, instead of their type's default.")
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<String> TOTALS_MODE =
       KEYS.choice(
               "totals_mode",
               "TotalsMode",
               "after_having_exclusive|before_having|after_having_inclusive|after_having_auto",
               "With before_having, WITH TOTALS also counts the groups that HAVING removes.")
-          .refusing(ErrorCode.UNKNOWN_TOTALS_MODE).with(CHANGES_CLAUSES);
+          .refusing(ErrorCode.UNKNOWN_TOTALS_MODE)
+          .with(CHANGES_CLAUSES);
   public static final SettingKey<Boolean> OPTIMIZE_AGGREGATION_IN_ORDER =
       KEYS.flag(
           "optimize_aggregation_in_order",
@@ -195,6 +206,7 @@ public final class QueryKeys {
             "SetOperationMode",
             modes,
             "What " + operator + " without ALL or DISTINCT means; empty refuses it.")
-        .refusing(ErrorCode.UNKNOWN_UNION).with(CHANGES_CLAUSES);
+        .refusing(ErrorCode.UNKNOWN_UNION)
+        .with(CHANGES_CLAUSES);
   }
 }

@@ -147,7 +147,11 @@ public final class SettingKey<T> {
 
   /** As {@link #in}, as a literal. */
   public Literal literalIn(Map<String, Literal> settings) {
-    return names.stream().filter(settings::containsKey).findFirst().map(settings::get).orElse(standard);
+    return names.stream()
+        .filter(settings::containsKey)
+        .findFirst()
+        .map(settings::get)
+        .orElse(standard);
   }
 
   public T defaultValue() {

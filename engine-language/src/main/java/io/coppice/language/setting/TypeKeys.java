@@ -1,12 +1,12 @@
 package io.coppice.language.setting;
 
-import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
+import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
-import java.util.List;
+
 import io.coppice.language.expression.Literal;
+import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** The query settings of conversions, and of the types Variant and Dynamic in expressions. */
 public final class TypeKeys {
@@ -14,66 +14,77 @@ public final class TypeKeys {
 
   public static final SettingKey<Boolean> CAST_KEEP_NULLABLE =
       KEYS.flag(
-          "cast_keep_nullable",
-          false,
-          "CAST of a Nullable, Variant or Dynamic value gives a Nullable type.").with(CHANGES_VALUES);
+              "cast_keep_nullable",
+              false,
+              "CAST of a Nullable, Variant or Dynamic value gives a Nullable type.")
+          .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =
       KEYS.flag(
-          "cast_string_to_variant_use_inference",
-          true,
-          "CAST to Variant reads a string as the first member that takes its text.").with(CHANGES_VALUES);
+              "cast_string_to_variant_use_inference",
+              true,
+              "CAST to Variant reads a string as the first member that takes its text.")
+          .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_DYNAMIC_USE_INFERENCE =
       KEYS.flag(
-          "cast_string_to_dynamic_use_inference",
-          false,
-          "CAST to Dynamic reads a string as the type that its text shows.").with(CHANGES_VALUES);
+              "cast_string_to_dynamic_use_inference",
+              false,
+              "CAST to Dynamic reads a string as the type that its text shows.")
+          .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> USE_VARIANT_AS_COMMON_TYPE =
       KEYS.flag(
-          "use_variant_as_common_type",
-          true,
-          "Branches, elements and queries of a UNION without a common type give a Variant.").with(CHANGES_VALUES);
+              "use_variant_as_common_type",
+              true,
+              "Branches, elements and queries of a UNION without a common type give a Variant.")
+          .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> DYNAMIC_THROW_ON_TYPE_MISMATCH =
       KEYS.flag(
-          "dynamic_throw_on_type_mismatch",
-          true,
-          "A function fails for a Dynamic value of a type that it does not take; else it gives NULL.").with(CHANGES_VALUES);
+              "dynamic_throw_on_type_mismatch",
+              true,
+              "A function fails for a Dynamic value of a type that it does not take; else it gives NULL.")
+          .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> VARIANT_THROW_ON_TYPE_MISMATCH =
       KEYS.flag(
-          "variant_throw_on_type_mismatch",
-          true,
-          "A function fails for a Variant value of a type that it does not take; else it gives NULL.").with(CHANGES_VALUES);
+              "variant_throw_on_type_mismatch",
+              true,
+              "A function fails for a Variant value of a type that it does not take; else it gives NULL.")
+          .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> USE_VARIANT_DEFAULT_IMPLEMENTATION_FOR_COMPARISONS =
       KEYS.flag(
-          "use_variant_default_implementation_for_comparisons",
-          true,
-          "Operators compare the values inside Variants; else the names of their types come first.").with(CHANGES_VALUES);
+              "use_variant_default_implementation_for_comparisons",
+              true,
+              "Operators compare the values inside Variants; else the names of their types come first.")
+          .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_VARIANT_TYPES =
       KEYS.flag(
-          "allow_suspicious_variant_types",
-          false,
-          "A column or a CAST may have a Variant with members that have a common type.").with(CHANGES_CLAUSES, CHANGES_ROWS);
+              "allow_suspicious_variant_types",
+              false,
+              "A column or a CAST may have a Variant with members that have a common type.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_TYPES_IN_GROUP_BY =
       KEYS.flag(
-          "allow_suspicious_types_in_group_by",
-          false,
-          "GROUP BY and PARTITION BY take Variant and Dynamic.").with(CHANGES_CLAUSES, CHANGES_ROWS);
+              "allow_suspicious_types_in_group_by",
+              false,
+              "GROUP BY and PARTITION BY take Variant and Dynamic.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_TYPES_IN_ORDER_BY =
       KEYS.flag(
-          "allow_suspicious_types_in_order_by",
-          false,
-          "The ORDER BY of a query takes Variant and Dynamic.").with(CHANGES_CLAUSES, CHANGES_ROWS);
+              "allow_suspicious_types_in_order_by",
+              false,
+              "The ORDER BY of a query takes Variant and Dynamic.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   public static final SettingKey<Boolean> ALLOW_DYNAMIC_TYPE_IN_JOIN_KEYS =
-      KEYS.flag("allow_dynamic_type_in_join_keys", false, "The keys of a join may be Dynamic.").with(CHANGES_CLAUSES, CHANGES_ROWS);
+      KEYS.flag("allow_dynamic_type_in_join_keys", false, "The keys of a join may be Dynamic.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
 
   private TypeKeys() {}
 

@@ -1,8 +1,7 @@
 package io.coppice.parts.text;
 
-import io.coppice.language.setting.SettingKey;
-import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingType;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
@@ -11,6 +10,7 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.dynamic.Bytes;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TextMembers;
+import io.coppice.parts.table.SettingsRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -83,7 +83,10 @@ public final class ReadProgress {
     }
     ReadProgress strict =
         new ReadProgress(
-            this, LimitKeys.MAX_ROWS_TO_READ.in(settings), LimitKeys.MAX_BYTES_TO_READ.in(settings), false);
+            this,
+            LimitKeys.MAX_ROWS_TO_READ.in(settings),
+            LimitKeys.MAX_BYTES_TO_READ.in(settings),
+            false);
     strict.ignoresBreaks = true;
     return strict;
   }

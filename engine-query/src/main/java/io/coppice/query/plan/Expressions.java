@@ -1,12 +1,12 @@
 package io.coppice.query.plan;
 
-import java.util.LinkedHashMap;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

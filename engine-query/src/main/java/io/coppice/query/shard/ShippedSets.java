@@ -1,7 +1,5 @@
 package io.coppice.query.shard;
 
-import io.coppice.language.rewrite.NameScope;
-import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -13,6 +11,8 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
@@ -31,12 +31,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -166,7 +164,9 @@ public final class ShippedSets implements AutoCloseable {
         sent(body)
             .<Expression>map(query -> new Subquery(query, false))
             .orElseGet(
-                () -> Identifier.of(names.computeIfAbsent(body, one -> table(one, Optional.empty()))));
+                () ->
+                    Identifier.of(
+                        names.computeIfAbsent(body, one -> table(one, Optional.empty()))));
     return Optional.of(
         FunctionCall.of(
             PLAIN.get(call.name()), Trees.replace(call.arguments().get(0), this::shipped), set));
@@ -201,7 +201,8 @@ public final class ShippedSets implements AutoCloseable {
 
     @Override
     protected Optional<Expression> set(TableName name, NameScope scope) {
-      return environment.storage(name.in(environment.database()))
+      return environment
+          .storage(name.in(environment.database()))
           .map(any -> new Subquery(query(Trees.all(name), scope), false));
     }
   }

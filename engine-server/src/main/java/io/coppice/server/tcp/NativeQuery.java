@@ -178,7 +178,8 @@ final class NativeQuery implements AutoCloseable {
             Admission.queryId(Optional.of(packet.queryId()).filter(id -> !id.isEmpty())),
             () -> {},
             secondary() ? Math.max(1, packet.client().distributedDepth()) : 0,
- Optional.of(packet.client().initialUser()).filter(name -> secondary() && !name.isEmpty()));
+            Optional.of(packet.client().initialUser())
+                .filter(name -> secondary() && !name.isEmpty()));
     Session own = lasting.copyFor(caller);
     session = Optional.of(own);
     CustomSettings names = CustomSettings.of(client.admission().engine());

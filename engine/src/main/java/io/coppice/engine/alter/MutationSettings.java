@@ -1,27 +1,27 @@
 package io.coppice.engine.alter;
 
-import io.coppice.parts.expression.Aliases;
-import io.coppice.language.statement.Alter;
-import io.coppice.parts.expression.ConstantExpressions;
-import io.coppice.language.statement.CreateTable;
-import io.coppice.language.type.DataType;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
-import io.coppice.parts.expression.ExpressionCompiler;
-import java.util.LinkedHashMap;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Aliases;
+import io.coppice.parts.expression.ConstantExpressions;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.PinnedSettings;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.table.TableDefinition;
+import java.time.ZoneOffset;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import io.coppice.parts.expression.PinnedSettings;
-import io.coppice.parts.scan.Scan;
-import io.coppice.expression.setting.SettingEffects;
 import java.util.stream.Stream;
-import io.coppice.parts.expression.Surroundings;
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.base.time.TimeSource;
-import java.time.ZoneOffset;
-import io.coppice.language.statement.Alter.Command;
 
 /**
  * Writes the time, the zone and the settings of a statement into its mutation. A mutation is stored
@@ -84,7 +84,8 @@ public final class MutationSettings {
     return withDocumentTexts(
         hasDefaults()
             ? session.fixed(condition)
-            : SettingEffects.eachOperand(expanded(condition), operand -> pinned(operand, Optional.empty())));
+            : SettingEffects.eachOperand(
+                expanded(condition), operand -> pinned(operand, Optional.empty())));
   }
 
   private CreateTable.Assignment pinned(CreateTable.Assignment assignment) {
