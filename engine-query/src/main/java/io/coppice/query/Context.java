@@ -325,7 +325,9 @@ record Context(
 
   /** The engine's threads, but no more than {@code max_threads}. */
   Workers workers() {
-    return engine.workers().atMost(Settings.maxThreads(settings).orElse(Long.MAX_VALUE));
+    Workers all = engine.workers();
+    return new Workers(read.cancellation().over(all.executor()), all.threads())
+        .atMost(Settings.maxThreads(settings).orElse(Long.MAX_VALUE));
   }
 
   /** What GROUP BY and DISTINCT may use. */

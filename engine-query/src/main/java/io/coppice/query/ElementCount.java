@@ -1,6 +1,7 @@
 package io.coppice.query;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -35,6 +36,7 @@ final class ElementCount {
    */
   void add(Expression expression, boolean inAlias) {
     Heap.taking(ELEMENT_BYTES);
+    Cancellation.spend(ELEMENT_BYTES);
     int elements = elements(expression);
     written += inAlias ? 0 : elements;
     expanded += elements;

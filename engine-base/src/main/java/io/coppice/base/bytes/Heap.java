@@ -114,10 +114,13 @@ public final class Heap {
   }
 
   /**
-   * For code that replaces a failed value by another: a lack of memory is not the value's fault.
+   * For code that replaces a failed value by another: a lack of memory is not the value's fault,
+   * and neither is the end of the statement.
    */
   public static void rethrowIfFull(EngineException e) {
-    if (e.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+    if (e.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
+        || e.code() == ErrorCode.QUERY_WAS_CANCELLED
+        || e.code() == ErrorCode.TIMEOUT_EXCEEDED) {
       throw e;
     }
   }

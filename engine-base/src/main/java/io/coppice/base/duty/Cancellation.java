@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
@@ -30,6 +31,9 @@ public final class Cancellation {
   /** Stands for any longer time, so that sums of nanoseconds do not overflow. */
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
+  /** The work between two checks of {@link #spend}: some milliseconds at most. */
+  private static final long STEPS_PER_CHECK = 1 << 18;
+
   private static final String CONTINUES =
       "; the statement stops waiting, and the work it started continues in the background";
 
@@ -38,6 +42,9 @@ public final class Cancellation {
   private volatile Runnable wake = () -> {};
 
   private Optional<Cancellation> parent = Optional.empty();
+
+  /** The work since the last check. Threads that race on it only move a check. */
+  private long steps;
 
   private record Limit(TimeSource time, Duration length, long untilNanos) {
     long leftNanos() {
@@ -60,6 +67,37 @@ public final class Cancellation {
   public static Cancellation current() {
     Cancellation bound = BOUND.get();
     return bound == null ? new Cancellation() : bound;
+  }
+
+  /**
+   * Counts work of the thread's statement, and {@linkplain #check checks} after enough of it. A
+   * loop whose work is not linear in the size of its batch calls this for each outer step. It does
+   * nothing on a thread that is unbound or {@link #finishing}.
+   *
+   * <p>Once it has thrown, every further call throws, so a caller that swallows errors cannot go
+   * on.
+   *
+   * @param moreSteps about one for each value, or eight bytes, that the caller looks at
+   */
+  public static void spend(long moreSteps) {
+    Cancellation bound = BOUND.get();
+    if (bound != null && (bound.steps += moreSteps) >= STEPS_PER_CHECK) {
+      if (FINISHING.get() == null) {
+        bound.check();
+      }
+      bound.steps = 0;
+    }
+  }
+
+  /** An executor whose tasks end with this statement, each bound to a {@link #child}. */
+  public Executor over(Executor threads) {
+    return task ->
+        threads.execute(
+            () -> {
+              try (Binding bound = child().bind()) {
+                task.run();
+              }
+            });
   }
 
   /**

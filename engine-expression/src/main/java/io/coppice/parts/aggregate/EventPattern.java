@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.ArrayDeque;
@@ -17,6 +18,8 @@ import java.util.regex.Pattern;
  * leave out events up to one at such a distance. Immutable.
  */
 final class EventPattern {
+  private static final int TRIES_PER_REPORT = 1 << 10;
+
   private static final Pattern ELEMENT =
       Pattern.compile(
           "\\G(?:\\(\\?t(<=|<|>=|>|==)(\\d{1,18})\\)|\\(\\?(\\d{1,9})\\)|(\\.\\*)|\\.)");
@@ -95,6 +98,7 @@ final class EventPattern {
     // What follows a free gap does not depend on what came before, so it is tried once.
     int[] triedFrom = new int[elements.size()];
     Arrays.fill(triedFrom, Integer.MAX_VALUE);
+    Cancellation.spend(TRIES_PER_REPORT);
     long tries = -(long) times.length * elements.size();
     while (!open.isEmpty()) {
       Try at = open.pop();
@@ -130,6 +134,9 @@ final class EventPattern {
         if (fits) {
           open.push(new Try(next, at.event(), at.event()));
         }
+      }
+      if (tries % TRIES_PER_REPORT == 0) {
+        Cancellation.spend(TRIES_PER_REPORT);
       }
       if (++tries > MOST_TRIES + times.length) {
         throw new EngineException(

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
@@ -16,6 +17,11 @@ import org.apache.arrow.vector.FieldVector;
  * given as bytes, in the form that {@link ArrayElement} describes for values in memory.
  */
 abstract class ObjectStates<S> extends Aggregator {
+  /** The work that is counted for a row or a state, which may have to shift many values. */
+  private static final long STEPS_PER_CALL = 64;
+
+  private static final int PIECE_SIZE = 512;
+
   private static final int OBJECT_BYTES = 64;
 
   private final List<S> states = new ArrayList<>();
@@ -80,9 +86,12 @@ abstract class ObjectStates<S> extends Aggregator {
     if (rows > 0) {
       read(arguments, rows);
     }
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0) {
-        addRow(state(groups[row]), row);
+    for (int from = 0; from < rows; from += PIECE_SIZE) {
+      Cancellation.spend(STEPS_PER_CALL * Math.min(PIECE_SIZE, rows - from));
+      for (int row = from, to = Math.min(rows, from + PIECE_SIZE); row < to; row++) {
+        if (groups[row] >= 0) {
+          addRow(state(groups[row]), row);
+        }
       }
     }
   }
@@ -92,6 +101,7 @@ abstract class ObjectStates<S> extends Aggregator {
     ObjectStates<?> theirs = (ObjectStates<?>) other;
     for (int i = 0; i < groups.length; i++) {
       if (groups[i] >= 0 && theirs.states.get(i) != null) {
+        Cancellation.spend(STEPS_PER_CALL);
         addState(state(groups[i]), stateClass().cast(theirs.states.get(i)));
       }
     }
@@ -124,6 +134,7 @@ abstract class ObjectStates<S> extends Aggregator {
     for (int group = 0; group < groups; group++) {
       bytes.clear();
       result(stateOrEmpty(group), bytes);
+      Cancellation.spend(STEPS_PER_CALL + bytes.size());
       ArrayElement.take(
           type(), new ByteReader(bytes.array(), 0, bytes.size(), "a result", 0), to, group);
     }

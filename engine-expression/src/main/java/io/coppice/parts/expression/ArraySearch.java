@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -20,6 +21,9 @@ import java.util.Optional;
  * Stateless.
  */
 final class ArraySearch {
+  /** A search in a longer array counts as work of the statement. */
+  private static final int MAX_UNCOUNTED = 64;
+
   /** The significant bits of a Float64. */
   private static final int DOUBLE_BITS = 53;
 
@@ -161,6 +165,7 @@ final class ArraySearch {
     int[] answers = new int[rows];
     int kept = question == Question.COUNT ? -1 : 0;
     for (int k = elements.size() - 1; k >= 0; k--) {
+      Cancellation.spend(rows);
       boolean[] equal = equal(elements.constantAt(k), wanted, type, rows);
       int added = question == Question.POSITION ? k + 1 : 1;
       for (int i = 0; i < rows; i++) {
@@ -223,6 +228,7 @@ final class ArraySearch {
     boolean[] found = new boolean[rows];
     Arrays.fill(found, all);
     for (int k = 0; k < wanted.size(); k++) {
+      Cancellation.spend(rows + (long) lists.elements.size());
       boolean[] next =
           Choices.truths(answer(Question.ANY, lists, wanted.constantAt(k), type, rows), rows);
       found = all ? NullFlags.both(found, next) : NullFlags.either(found, next);
@@ -249,6 +255,10 @@ final class ArraySearch {
             false,
             PlainType.BOOL,
             k -> {
+              int length = lists.length(owners[k]);
+              if (length > MAX_UNCOUNTED) {
+                Cancellation.spend(length);
+              }
               for (int j = lists.offsets[owners[k]]; j < lists.offsets[owners[k] + 1]; j++) {
                 if (equal(lists.elements, j, wanted, k, type)) {
                   return 1;

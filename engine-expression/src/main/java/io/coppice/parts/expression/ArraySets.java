@@ -3,6 +3,7 @@ package io.coppice.parts.expression;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
@@ -15,6 +16,9 @@ import java.util.stream.IntStream;
 
 /** Functions that ask which elements of arrays are equal. NULL equals NULL here. Stateless. */
 final class ArraySets {
+  /** A longer comparison counts as work of the statement. */
+  private static final int MAX_UNCOUNTED = 64;
+
   private ArraySets() {}
 
   /** Whether an element is kept that so many of all arrays have. */
@@ -190,8 +194,12 @@ final class ArraySets {
                 int end = all.offsets[row + 1];
                 int length = ((Values.Lists) args[1]).length(row);
                 for (int at = all.from(row); at + length <= end - length; at++) {
-                  if (Arrays.equals(firsts, at, at + length, firsts, end - length, end)) {
+                  int equal = Arrays.mismatch(firsts, at, at + length, firsts, end - length, end);
+                  if (equal < 0) {
                     return 1;
+                  }
+                  if (equal > MAX_UNCOUNTED) {
+                    Cancellation.spend(equal);
                   }
                 }
                 return 0;

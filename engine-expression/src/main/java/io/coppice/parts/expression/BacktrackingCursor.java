@@ -2,6 +2,7 @@ package io.coppice.parts.expression;
 
 import static io.coppice.parts.expression.Backtracking.END;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.expression.Backtracking.Kind;
 import io.coppice.parts.expression.Backtracking.Step;
 import io.coppice.parts.expression.RegexTree.Anchor;
@@ -14,6 +15,8 @@ import java.util.Arrays;
  */
 final class BacktrackingCursor {
   private static final int STEPS_PER_BYTE = 24;
+
+  private static final int STEPS_PER_REPORT = 1 << 16;
 
   /** A frame is the index of a step and two numbers. */
   private static final int FRAME = 3;
@@ -48,7 +51,13 @@ final class BacktrackingCursor {
   private byte[] bytes;
   private int from;
   private int to;
-  private long stepsLeft;
+
+  /**
+   * The steps until the statement is told of them, and the further ones that this text may take.
+   */
+  private long stepsLeft = STEPS_PER_REPORT;
+
+  private long stepsBeyond;
 
   BacktrackingCursor(Backtracking program) {
     this.program = program;
@@ -74,7 +83,8 @@ final class BacktrackingCursor {
     }
     from = begin;
     to = end;
-    stepsLeft = (end - begin + 8L) * (STEPS_PER_BYTE + program.steps.length);
+    long allowed = (end - begin + 8L) * (STEPS_PER_BYTE + program.steps.length);
+    stepsBeyond = allowed - stepsLeft;
   }
 
   /**
@@ -146,8 +156,8 @@ final class BacktrackingCursor {
     Step step = program.first;
     int at = position;
     while (true) {
-      if (--stepsLeft < 0) {
-        throw new TooSlow();
+      if (--stepsLeft < 0 || stepsLeft + stepsBeyond < 0) {
+        report();
       }
       Kind kind = step.kind;
       Step next = step.next;
@@ -179,6 +189,19 @@ final class BacktrackingCursor {
         at = resumed;
       }
       step = next;
+    }
+  }
+
+  /**
+   * Counts the steps as work of the statement, and gives up a text that has used all of its own.
+   */
+  private void report() {
+    Cancellation.spend(STEPS_PER_REPORT - stepsLeft);
+    long remaining = stepsLeft + stepsBeyond;
+    stepsLeft = STEPS_PER_REPORT;
+    stepsBeyond = remaining - stepsLeft;
+    if (remaining < 0) {
+      throw new TooSlow();
     }
   }
 

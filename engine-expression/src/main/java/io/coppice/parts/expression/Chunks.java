@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 
@@ -13,6 +14,7 @@ final class Chunks {
 
   private final NumberBuffer out;
   private final boolean constant;
+  private final int chunkRows;
   private final long[][] longs = new long[2][];
   private final double[][] doubles = new double[2][];
   private int first;
@@ -20,6 +22,13 @@ final class Chunks {
 
   /** Chunks of all rows of a result. */
   Chunks(NumberBuffer out, boolean constant) {
+    this(out, constant, ROWS);
+  }
+
+  /** Chunks of at most so many rows. */
+  Chunks(NumberBuffer out, boolean constant, int chunkRows) {
+    Cancellation.spend(out.size);
+    this.chunkRows = Math.min(ROWS, chunkRows);
     this.out = out;
     this.constant = constant;
   }
@@ -43,7 +52,7 @@ final class Chunks {
   /** Moves to the next chunk; false at the end. */
   boolean next() {
     first += count;
-    count = Math.min(ROWS, out.size - first);
+    count = Math.min(chunkRows, out.size - first);
     return count > 0;
   }
 

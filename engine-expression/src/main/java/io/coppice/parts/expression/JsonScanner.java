@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.value.TextBytes;
 import java.util.Arrays;
 
@@ -11,6 +12,8 @@ import java.util.Arrays;
  * <p>A <b>node</b> is one of the {@link Slices} that is a valid value.
  */
 final class JsonScanner {
+  private static final int MAX_UNCOUNTED_BYTES = 1 << 12;
+
   /** What a path that leads nowhere gives, and any path in a text that is not JSON. */
   static final long MISSING = Slices.EMPTY;
 
@@ -72,6 +75,9 @@ final class JsonScanner {
 
   /** The value at a row's path in a text. All of the text must be valid. */
   long find(int from, int to, int pathRow) {
+    if (to - from > MAX_UNCOUNTED_BYTES) {
+      Cancellation.spend(to - from); // a constant text is read again for each row
+    }
     row = pathRow;
     end = to;
     found = MISSING;

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.ArrayList;
@@ -12,6 +13,9 @@ import java.util.Optional;
  * byte of the text that is not UTF-8 counts as a character. For one thread.
  */
 final class LikePattern {
+  /** A segment with more pieces, or more skipped characters, counts as work of the statement. */
+  private static final int MAX_UNCOUNTED = 64;
+
   /** Literal bytes, and how many {@code _} stand before them. */
   private record Piece(int skipped, Needle literal) {}
 
@@ -106,6 +110,9 @@ final class LikePattern {
       if (at < 0) {
         break;
       }
+      if (segment.length > MAX_UNCOUNTED) {
+        Cancellation.spend(segment.length);
+      }
       int end = endOf(segment, 1, bytes, at + first.length(), to);
       if (toTheEnd ? end == to : end >= 0) {
         return end;
@@ -128,6 +135,9 @@ final class LikePattern {
   }
 
   private static int skip(int characters, byte[] bytes, int from, int to) {
+    if (characters > MAX_UNCOUNTED) {
+      Cancellation.spend(characters);
+    }
     int at = from;
     for (int i = 0; i < characters; i++) {
       if (at == to) {

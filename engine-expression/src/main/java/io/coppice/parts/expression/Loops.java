@@ -56,7 +56,7 @@ final class Loops {
     void words(
         long[] x, int xMask, long[] y, int yMask, long[] out, WideIntegers.Operator operator);
 
-    void each(int count, IntConsumer action);
+    void each(int from, int to, IntConsumer action);
   }
 
   /** A function of an integer, a time or an unscaled decimal. */
@@ -139,10 +139,15 @@ final class Loops {
 
   /** An integer for each row number, in order, for a function that reads its arguments itself. */
   static Values.Longs rows(int count, boolean constant, DataType type, IntToLongFunction function) {
+    RowCost cost = RowCost.current();
     Chunks chunk =
-        new Chunks(NumberBuffer.forResults(NumberBuffer.layoutOf(type), count), constant);
+        new Chunks(
+            NumberBuffer.forResults(NumberBuffer.layoutOf(type), count),
+            constant,
+            cost.pieceRows());
     Bodies loops = COPIES.of(function, count);
     while (chunk.next()) {
+      cost.spend(chunk.count());
       loops.rows(chunk.first(), chunk.longs(0), chunk.count(), function);
       chunk.writeLongs();
     }
@@ -152,10 +157,15 @@ final class Loops {
   /** A float for each row number, in order. */
   static Values.Doubles doubleRows(
       int count, boolean constant, DataType type, IntToDoubleFunction function) {
+    RowCost cost = RowCost.current();
     Chunks chunk =
-        new Chunks(NumberBuffer.forResults(NumberBuffer.layoutOf(type), count), constant);
+        new Chunks(
+            NumberBuffer.forResults(NumberBuffer.layoutOf(type), count),
+            constant,
+            cost.pieceRows());
     Bodies loops = COPIES.of(function, count);
     while (chunk.next()) {
+      cost.spend(chunk.count());
       loops.doubleRows(chunk.first(), chunk.doubles(0), chunk.count(), function);
       chunk.writeDoubles();
     }
@@ -204,7 +214,13 @@ final class Loops {
 
   /** Runs an action for each row number, in order. */
   static void each(int count, IntConsumer action) {
-    COPIES.of(action, count).each(count, action);
+    RowCost cost = RowCost.current();
+    Bodies loops = COPIES.of(action, count);
+    for (int from = 0, piece = cost.pieceRows(); from < count; from += piece) {
+      int rows = Math.min(piece, count - from);
+      cost.spend(rows);
+      loops.each(from, from + rows, action);
+    }
   }
 
   /** Fills a buffer with the first numbers of another, which may have another layout. */

@@ -4,6 +4,7 @@ import static io.coppice.parts.expression.ByteScans.HIGH_BITS;
 import static io.coppice.parts.expression.ByteScans.ONES;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.duty.Cancellation;
 import java.util.Arrays;
 import java.util.Objects;
 
@@ -12,6 +13,9 @@ import java.util.Objects;
  * remembers the next occurrence, so a row without one costs a comparison. For one thread.
  */
 final class Needle {
+  /** Longer comparisons and searches count as work of the statement. */
+  private static final int MAX_UNCOUNTED_BYTES = 512;
+
   /** The needle of each row, or null if it is always the same. */
   private final Values.Strings varying;
 
@@ -103,8 +107,14 @@ final class Needle {
   boolean isAt(byte[] bytes, int at, int to) {
     return to - at >= length
         && (ByteScans.word(bytes, at) & headMask) == head
-        && (length <= Long.BYTES
-            || Arrays.equals(bytes, at, at + length, wanted, wantedFrom, wantedFrom + length));
+        && (length <= Long.BYTES || restIsAt(bytes, at));
+  }
+
+  private boolean restIsAt(byte[] bytes, int at) {
+    if (length > MAX_UNCOUNTED_BYTES) {
+      Cancellation.spend(length / Long.BYTES);
+    }
+    return Arrays.equals(bytes, at, at + length, wanted, wantedFrom, wantedFrom + length);
   }
 
   /** Where the needle first is in {@code bytes[from, to)}, or -1. */
@@ -147,6 +157,15 @@ final class Needle {
 
   /** Eight places at once: where the first and the last byte seem to be, all are compared. */
   private int scan(byte[] bytes, int from, int to) {
+    int place = first(bytes, from, to);
+    int passed = (place < 0 ? to : place) - from;
+    if (passed > MAX_UNCOUNTED_BYTES) {
+      Cancellation.spend(passed / Long.BYTES);
+    }
+    return place;
+  }
+
+  private int first(byte[] bytes, int from, int to) {
     int behind = length - 1;
     int latest = to - length;
     if (behind < 0) {

@@ -85,8 +85,8 @@ final class NumberLoops implements Loops.Bodies {
   }
 
   @Override
-  public void each(int count, IntConsumer action) {
-    for (int i = 0; i < count; i++) {
+  public void each(int from, int to, IntConsumer action) {
+    for (int i = from; i < to; i++) {
       action.accept(i);
     }
   }

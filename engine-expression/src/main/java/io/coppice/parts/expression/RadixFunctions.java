@@ -1,6 +1,7 @@
 package io.coppice.parts.expression;
 
 import com.google.common.io.BaseEncoding;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.PlainType;
@@ -144,6 +145,7 @@ final class RadixFunctions {
 
   private static String toBase58(byte[] bytes) {
     requireShort(bytes.length, MOST_BASE58_BYTES);
+    Cancellation.spend((long) bytes.length * bytes.length);
     StringBuilder digits = new StringBuilder();
     for (BigInteger rest = new BigInteger(1, bytes); rest.signum() > 0; ) {
       BigInteger[] divided = rest.divideAndRemainder(FIFTY_EIGHT);
@@ -158,6 +160,7 @@ final class RadixFunctions {
 
   private static byte[] fromBase58(String text) {
     requireShort(text.length(), 2 * MOST_BASE58_BYTES);
+    Cancellation.spend((long) text.length() * text.length());
     BigInteger number = BigInteger.ZERO;
     int zeros = 0;
     for (int at = 0; at < text.length(); at++) {

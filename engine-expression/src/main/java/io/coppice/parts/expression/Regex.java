@@ -4,6 +4,7 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
@@ -20,6 +21,14 @@ import java.util.Arrays;
  * <p>Immutable; any thread may use it.
  */
 public final class Regex {
+  /** A search that may take more steps reads its text through a {@link CountedText}. */
+  private static final long MAX_UNCOUNTED_STEPS = 1 << 18;
+
+  /** RE2/J parses a pattern in quadratic time, and cannot be stopped meanwhile. */
+  private static final int MAX_BYTES = 1 << 18;
+
+  /** The work of compiling one instruction. */
+  private static final long COMPILE_STEPS = 64;
 
   private final String text;
   private final boolean bytewise;
@@ -36,6 +45,9 @@ public final class Regex {
 
   private Regex(byte[] expression) {
     text = ByteText.of(expression);
+    if (expression.length > MAX_BYTES) {
+      throw refused("it is longer than " + MAX_BYTES + " bytes", null);
+    }
     bytewise = !isUtf8(expression);
     String source = bytewise ? new String(expression, StandardCharsets.ISO_8859_1) : text;
     RegexSyntax syntax = new RegexSyntax(source);
@@ -43,6 +55,7 @@ public final class Regex {
       throw refused("it repeats more than " + RegexSyntax.MOST_REPEATS + " times", null);
     }
     pattern = compile(source);
+    Cancellation.spend(COMPILE_STEPS * pattern.programSize());
     simple = Backtracking.compile(source, bytewise).orElse(null);
     String strict = syntax.withoutStrayBytes();
     forStrayBytes = bytewise || strict.equals(source) ? pattern : compile(strict);
@@ -168,7 +181,12 @@ public final class Regex {
       }
       charCount = chars.length();
       positions[charCount] = to;
-      linear = (stray ? forStrayBytes : pattern).matcher(chars.toString());
+      linear =
+          (stray ? forStrayBytes : pattern)
+              .matcher(
+                  cost() > MAX_UNCOUNTED_STEPS
+                      ? new CountedText(chars.toString(), pattern.programSize())
+                      : chars.toString());
     }
 
     /** Finds the first match that begins at or behind a position. */
@@ -180,6 +198,7 @@ public final class Regex {
           decode();
         }
       }
+      Cancellation.spend(Math.min(cost(), MAX_UNCOUNTED_STEPS));
       try {
         return linear.find(Arrays.binarySearch(positions, 0, charCount + 1, at));
       } catch (StackOverflowError e) {
@@ -194,6 +213,11 @@ public final class Regex {
 
     int end(int group) {
       return linear == null ? cursor.end(group) : position(linear.end(group));
+    }
+
+    /** The most steps of one search by RE2/J. */
+    private long cost() {
+      return (to - from + 1L) * pattern.programSize();
     }
 
     private int position(int index) {
@@ -211,6 +235,30 @@ public final class Regex {
       if (start >= 0) {
         out.append(bytes, start, end(group));
       }
+    }
+  }
+
+  /** A text that counts each character that RE2/J reads as work of the statement. */
+  private record CountedText(String text, int stepsPerChar) implements CharSequence {
+    @Override
+    public int length() {
+      return text.length();
+    }
+
+    @Override
+    public char charAt(int index) {
+      Cancellation.spend(stepsPerChar);
+      return text.charAt(index);
+    }
+
+    @Override
+    public CharSequence subSequence(int from, int to) {
+      return text.subSequence(from, to);
+    }
+
+    @Override
+    public String toString() {
+      return text;
     }
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import java.util.HashMap;
 import java.util.List;
@@ -59,6 +60,7 @@ final class ShortCircuit {
     try {
       return argument.values(batch);
     } catch (EngineException e) {
+      Cancellation.spend(0); // throws again if the statement has ended
       int[] rows = needing(call, index, earlier, batch.rows());
       if (rows.length == batch.rows() && rows.length > 0) {
         throw e;

@@ -6,10 +6,11 @@ import io.coppice.parts.expression.Values.StringsBuilder;
 /** The loops behind {@link TextLoops}, which {@link LoopCopies} copies. Stateless. */
 final class StringLoops implements TextLoops.Bodies {
   @Override
-  public void numbers(Values.Strings strings, NumberBuffer out, TextLoops.Measure function) {
+  public void numbers(
+      Values.Strings strings, int from, int to, NumberBuffer out, TextLoops.Measure function) {
     byte[] bytes = strings.bytes;
     int[] offsets = strings.offsets;
-    for (int i = 0, count = out.size; i < count; i++) {
+    for (int i = from; i < to; i++) {
       put(out, i, function.of(bytes, offsets[i], offsets[i + 1]));
     }
   }
@@ -44,10 +45,11 @@ final class StringLoops implements TextLoops.Bodies {
   }
 
   @Override
-  public void strings(Values.Strings strings, StringsBuilder out, TextLoops.Writer function) {
+  public void strings(
+      Values.Strings strings, int from, int to, StringsBuilder out, TextLoops.Writer function) {
     byte[] bytes = strings.bytes;
     int[] offsets = strings.offsets;
-    for (int i = 0; i < offsets.length - 1; i++) {
+    for (int i = from; i < to; i++) {
       function.write(bytes, offsets[i], offsets[i + 1], out);
       out.end();
     }
@@ -55,18 +57,24 @@ final class StringLoops implements TextLoops.Bodies {
 
   @Override
   public void arrays(
-      Values.Strings strings, int[] ends, StringsBuilder out, TextLoops.Writer function) {
+      Values.Strings strings,
+      int from,
+      int to,
+      int[] ends,
+      StringsBuilder out,
+      TextLoops.Writer function) {
     byte[] bytes = strings.bytes;
     int[] offsets = strings.offsets;
-    for (int i = 0; i < offsets.length - 1; i++) {
+    for (int i = from; i < to; i++) {
       function.write(bytes, offsets[i], offsets[i + 1], out);
       ends[i + 1] = out.count();
     }
   }
 
   @Override
-  public void rows(int count, boolean[] skipped, StringsBuilder out, TextLoops.RowWriter function) {
-    for (int i = 0; i < count; i++) {
+  public void rows(
+      int from, int to, boolean[] skipped, StringsBuilder out, TextLoops.RowWriter function) {
+    for (int i = from; i < to; i++) {
       if (skipped == null || !skipped[i]) {
         function.write(i, out);
       }

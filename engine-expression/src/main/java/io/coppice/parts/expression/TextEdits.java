@@ -211,7 +211,6 @@ final class TextEdits {
   private static Resolved compared(Call call, DataType type, Comparison comparison) {
     TextArguments.strings(call, 2);
     boolean characters = call.name().endsWith("UTF8");
-    Cancellation statement = Cancellation.current();
     return Families.byColumns(
         type,
         (args, rows) -> {
@@ -221,12 +220,10 @@ final class TextEdits {
               rows,
               false,
               type,
-              row -> {
-                statement.check();
-                return comparison.of(
-                    units(a.bytes, a.from(row), a.to(row), characters),
-                    units(b.bytes, b.from(row), b.to(row), characters));
-              });
+              row ->
+                  comparison.of(
+                      units(a.bytes, a.from(row), a.to(row), characters),
+                      units(b.bytes, b.from(row), b.to(row), characters)));
         });
   }
 
@@ -238,7 +235,13 @@ final class TextEdits {
           MOST_COMPARED);
     }
     int[] costs = Offsets.first(b.length + 1);
+    int unspent = 0;
     for (int one : a) {
+      unspent += b.length;
+      if (unspent > MOST_COMPARED) {
+        Cancellation.spend(unspent);
+        unspent = 0;
+      }
       int diagonal = costs[0]++;
       for (int j = 0; j < b.length; j++) {
         int changed = diagonal + (one == b[j] ? 0 : 1);
@@ -246,6 +249,7 @@ final class TextEdits {
         costs[j + 1] = Math.min(changed, Math.min(costs[j], diagonal) + 1);
       }
     }
+    Cancellation.spend(unspent);
     return costs[b.length];
   }
 

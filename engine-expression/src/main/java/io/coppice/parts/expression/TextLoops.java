@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values.StringsBuilder;
@@ -14,6 +15,8 @@ import java.util.function.IntToLongFunction;
 final class TextLoops {
   private static final LoopCopies<Bodies> COPIES =
       new LoopCopies<>(Bodies.class, new StringLoops());
+
+  private static final int MAX_PIECE_BYTES = 1 << 18;
 
   private TextLoops() {}
 
@@ -34,21 +37,29 @@ final class TextLoops {
 
   /** The loops, each of which fills {@code out}. */
   interface Bodies {
-    void numbers(Values.Strings strings, NumberBuffer out, Measure function);
+    void numbers(Values.Strings strings, int from, int to, NumberBuffer out, Measure function);
 
     void words(long[] words, int widthBytes, NumberBuffer out, Measure function);
 
-    void strings(Values.Strings strings, StringsBuilder out, Writer function);
+    void strings(Values.Strings strings, int from, int to, StringsBuilder out, Writer function);
 
-    void arrays(Values.Strings strings, int[] offsets, StringsBuilder out, Writer function);
+    void arrays(
+        Values.Strings strings,
+        int from,
+        int to,
+        int[] offsets,
+        StringsBuilder out,
+        Writer function);
 
-    void rows(int count, boolean[] skipped, StringsBuilder out, RowWriter function);
+    void rows(int from, int to, boolean[] skipped, StringsBuilder out, RowWriter function);
   }
 
   /** An integer for each string. It has the width of its type, and wraps round. */
   static Values.Longs numbers(Values strings, DataType type, Measure function) {
     NumberBuffer out = NumberBuffer.forResults(NumberBuffer.layoutOf(type), strings.size());
-    COPIES.of(function, out.size).numbers((Values.Strings) strings, out, function);
+    Values.Strings texts = (Values.Strings) strings;
+    Bodies loops = COPIES.of(function, out.size);
+    inPieces(texts, (from, to) -> loops.numbers(texts, from, to, out, function));
     Values.Longs numbers = new Values.Longs(out, null);
     return strings.constant() ? numbers.asConstant() : numbers;
   }
@@ -77,7 +88,9 @@ final class TextLoops {
   /** A string for each string. */
   static Values.Strings strings(Values strings, Writer function) {
     StringsBuilder out = new StringsBuilder(strings.size());
-    COPIES.of(function, strings.size()).strings((Values.Strings) strings, out, function);
+    Values.Strings texts = (Values.Strings) strings;
+    Bodies loops = COPIES.of(function, texts.size());
+    inPieces(texts, (from, to) -> loops.strings(texts, from, to, out, function));
     return built(out, strings.constant(), null);
   }
 
@@ -86,7 +99,8 @@ final class TextLoops {
     Values.Strings texts = (Values.Strings) strings;
     int[] offsets = new int[texts.size() + 1];
     StringsBuilder out = new StringsBuilder(texts.size(), texts.end());
-    COPIES.of(function, texts.size()).arrays(texts, offsets, out, function);
+    Bodies loops = COPIES.of(function, texts.size());
+    inPieces(texts, (from, to) -> loops.arrays(texts, from, to, offsets, out, function));
     return new Values.Lists(offsets, out.build(null), texts.constant(), null);
   }
 
@@ -103,8 +117,33 @@ final class TextLoops {
   /** So many strings, of which those that {@code nulls} marks, if it is not null, are NULL. */
   static Values.Strings rows(int count, boolean constant, boolean[] nulls, RowWriter function) {
     StringsBuilder out = new StringsBuilder(count);
-    COPIES.of(function, count).rows(count, nulls, out, function);
+    RowCost cost = RowCost.current();
+    Bodies loops = COPIES.of(function, count);
+    for (int from = 0, piece = cost.pieceRows(); from < count; from += piece) {
+      int rows = Math.min(piece, count - from);
+      int before = out.size();
+      cost.spend(rows);
+      loops.rows(from, from + rows, nulls, out, function);
+      Cancellation.spend((out.size() - before) / Long.BYTES);
+    }
     return built(out, constant, nulls);
+  }
+
+  private interface Piece {
+    void run(int from, int to);
+  }
+
+  /** Divides the rows of a column into pieces of bounded size, and counts each as work. */
+  private static void inPieces(Values.Strings strings, Piece piece) {
+    int[] offsets = strings.offsets;
+    for (int from = 0, to; from < strings.size(); from = to) {
+      to = strings.size();
+      while (to - from > 1 && offsets[to] - offsets[from] > MAX_PIECE_BYTES) {
+        to = from + (to - from) / 2;
+      }
+      Cancellation.spend(to - from + (long) (offsets[to] - offsets[from]));
+      piece.run(from, to);
+    }
   }
 
   private static Values.Strings built(StringsBuilder out, boolean constant, boolean[] nulls) {

@@ -1,6 +1,7 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -28,12 +29,16 @@ import org.apache.arrow.vector.types.pojo.Field;
  * it. Made by {@link ExpressionCompiler}.
  */
 public abstract sealed class TypedExpression {
+  /** The work of resolving one node, beside that of printing it. */
+  private static final long COMPILE_STEPS = 64;
+
   private final DataType type;
   private final DataType declaredType;
   private final String text;
 
   private TypedExpression(DataType type, DataType declaredType, String text) {
     Heap.taking(text.length());
+    Cancellation.spend(COMPILE_STEPS + text.length());
     this.type = type;
     this.declaredType = declaredType;
     this.text = text;
@@ -181,6 +186,7 @@ public abstract sealed class TypedExpression {
       values(new Batch(batch, rows));
       return false;
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return true;
     }
   }
@@ -592,7 +598,9 @@ public abstract sealed class TypedExpression {
                       : arguments.get(i).values(batch);
         }
         Heap.taking(ValueSizes.ofResult(type(), values, batch.rows()));
-        known = resolved.kernel().run(values, batch.rows());
+        known = RowCost.run(resolved.kernel(), values, batch.rows());
+        Cancellation.spend(
+            0); // a lenient function may have taken the statement's end for a bad value
       }
       batch.computed.put(text(), known);
       return known;

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.PlainType;
@@ -11,6 +12,8 @@ import java.text.Normalizer;
 
 /** Functions of strings that count in characters of UTF-8. Stateless. */
 final class Utf8Functions {
+  private static final int MAX_MARKS = 1000;
+
   private static final int REPLACEMENT = 0xFFFD;
 
   private Utf8Functions() {}
@@ -67,7 +70,9 @@ final class Utf8Functions {
     for (Normalizer.Form form : Normalizer.Form.values()) {
       family.add(
           "normalizeUTF8" + form + "(String)",
-          "The text in the normal form " + form + ", by the JVM's version of Unicode.",
+          "The text in the normal form "
+              + form
+              + ", by the JVM's version of Unicode. It takes at most 1,000 combining marks in a row.",
           "length(normalizeUTF8" + form + "('ä')) => " + (form.name().endsWith("C") ? 2 : 3),
           TextArguments.toText(
               (bytes, from, to, out) -> {
@@ -80,8 +85,7 @@ final class Utf8Functions {
                       form);
                 } else {
                   byte[] normal =
-                      Normalizer.normalize(
-                              new String(bytes, from, to - from, StandardCharsets.UTF_8), form)
+                      normalized(new String(bytes, from, to - from, StandardCharsets.UTF_8), form)
                           .getBytes(StandardCharsets.UTF_8);
                   out.append(normal, 0, normal.length);
                 }
@@ -204,5 +208,31 @@ final class Utf8Functions {
                 out.append(strings.bytes, from, left ? to : from);
               });
         });
+  }
+
+  /** The JDK sorts each run of combining marks in quadratic time. */
+  private static String normalized(String text, Normalizer.Form form) {
+    long steps = 0;
+    for (int at = 0, run = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+      int point = text.codePointAt(at);
+      int type = Character.getType(point);
+      // The two half-width voicing marks are letters that decompose into combining marks.
+      boolean mark =
+          type == Character.NON_SPACING_MARK
+              || type == Character.COMBINING_SPACING_MARK
+              || point == 0xFF9E
+              || point == 0xFF9F;
+      run = mark ? run + 1 : 0;
+      steps += run;
+      if (run > MAX_MARKS) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_NORMALIZE_STRING,
+            "normalizeUTF8%s: more than %d combining marks in a row",
+            form,
+            MAX_MARKS);
+      }
+    }
+    Cancellation.spend(text.length() + steps);
+    return Normalizer.normalize(text, form);
   }
 }

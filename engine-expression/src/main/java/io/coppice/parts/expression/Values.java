@@ -1,6 +1,7 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.value.TextBytes;
 import java.lang.invoke.VarHandle;
@@ -514,6 +515,7 @@ public abstract sealed class Values {
 
     @Override
     protected byte[] allocate(int sizeBytes) {
+      Cancellation.spend(sizeBytes / Long.BYTES);
       return Scratch.bytes(sizeBytes);
     }
 

@@ -2,6 +2,7 @@ package io.coppice.merge.mutate;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -66,6 +67,7 @@ public final class MutationTask implements AutoCloseable {
   private Optional<ProjectionTask> projecting = Optional.empty();
   private State state = State.NEW;
   private volatile boolean cancelled;
+  private volatile Cancellation ofStep = new Cancellation();
   private volatile Progress progress;
 
   /**
@@ -287,9 +289,10 @@ public final class MutationTask implements AutoCloseable {
     return progress;
   }
 
-  /** Ends the mutation at its next step, which throws ABORTED. Any thread may call it. */
+  /** Ends the mutation, whose present or next step throws ABORTED. Any thread may call it. */
   public void cancel() {
     cancelled = true;
+    ofStep.cancel("the mutation was cancelled");
   }
 
   /**
@@ -299,9 +302,13 @@ public final class MutationTask implements AutoCloseable {
    *     naming it; MEMORY_LIMIT_EXCEEDED. The mutation cannot go on after any, and is to be closed
    */
   public boolean advance() throws IOException {
+    ofStep = Cancellation.current().child();
     requireGoing();
-    try {
+    try (Cancellation.Binding bound = ofStep.bind()) {
       step();
+    } catch (EngineException e) {
+      requireGoing();
+      throw e;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "mutating part " + source.part().name());
     }

@@ -31,6 +31,9 @@ enum ValueShape {
   FINE_TIME("DateTime64(9)"),
   TEXT("String");
 
+  /** No type holds a longer number, and parsing one takes quadratic time. */
+  private static final int MAX_NUMBER_CHARS = 1000;
+
   private static final Pattern NUMBER =
       Pattern.compile("[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]{1,9})?");
   private static final Pattern NO_NUMBER = Pattern.compile("[+-]?(inf|nan)");
@@ -82,6 +85,9 @@ enum ValueShape {
   }
 
   private static ValueShape number(String text, boolean exponents, FormatSettings settings) {
+    if (text.length() > MAX_NUMBER_CHARS) {
+      return TEXT;
+    }
     int exponent = Math.max(text.indexOf('e'), text.indexOf('E'));
     boolean point = text.indexOf('.') >= 0;
     if (exponent >= 0 && !exponents && !settings.is(FormatSetting.INFER_EXPONENTS)) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -78,6 +79,7 @@ public final class Obstacles {
     try {
       step.run();
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       found.put(what, e.getMessage().contains(what) ? e : e.within(what));
     }
   }

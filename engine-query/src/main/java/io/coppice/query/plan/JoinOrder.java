@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -171,6 +172,7 @@ final class JoinOrder {
     double least = Double.POSITIVE_INFINITY;
     for (int a = 0; a < (free ? inputs.size() : 1); a++) {
       for (int b = a + 1; b < inputs.size(); b++) {
+        Cancellation.spend(1L + equal.size());
         double keys = keyCount(inputs.get(a), inputs.get(b));
         double rows = free ? inputs.get(a).rows() * inputs.get(b).rows() / Math.max(1, keys) : 1;
         double cost = keys == 0 ? rows * Float.MAX_VALUE : rows;
