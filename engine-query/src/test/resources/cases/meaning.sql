@@ -267,6 +267,12 @@ SELECT id FROM users;
 -- error 47
 -- 3
 
+-- case function_reads_typed_path: a path of a parameter takes a type, as that of a column does
+CREATE FUNCTION stock AS (doc) -> doc.left.:Int64;
+SELECT stock(CAST('{"left": 4}', 'JSON')) AS n, toTypeName(n);
+-- expect:
+-- 4	Nullable(Int64)
+
 -- case with_is_lexical: a query of WITH reads the names of the place where it is written
 CREATE TABLE t (id UInt8) ENGINE = Memory;
 INSERT INTO t VALUES (1), (2);

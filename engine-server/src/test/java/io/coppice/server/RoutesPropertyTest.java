@@ -301,6 +301,7 @@ class RoutesPropertyTest {
   private List<String> policy(Trial trial, String table) {
     run(
         session(trial.author()),
+        "USE shop",
         "CREATE ROW POLICY OR REPLACE p ON shop.t USING " + trial.condition() + " TO ann");
     return values(
         cluster.login("ann", trial.reader().toArray(String[]::new)), "SELECT k FROM " + table);

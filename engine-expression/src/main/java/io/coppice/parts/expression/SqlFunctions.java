@@ -101,8 +101,13 @@ public final class SqlFunctions {
   }
 
   private static Expression elements(Expression whole, Expression.Identifier name) {
+    List<String> path = name.parts().subList(1, name.parts().size());
+    if (path.stream().anyMatch(part -> part.matches("(?s)[:^@]`.*"))) {
+      return SubcolumnCalls.of(
+          whole, String.join(".", path)); // a path of JSON with a type or a mark
+    }
     Expression value = whole;
-    for (String element : name.parts().subList(1, name.parts().size())) {
+    for (String element : path) {
       value = FunctionCall.of("tupleElement", value, new Literal.StringLiteral(element));
     }
     return value;
