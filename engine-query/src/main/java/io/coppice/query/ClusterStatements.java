@@ -94,15 +94,31 @@ final class ClusterStatements {
     if (version == 1 && computesRows(on.statement())) {
       requireDefaultMeaning();
     }
+    Map<String, Literal> forwarded = DdlEntry.forwarded(settings);
+    if (!context.access().reachesAll() && DdlStatements.writesRows(on.statement(), settings)) {
+      addLimits(forwarded, version);
+    }
     String query = new OnCluster(on.cluster(), normalized(on.statement(), cluster, version)).text();
     List<HostResult> results = new ArrayList<>();
     if (ClusterKeys.COPPICE_DDL_FIRST_SHARD_FIRST.in(settings) && cluster.shards().size() > 1) {
       List<HostId> first = firstShard(cluster, node.self());
-      results.addAll(tryOn(first, submit(node, version, query, first)));
+      results.addAll(tryOn(first, submit(node, version, query, forwarded, first)));
       hosts = hosts.stream().filter(host -> !first.contains(host)).toList();
     }
-    String name = submit(node, version, query, hosts);
+    String name = submit(node, version, query, forwarded, hosts);
     return timeout.isZero() ? Optional.empty() : await(name, hosts, results);
+  }
+
+  /** The hosts run a restricted user's query within that user's limits, also the one on time. */
+  private void addLimits(Map<String, Literal> forwarded, int version) {
+    if (version == 1 && settings.keySet().stream().anyMatch(DefinerLimits::isLimit)) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS,
+          "an entry of distributed_ddl_entry_format_version = 1 cannot carry the user's limits; use a later version");
+    }
+    if (settings.containsKey(Settings.MAX_EXECUTION_TIME)) {
+      forwarded.put(Settings.MAX_EXECUTION_TIME, settings.get(Settings.MAX_EXECUTION_TIME));
+    }
   }
 
   private static boolean computesRows(Statement statement) {
@@ -166,8 +182,8 @@ final class ClusterStatements {
     }
   }
 
-  private String submit(DdlNode node, int version, String query, List<HostId> hosts) {
-    Map<String, Literal> forwarded = DdlEntry.forwarded(settings);
+  private String submit(
+      DdlNode node, int version, String query, Map<String, Literal> forwarded, List<HostId> hosts) {
     if (version == 1 && forwarded.containsKey(Settings.TIMEZONE)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,

@@ -46,6 +46,10 @@ final class DefinerLimits {
 
   private DefinerLimits() {}
 
+  static boolean isLimit(String setting) {
+    return NAMES.contains(setting);
+  }
+
   static Map<String, Literal> of(Engine engine, UserAccess definer) {
     SettingConstraints constraints = SettingConstraints.of(engine, Optional.of(definer));
     Map<String, Literal> limits =

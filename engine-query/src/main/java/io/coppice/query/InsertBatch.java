@@ -3,12 +3,14 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.row.ColumnValues;
 import io.coppice.parts.row.RowBuffer;
@@ -133,10 +135,13 @@ public final class InsertBatch {
 
   /** The value of an expression, converted as that of a plain INSERT … VALUES is. */
   private Object evaluated(Expression expression, DataType column) {
-    TypedExpression compiled =
+    String user = session.permissions().user().map(UserAccess::name).orElse("default");
+    ExpressionCompiler compiler =
         ExpressionCompiler.of(Map.of())
-            .in(session.surroundings())
-            .compile(ExpressionCompiler.stored(expression, column));
+            .in(InsertingUser.in(session.surroundings(), Optional.of(user)));
+    TypedExpression compiled =
+        compiler.compile(
+            ExpressionCompiler.stored(InsertingUser.bound(expression, compiler), column));
     ColumnValues value = ColumnValues.of(column, session.zone());
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector vector =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,17 @@ class InsertingUserTest {
       db.annFails(ErrorCode.VIOLATED_CONSTRAINT, "INSERT INTO own.t VALUES (1, 'bob')");
       db.annFails(ErrorCode.VIOLATED_CONSTRAINT, "INSERT INTO own.buffer VALUES (1, 'bob')");
     }
+  }
+
+  @Test
+  void valuesMayNameTheUser() throws IOException {
+    db.ann(
+        "CREATE TABLE own.t "
+            + COLUMNS
+            + " ENGINE = MergeTree ORDER BY k; INSERT INTO own.t VALUES (1, currentUser())");
+    db.login("bob").update("INSERT INTO own.t VALUES (?, currentUser())", 2);
+    db.login("bob").update("INSERT INTO own.t (k) VALUES (?)", 3);
+    assertThat(db.admin("SELECT owner FROM own.t ORDER BY k")).isEqualTo("ann\nbob\nbob");
   }
 
   @Test

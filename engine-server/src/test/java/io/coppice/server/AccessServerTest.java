@@ -145,6 +145,36 @@ class AccessServerTest {
   }
 
   @Test
+  void theLimitsOfAUserHoldOnCluster() throws IOException {
+    Client a = cluster("").get(0);
+    admin(
+        a,
+        "CREATE DATABASE own ON CLUSTER c; CREATE USER u IDENTIFIED BY 'hunter2' SETTINGS max_rows_to_read = 10 CONST, max_concurrent_queries_for_user = 1; GRANT ALL ON own.* TO u; GRANT CLUSTER ON *.* TO u");
+    String create =
+        "CREATE TABLE own.t ON CLUSTER c ENGINE = Memory AS SELECT sum(number) AS n FROM numbers(%d)";
+    refused(
+        ErrorCode.TOO_MANY_ROWS,
+        a,
+        create.formatted(1000),
+        USER[0],
+        USER[1],
+        "wait_end_of_query=1");
+    refused(
+        ErrorCode.BAD_ARGUMENTS,
+        a,
+        create.formatted(1000),
+        USER[0],
+        USER[1],
+        "distributed_ddl_entry_format_version=1");
+    a.sql(create.formatted(5), USER[0], USER[1], "max_execution_time=1000");
+    assertThat(
+            a.sql(
+                "SELECT countIf(settings['max_execution_time'] = '1000') FROM system.distributed_ddl_queue",
+                ADMIN))
+        .isEqualTo("2\n");
+  }
+
+  @Test
   void anHttpSessionKeepsItsParametersAndCountsForItsUser() throws IOException {
     Client client =
         start(

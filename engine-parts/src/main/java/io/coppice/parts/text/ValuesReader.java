@@ -7,6 +7,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -222,13 +223,12 @@ final class ValuesReader extends RowReader {
           definition.type().text(),
           FormatSetting.VALUES_EXPRESSIONS.text());
     }
-    Expression parsed = Parser.expression(text);
+    ExpressionCompiler compiler = ExpressionCompiler.of(Map.of()).in(options.surroundings());
+    Expression parsed = InsertingUser.bound(Parser.expression(text), compiler);
     TypedExpression value =
-        ExpressionCompiler.of(Map.of())
-            .in(options.surroundings())
-            .compile(
-                ExpressionCompiler.stored(
-                    ValuesNumbers.exact(parsed, definition.type()), definition.type()));
+        compiler.compile(
+            ExpressionCompiler.stored(
+                ValuesNumbers.exact(parsed, definition.type()), definition.type()));
     try (VectorSchemaRoot one = new VectorSchemaRoot(List.of(), List.of(), 1);
         FieldVector made = value.evaluate(one, batch.vector(column).getField(), allocator)) {
       Gather.append(made, new int[] {0}, 0, 1, batch.vector(column), row);
