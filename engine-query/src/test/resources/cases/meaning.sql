@@ -129,6 +129,25 @@ SELECT at FROM t;
 -- 0
 -- 2100-01-01 00:00:00
 
+-- case partition_is_that_of_the_session: an expression names the partition that a SELECT of the session computes, and a value that the key cannot hold names none
+CREATE TABLE t (day Date, k UInt8) ENGINE = MergeTree PARTITION BY (day, k) ORDER BY tuple();
+INSERT INTO t VALUES ('1970-01-02', 1), ('1970-01-03', 1), ('1970-01-04', 1), ('1970-01-05', 1);
+ALTER TABLE t DROP PARTITION (toDate(toDateTime(86400 + 54000)), 1) SETTINGS session_timezone = 'Asia/Tokyo';
+DELETE FROM t IN PARTITION (toDate(toDateTime(3 * 86400 + 54000)), 1) WHERE 1 SETTINGS session_timezone = 'Asia/Tokyo';
+ALTER TABLE t DROP PARTITION ('1970-01-02', 257);
+ALTER TABLE t DROP PARTITION ('1970-01-02', 1.5);
+ALTER TABLE t DROP PARTITION ('2149-06-08', 1);
+ALTER TABLE t DELETE IN PARTITION (today(), 1) WHERE 1;
+SELECT countIf(command LIKE '%today%') FROM system.mutations;
+SELECT day FROM t ORDER BY day;
+-- expect:
+-- error 53
+-- error 53
+-- error 53
+-- 0
+-- 1970-01-02
+-- 1970-01-04
+
 -- case update_reads_json_with_its_settings: text that an UPDATE stores in a JSON or Dynamic column is read with the statement's settings and zone
 CREATE TABLE t (k UInt8, line String, doc JSON, d Dynamic) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;
 INSERT INTO t (k, line) VALUES (1, '{"at": "2024-01-01 10:00:00"}'), (2, '{"at": "2024-01-01 10:00:00"}'), (3, '{"at": "2024-01-01 10:00:00"}'), (4, '');

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** Which settings a statement may change, given those that hold already. Stateless. */
 final class SettingChanges {
@@ -103,13 +104,23 @@ final class SettingChanges {
         elements -> ofProfile(elements, SettingConstraints.of(engine, Optional.empty())));
   }
 
-  /** The settings of the profile {@code default}, which all users have. */
-  static Map<String, Literal> ofDefaultProfile(Engine engine) {
+  /**
+   * Some settings of a user's profiles. A refused value of another setting does not matter.
+   *
+   * @param user empty for the profile {@code default}, which all users have
+   */
+  static Map<String, Literal> ofProfile(
+      Engine engine, Optional<UserAccess> user, Predicate<String> wanted) {
     AccessState state = engine.access().state();
     List<ProfileElement.Setting> elements = new ArrayList<>();
-    state
-        .find(EntityKind.SETTINGS_PROFILE, EntityName.of("default"))
-        .ifPresent(profile -> collect(state, profile, new HashSet<>(), elements));
+    if (user.isPresent()) {
+      elements.addAll(user.get().settings());
+    } else {
+      state
+          .find(EntityKind.SETTINGS_PROFILE, EntityName.of("default"))
+          .ifPresent(profile -> collect(state, profile, new HashSet<>(), elements));
+    }
+    elements.removeIf(element -> !wanted.test(element.name()));
     return ofProfile(elements, SettingConstraints.of(engine, Optional.empty()));
   }
 

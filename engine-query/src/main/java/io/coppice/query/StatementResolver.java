@@ -9,6 +9,7 @@ import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
@@ -67,27 +68,40 @@ final class StatementResolver {
   }
 
   private Statement resolve(Statement statement) {
+    PartitionValues partitions = new PartitionValues(context);
     if (statement instanceof CreateTable create) {
       return resolve(create);
     }
     if (statement instanceof Alter alter) {
       return new Alter(
           alter.table(),
-          alter.commands().stream().map(command -> resolve(alter.table(), command)).toList(),
+          alter.commands().stream()
+              .map(command -> resolve(alter.table(), partitions.resolved(command)))
+              .toList(),
           alter.settings());
     }
     if (statement instanceof DeleteRows delete) {
       return new DeleteRows(
           delete.table(),
-          delete.partition(),
+          partitions.resolved(delete.partition()),
           sent(delete.table(), delete.where()),
           delete.settings());
     }
     if (statement instanceof UpdateRows update) {
       return new UpdateRows(
           update.table(),
-          (Alter.Update) resolve(update.table(), update.update()),
+          (Alter.Update) resolve(update.table(), partitions.resolved(update.update())),
           update.settings());
+    }
+    if (statement instanceof OptimizeTable s) {
+      return new OptimizeTable(
+          s.table(),
+          partitions.resolved(s.partition()),
+          s.finalMerge(),
+          s.deduplicate(),
+          s.deduplicateBy(),
+          s.cleanup(),
+          s.settings());
     }
     if (statement instanceof AccessStatement.Define define && entersHere) {
       return PolicyNames.resolved(context, define);

@@ -159,16 +159,13 @@ record ViewQuery(Context context, Query.Body body) {
 
   /** The values of the settings that a view does not name. */
   private static Map<String, Literal> unstated(Engine engine, Optional<UserAccess> definer) {
-    Map<String, Literal> profile =
-        new LinkedHashMap<>(
-            definer
-                .map(user -> SettingChanges.ofProfile(engine, user))
-                .orElseGet(() -> SettingChanges.ofDefaultProfile(engine)));
-    profile
-        .keySet()
-        .removeIf(name -> definer.isPresent() ? !changesResult(name) : !isFixedByAuthor(name));
-    LimitKeys.READ_OVERFLOW_MODE.names().forEach(profile::remove);
-    return profile;
+    return SettingChanges.ofProfile(
+        engine,
+        definer,
+        name ->
+            definer.isPresent()
+                ? changesResult(name) && !LimitKeys.READ_OVERFLOW_MODE.names().contains(name)
+                : isFixedByAuthor(name));
   }
 
   /** The settings of meaning on which all operands agree. */

@@ -112,11 +112,17 @@ public final class PartitionIds {
     return table.partitionKey().stream().map(compiler::compile).map(TypedExpression::type).toList();
   }
 
+  /**
+   * A value that the key cannot hold is refused: wrapped or cut, it would name another partition.
+   */
   private static FieldVector constant(Expression value, DataType type, BufferAllocator allocator) {
     TypedExpression cast =
         ExpressionCompiler.of(Map.of())
             .compile(
-                Expression.FunctionCall.of("CAST", value, new Literal.StringLiteral(type.text())));
+                type.bare().isInteger()
+                    ? Expression.FunctionCall.of(
+                        "accurateCast", value, new Literal.StringLiteral(type.text()))
+                    : ExpressionCompiler.stored(value, type));
     VectorSchemaRoot row = new VectorSchemaRoot(List.of(), List.of(), 1);
     return cast.evaluate(row, ArrowMapping.field("partition", type), allocator);
   }
