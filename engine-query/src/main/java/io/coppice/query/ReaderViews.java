@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.engine.Engine;
+import io.coppice.engine.access.Permissions;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
@@ -10,6 +12,9 @@ import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.query.system.AccessPaths;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -17,7 +22,19 @@ import java.util.Optional;
  * materialized view is stored with {@code materialized_views_ignore_errors = 1}. Stateless.
  */
 final class ReaderViews {
+  private static final Duration DEFAULT_TIME_LIMIT = Duration.ofSeconds(10);
+
   private ReaderViews() {}
+
+  /** The time that such a view has for a block, unless its definer has a limit. */
+  static Optional<Duration> timeLimit(
+      Engine engine, Permissions definer, Query.Body query, TableName source) {
+    boolean ofReader =
+        query instanceof Select select
+            && InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.in(select.settings())
+            && !definer.has(Privilege.INSERT, AccessPaths.of(engine, source));
+    return ofReader ? Optional.of(DEFAULT_TIME_LIMIT) : Optional.empty();
+  }
 
   /** A CREATE or MODIFY QUERY with that setting, if its user may not insert into the source. */
   static Statement ignoringErrors(Context context, Statement statement) {

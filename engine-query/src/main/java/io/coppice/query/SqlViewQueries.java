@@ -60,12 +60,26 @@ public final class SqlViewQueries implements ViewQueries {
     T run(Context context) throws IOException;
   }
 
-  /** Runs some work with a view's rights, within the limits of their holder. */
   private static <T> T with(Engine engine, Permissions rights, Optional<NewRows> rows, Work<T> work)
+      throws IOException {
+    return with(engine, rights, Optional.empty(), rows, work);
+  }
+
+  /**
+   * Runs some work with a view's rights, within the limits of their holder.
+   *
+   * @param defaultTime the time limit, unless the holder has one
+   */
+  private static <T> T with(
+      Engine engine,
+      Permissions rights,
+      Optional<Duration> defaultTime,
+      Optional<NewRows> rows,
+      Work<T> work)
       throws IOException {
     Map<String, Literal> settings =
         rights.user().map(user -> DefinerLimits.of(engine, user)).orElse(Map.of());
-    Optional<Duration> time = Settings.timeLimit(settings);
+    Optional<Duration> time = Settings.timeLimit(settings).or(() -> defaultTime);
     Cancellation cancellation =
         time.isPresent() ? Cancellation.current().child() : Cancellation.current();
     time.ifPresent(limit -> cancellation.limit(engine.config().time(), limit));
@@ -177,6 +191,7 @@ public final class SqlViewQueries implements ViewQueries {
     with(
         engine,
         rights,
+        ReaderViews.timeLimit(engine, rights, query, rows.source()),
         Optional.of(rows),
         context -> {
           ViewQuery view = ViewQuery.of(context, query);

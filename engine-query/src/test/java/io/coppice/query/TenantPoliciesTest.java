@@ -185,6 +185,15 @@ class TenantPoliciesTest {
   }
 
   @Test
+  void theEndlessViewOfAUserWhoOnlyReadsATableIsGivenUp() {
+    db.admin("GRANT SELECT ON d.t TO ann");
+    db.ann(
+        "CREATE MATERIALIZED VIEW own.endless ENGINE = Memory AS SELECT k FROM d.t WHERE k IN (SELECT sleep(1) FROM system.numbers);"
+            + " CREATE MATERIALIZED VIEW own.detached ENGINE = Memory AS SELECT k FROM d.t; DETACH VIEW own.detached PERMANENTLY");
+    assertThat(db.admin("INSERT INTO d.t VALUES (4, 'a'); SELECT count() FROM d.t")).isEqualTo("4");
+  }
+
+  @Test
   void theViewOfAUserWhoOnlyReadsATableFailsNoInsert() {
     db.admin("GRANT SELECT ON d.t TO ann; ALTER USER ann SETTINGS max_execution_time = 1");
     db.ann(

@@ -127,7 +127,7 @@ class AccessServerTest {
     Client a = both.get(0);
     admin(
         a,
-        "CREATE TABLE t ON CLUSTER c ENGINE = MergeTree ORDER BY k AS SELECT number AS k FROM numbers(5); CREATE VIEW v ON CLUSTER c AS SELECT k FROM t WHERE k + 0 = getSetting('x_k') + 1;"
+        "CREATE TABLE t ON CLUSTER c ENGINE = MergeTree ORDER BY k AS SELECT number AS k FROM numbers(5); CREATE VIEW v ON CLUSTER c AS SELECT k FROM t WHERE k + 0 = getSetting('x_k') + length(getSetting('x_s'));"
             + " CREATE TABLE every AS t ENGINE = Distributed(c, default, t); CREATE USER u IDENTIFIED BY 'hunter2' SETTINGS app_k = 3 CONST; GRANT SELECT ON *.* TO u; CREATE POLICY p ON t USING k = getSetting('app_k') TO u");
     assertThat(a.sql("SELECT k FROM every", USER)).isEqualTo("3\n3\n");
     refused(
@@ -137,7 +137,7 @@ class AccessServerTest {
         USER[0],
         USER[1],
         "app_k=2");
-    assertThat(a.sql("SELECT k FROM cluster(c, default, v) SETTINGS x_k = 1", ADMIN))
+    assertThat(a.sql("SELECT k FROM cluster(c, default, v) SETTINGS x_k = -1, x_s = 'a''b'", ADMIN))
         .isEqualTo("2\n2\n");
     assertThat(a.sql("SELECT getSetting('app_n'), getSetting('x_s')", "x_s=it"))
         .isEqualTo("1\tit\n");
