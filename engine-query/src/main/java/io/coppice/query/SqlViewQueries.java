@@ -7,6 +7,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.ViewTable;
+import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.engine.catalog.Catalog;
@@ -102,7 +103,7 @@ public final class SqlViewQueries implements ViewQueries {
               Optional.empty(),
               0,
               new TableScope(new TemporaryTables(), rows, List.of()),
-              Optional.empty(),
+              definer.map(id -> new Login(id, Optional.empty(), "", "")),
               rights));
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the query of a view");

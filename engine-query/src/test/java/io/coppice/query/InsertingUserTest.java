@@ -65,6 +65,17 @@ class InsertingUserTest {
     assertThat(db.admin("SELECT owner FROM own.t ORDER BY k")).isEqualTo("ann\nbob\nbob");
   }
 
+  /** Regression: it was {@code default}, so the view got the rows of that user. */
+  @Test
+  void inAMaterializedViewAndItsPoliciesTheUserIsTheDefiner() {
+    db.admin("GRANT SELECT ON d.t TO ann");
+    db.ann(
+        "CREATE MATERIALIZED VIEW own.v ENGINE = Memory AS SELECT k, currentUser() AS who FROM d.t");
+    db.admin(
+        "CREATE POLICY p ON d.t USING tenant = currentUser() TO ann; INSERT INTO d.t VALUES (4, 'ann'), (5, 'default')");
+    assertThat(db.ann("SELECT * FROM own.v")).isEqualTo("4\tann");
+  }
+
   @Test
   void oldRowsHaveNoUserAndStoredOnesKeepTheirs() {
     db.ann(
