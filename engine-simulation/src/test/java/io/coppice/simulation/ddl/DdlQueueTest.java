@@ -370,7 +370,7 @@ class DdlQueueTest {
         "compatibility = '24.3', enable_analyzer = false, max_sessions_for_user = 5, alter_sync = 2";
     String more =
         profile
-            + ", transform_null_in = true, of_a_later_release = 1, max_threads = 'x', additional_table_filters = {'t':'k, \\' }'}";
+            + ", transform_null_in = true, of_a_later_release = 1, max_threads = 'x', additional_table_filters = {'t':'k > 0 OR \\', }\\' = \\'\\''}";
     assertThat(
             List.of(
                 fromClickHouse("ALTER TABLE t ON CLUSTER grid MODIFY COMMENT 'c'", every),
