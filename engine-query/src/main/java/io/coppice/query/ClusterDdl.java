@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.distributed.ddl.DdlEntry;
 import io.coppice.engine.Engine;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
@@ -10,6 +11,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -76,8 +78,12 @@ public final class ClusterDdl {
                 ? create.database().orElse(database)
                 : database);
     try {
+      Map<String, Literal> sent = new LinkedHashMap<>(settings);
+      if (sent.remove(DdlEntry.USER) instanceof Literal.StringLiteral user) {
+        session.runOnBehalfOf(user.value());
+      }
       Map<String, Literal> applied =
-          EntrySettings.of(statement, settings, CustomSettings.of(template.engine()));
+          EntrySettings.of(statement, sent, CustomSettings.of(template.engine()));
       if (!applied.isEmpty()) {
         session.execute(new SetSettings(applied)).close();
       }

@@ -90,7 +90,9 @@ final class ClusterStatements {
     int version =
         (int)
             Math.min(
-                ClusterKeys.DISTRIBUTED_DDL_ENTRY_FORMAT_VERSION.in(settings), Integer.MAX_VALUE);
+                ClusterKeys.DISTRIBUTED_DDL_ENTRY_FORMAT_VERSION.in(
+                    EntryUsers.settings(context, on.statement())),
+                Integer.MAX_VALUE);
     if (version == 1 && computesRows(on.statement())) {
       requireDefaultMeaning();
     }
@@ -121,7 +123,7 @@ final class ClusterStatements {
     }
   }
 
-  private static boolean computesRows(Statement statement) {
+  static boolean computesRows(Statement statement) {
     return statement instanceof DeleteRows
         || statement instanceof UpdateRows
         || DdlStatements.hasQuery(statement)
@@ -197,7 +199,7 @@ final class ClusterStatements {
             node.self(),
             forwarded,
             context.client().map(Caller::queryId).orElseGet(() -> uuid().toString()),
-            context.client().map(Caller::user).orElse("default")),
+            context.userName()),
         this::note);
   }
 

@@ -50,6 +50,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * @param scope what names of tables mean beyond the catalog
  * @param login the session's user, if it has one
  * @param access what may be read and done: within a view with a definer, by that user
+ * @param onBehalfOf the user of a DDL entry, who has no session here
  */
 record Context(
     Engine engine,
@@ -64,7 +65,8 @@ record Context(
     int distributedDepth,
     TableScope scope,
     Optional<Login> login,
-    Permissions access) {
+    Permissions access,
+    Optional<String> onBehalfOf) {
   Context {
     surroundings = surroundings.with(settings).among(objects(engine, database, access));
   }
@@ -103,7 +105,8 @@ record Context(
         distributedDepth,
         scope,
         login,
-        other);
+        other,
+        onBehalfOf);
   }
 
   /** This context with other settings, which are not checked, and in the zone that they name. */
@@ -130,7 +133,8 @@ record Context(
         distributedDepth,
         scope,
         login,
-        access);
+        access,
+        onBehalfOf);
   }
 
   /** This context for checking the query of a new view. */
@@ -153,7 +157,8 @@ record Context(
         distributedDepth,
         TableScope.of(new TemporaryTables()),
         login,
-        access);
+        access,
+        onBehalfOf);
   }
 
   /** The context of a row policy on a table: all rights, and only the custom settings. */
@@ -173,7 +178,8 @@ record Context(
         new TableScope(new TemporaryTables(), Optional.empty(), scope.within())
             .inside(TableName.of(table.database().orElseThrow(), "row policy on " + table.table())),
         login,
-        Permissions.ALL);
+        Permissions.ALL,
+        onBehalfOf);
   }
 
   /** What applies to the session's own user. */
@@ -183,7 +189,7 @@ record Context(
 
   /** The user who asked. On a shard that is the user of the server that has sent the query. */
   String userName() {
-    return initialUser().orElseGet(this::ownUserName);
+    return onBehalfOf.or(this::initialUser).orElseGet(this::ownUserName);
   }
 
   String ownUserName() {
@@ -233,7 +239,8 @@ record Context(
         distributedDepth,
         scope.inside(table),
         login,
-        access);
+        access,
+        onBehalfOf);
   }
 
   /**
@@ -297,7 +304,8 @@ record Context(
         distributedDepth + 1,
         TableScope.of(new TemporaryTables()),
         login,
-        Permissions.ALL);
+        Permissions.ALL,
+        onBehalfOf);
   }
 
   /**

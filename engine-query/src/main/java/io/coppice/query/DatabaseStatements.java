@@ -75,12 +75,12 @@ final class DatabaseStatements {
     new Safeguards(context).checkText(statement);
     LoggedStatements.Sender sender =
         new LoggedStatements.Sender(
-            context.settings(),
+            EntryUsers.settings(context, statement),
             context
                 .client()
                 .map(Caller::queryId)
                 .orElseGet(() -> context.engine().config().uuids().get().toString()),
-            context.client().map(Caller::user).orElse("default"));
+            context.userName());
     Statement complete = statement instanceof CreateTable create ? withColumns(create) : statement;
     DdlOutput output = DdlOutput.of(context.settings());
     Duration timeout = DdlOutput.timeout(context.settings());

@@ -11,8 +11,10 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.TableRewriter;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
@@ -69,7 +71,7 @@ final class QualifiedNames extends TableRewriter {
   private final Context context;
   private final Place place;
   private Optional<TableName> ofSession = Optional.empty();
-  private int tableFunctions;
+  private int namingCalls;
 
   QualifiedNames(Context context, Place place) {
     this.context = context;
@@ -119,6 +121,18 @@ final class QualifiedNames extends TableRewriter {
   }
 
   @Override
+  protected Select clauses(Select select) {
+    String name = QueryKeys.ADDITIONAL_TABLE_FILTERS.name();
+    Literal filters = select.settings().get(name);
+    if (filters == null || place == Place.SERVERS_WITH_DATABASE) {
+      return select;
+    }
+    String text = select.text(0);
+    return select.withSetting(
+        name, TableFilters.qualified(context, filters, key -> TableReferences.isAlias(key, text)));
+  }
+
+  @Override
   protected Query.Operator operator(Query.Operator operator, NameScope scope) {
     return SetOperations.withMode(operator, settings(scope));
   }
@@ -145,7 +159,7 @@ final class QualifiedNames extends TableRewriter {
         : new Expression.Aliased(changed, ColumnNames.of(item));
   }
 
-  private static boolean isOfDatabase(FunctionCall call) {
+  static boolean isOfDatabase(FunctionCall call) {
     return OF_DATABASE.contains(ExpressionCompiler.canonicalName(call.name()));
   }
 
@@ -159,16 +173,16 @@ final class QualifiedNames extends TableRewriter {
       return new Expression.Parenthesized(
           expression(body.get(), scope.over(List.of(), List.of(body.get()))));
     }
-    Expression changed = super.expression(call, scope);
     if (Functions.has(call.name(), Trait.LOOKUP) && !call.arguments().isEmpty()) {
-      return lookup((FunctionCall) changed, scope);
+      return lookup(namingArguments(call, scope), scope);
     }
+    Expression changed = super.expression(call, scope);
     return isConstantOfSession(call) ? value((FunctionCall) changed, scope) : changed;
   }
 
   private boolean isConstantOfSession(FunctionCall call) {
     if (isOfDatabase(call)) {
-      return place != Place.SERVERS_WITH_DATABASE && (place != Place.VIEW || tableFunctions > 0);
+      return place != Place.SERVERS_WITH_DATABASE && (place != Place.VIEW || namingCalls > 0);
     }
     return runsOnce()
         && (OF_SESSION.matcher(ExpressionCompiler.canonicalName(call.name())).matches()
@@ -179,6 +193,14 @@ final class QualifiedNames extends TableRewriter {
     return new SessionFunctions(context.under(settings(scope)))
         .value(call)
         .orElseGet(() -> context.surroundings().fixed(call));
+  }
+
+  /** Rewrites the arguments of a call that names a table, where the database must be known. */
+  private FunctionCall namingArguments(FunctionCall call, NameScope scope) {
+    namingCalls++;
+    FunctionCall changed = arguments(call, scope);
+    namingCalls--;
+    return changed;
   }
 
   private FunctionCall lookup(FunctionCall call, NameScope scope) {
@@ -198,12 +220,17 @@ final class QualifiedNames extends TableRewriter {
     return text(argument, scope).map(text -> EngineObjects.name(text, context.database()));
   }
 
-  /** The text of an argument. A view computes it at each read, unless it is a literal. */
+  /** The text of an argument. A view computes it at each read, unless it is fixed. */
   private Optional<String> text(Expression argument, NameScope scope) {
-    Expression value = withValues(argument, scope, Set.of());
-    return runsOnce() || value.bare() instanceof Literal || value.bare() instanceof Identifier
+    Expression value = withValues(argument, scope);
+    return runsOnce() || ComputedNames.isFixed(value) || value.bare() instanceof Identifier
         ? Optional.of(new ShardAccess(context).text(value))
         : Optional.empty();
+  }
+
+  /** An argument with the values of the aliases in it. */
+  static Expression withValues(Expression argument, NameScope scope) {
+    return withValues(argument, scope, Set.of());
   }
 
   private static Expression withValues(Expression argument, NameScope scope, Set<String> within) {
@@ -224,9 +251,7 @@ final class QualifiedNames extends TableRewriter {
     if (!(source instanceof Select.Source.Function function)) {
       return super.source(source, scope);
     }
-    tableFunctions++;
-    FunctionCall call = arguments(function.call(), scope);
-    tableFunctions--;
+    FunctionCall call = namingArguments(function.call(), scope);
     return new Select.Source.Function(
         place == Place.SERVERS_WITH_DATABASE ? call : tableFunction(call, scope), function.alias());
   }
@@ -260,7 +285,7 @@ final class QualifiedNames extends TableRewriter {
   private FunctionCall withConstants(FunctionCall given, NameScope scope) {
     FunctionCall call = given;
     for (int i = 0; i < Math.min(3, given.arguments().size()); i++) {
-      Expression argument = withValues(given.arguments().get(i), scope, Set.of());
+      Expression argument = withValues(given.arguments().get(i), scope);
       if (!Trees.hasColumns(argument)
           && !(argument instanceof FunctionCall inner && !FunctionCatalog.ordinary(inner.name()))
           && (i < 2 || !given.arguments().get(1).text().contains("."))) {

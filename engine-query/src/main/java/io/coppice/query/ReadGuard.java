@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.Restrictions;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
@@ -148,6 +149,8 @@ final class ReadGuard {
         context
             .access()
             .rowFilter(path)
+            // The reader may have given the table an alias.
+            .map(condition -> Restrictions.unqualified(condition, path, relation.types().keySet()))
             .map(condition -> resolved(context, path, condition, columns, relation, analysis));
     return allColumns && policy.isEmpty()
         ? Optional.empty()

@@ -116,6 +116,8 @@ public final class Session {
   private String database = "default";
   private boolean refusesChanges;
   private boolean forwarded;
+
+  private Optional<String> onBehalfOf = Optional.empty();
   private boolean changed;
   private Optional<StagedSelect.Request> stage = Optional.empty();
   private Optional<Consumer<String>> notes = Optional.empty();
@@ -369,6 +371,11 @@ public final class Session {
     settings = kept;
   }
 
+  /** Names the user of a DDL entry to {@code currentUser()}. The rights stay as they are. */
+  void runOnBehalfOf(String user) {
+    onBehalfOf = Optional.of(user);
+  }
+
   /** Makes queries give only what another server asks of a shard. Internal. */
   public void stopAt(StagedSelect.Request request) {
     stage = Optional.of(request);
@@ -606,7 +613,8 @@ public final class Session {
               client.map(Caller::distributedDepth).orElse(0),
               TableScope.of(temporary),
               login,
-              access);
+              access,
+              onBehalfOf);
       Statement prepared =
           new AccessStatements(context)
               .prepared(StatementResolver.resolve(context, given, !forwarded));

@@ -75,7 +75,7 @@ final class SessionFunctions {
     if (!context.userName().equals(context.ownUserName())) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "a shard does not know the roles of the user who asked; put the view over the Distributed table");
+          "shards and the hosts of a DDL statement do not know the roles of the user who asked; read this view directly, or put it over the Distributed table");
     }
     return cast(
         text(

@@ -104,7 +104,8 @@ public final class SqlViewQueries implements ViewQueries {
               0,
               new TableScope(new TemporaryTables(), rows, List.of()),
               definer.map(id -> new Login(id, Optional.empty(), "", "")),
-              rights));
+              rights,
+              Optional.empty()));
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the query of a view");
     }

@@ -254,6 +254,12 @@ final class StatementRules {
       }
     }
     applyElsewhere(on.statement());
+    if (on.statement() instanceof CreateTable create) {
+      create
+          .view()
+          .filter(view -> !view.materialized())
+          .ifPresent(new StoredQueries(context.withoutSession())::checkForHosts);
+    }
   }
 
   /** For a statement that goes through the DDL queue or the log of a Replicated database. */

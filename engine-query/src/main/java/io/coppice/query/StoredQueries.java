@@ -52,6 +52,17 @@ final class StoredQueries {
     }
   }
 
+  /**
+   * Refuses a view for other servers that shows more there than its author may read. A shard reads
+   * it with all rights, and the initiator's view of that name can be dropped or replaced.
+   */
+  void checkForHosts(CreateTable.Source.View view) {
+    if (!access.reachesAll() && !QueryTables.isParameterized(view.body())) {
+      ViewQuery checked = ViewQuery.of(context.checkingView(), view.body());
+      requireUnfiltered(checked.context(), checked.body(), "the other servers would not apply it");
+    }
+  }
+
   /** Refuses a query that will have all rights, whatever its tables are replaced by. */
   void requireNoSecurity() {
     if (!access.reachesAll()) {
@@ -105,6 +116,7 @@ final class StoredQueries {
     if (QueryTables.isParameterized(query) || access.reachesAll()) {
       return;
     }
+    ComputedNames.refuse(context, query);
     ViewQuery checked = ViewQuery.of(context.checkingView(), query);
     if (view.materialized()) {
       requireUnfiltered(

@@ -7,10 +7,10 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.TableFilterText;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.text.Identifiers;
 import io.coppice.query.plan.Expressions;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -19,20 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.StringJoiner;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
 
 /** The conditions of {@code additional_table_filters}. Stateless. */
 final class TableFilters {
-  private static final String TEXT = "'(?:[^'\\\\]|\\\\.|'')*+'";
-  private static final Pattern ENTRY =
-      Pattern.compile("\\G\\s*[{,]\\s*(" + TEXT + ")\\s*:\\s*(" + TEXT + ")", Pattern.DOTALL);
-
   private TableFilters() {}
 
   static boolean isEmpty(Context context) {
-    return QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings()).matches("\\s*(\\{\\s*})?\\s*");
+    return TableFilterText.isEmpty(QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings()));
   }
 
   /** The condition for what a FROM names, which the setting knows by its name or its alias. */
@@ -67,21 +61,42 @@ final class TableFilters {
     if (isEmpty(context) || database.equals(context.database())) {
       return context.settings();
     }
-    StringJoiner map = new StringJoiner(", ", "{", "}");
+    Map<String, Literal> all = without(context);
+    all.put(
+        QueryKeys.ADDITIONAL_TABLE_FILTERS.name(),
+        qualified(
+            context,
+            key -> new ViewStatements(context).find(TableName.of(database, key)).isEmpty()));
+    return all;
+  }
+
+  /** The filters of a SETTINGS clause, as they mean the same in any database. */
+  static Literal qualified(Context context, Literal filters, Predicate<String> isAlias) {
+    Map<String, Literal> all = without(context);
+    all.put(QueryKeys.ADDITIONAL_TABLE_FILTERS.name(), filters);
+    Context own = context.under(all);
+    return isEmpty(own)
+        ? filters
+        : qualified(
+            own, isAlias.or(key -> new ViewStatements(own).find(TableName.of(key)).isEmpty()));
+  }
+
+  /**
+   * @param mayBeAlias whether a name without a database is also kept as it is
+   */
+  private static Literal qualified(Context context, Predicate<String> mayBeAlias) {
+    List<Map.Entry<String, String>> entries = new ArrayList<>();
     for (Map.Entry<String, String> entry : entries(context)) {
       String key = entry.getKey();
-      String condition = ": " + Identifiers.quoteString(qualified(context, entry).text());
+      String condition = qualified(context, entry).text();
       if (!key.contains(".")) {
-        map.add(Identifiers.quoteString(context.database() + "." + key) + condition);
+        entries.add(Map.entry(context.database() + "." + key, condition));
       }
-      // A name without a database may still be an alias.
-      if (new ViewStatements(context).find(TableName.of(database, key)).isEmpty()) {
-        map.add(Identifiers.quoteString(key) + condition);
+      if (key.contains(".") || mayBeAlias.test(key)) {
+        entries.add(Map.entry(key, condition));
       }
     }
-    Map<String, Literal> all = without(context);
-    all.put(QueryKeys.ADDITIONAL_TABLE_FILTERS.name(), new Literal.StringLiteral(map.toString()));
-    return all;
+    return new Literal.StringLiteral(TableFilterText.of(entries));
   }
 
   private static Expression qualified(Context context, Map.Entry<String, String> entry) {
@@ -115,26 +130,7 @@ final class TableFilters {
     }
   }
 
-  /** The name and the condition of each entry that has one. */
   private static List<Map.Entry<String, String>> entries(Context context) {
-    String map = QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings());
-    List<Map.Entry<String, String>> entries = new ArrayList<>();
-    int end = 0;
-    for (Matcher entry = ENTRY.matcher(map); entry.find(); end = entry.end()) {
-      String condition = text(entry.group(2));
-      if (!condition.isBlank()) {
-        entries.add(Map.entry(text(entry.group(1)), condition));
-      }
-    }
-    if (end == 0 || !map.substring(end).strip().equals("}")) {
-      throw new EngineException(
-          ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
-          "additional_table_filters: expected a map such as {'table': 'condition'}");
-    }
-    return entries;
-  }
-
-  private static String text(String quoted) {
-    return ((Literal.StringLiteral) Parser.expression(quoted)).value();
+    return TableFilterText.entries(QueryKeys.ADDITIONAL_TABLE_FILTERS.in(context.settings()));
   }
 }

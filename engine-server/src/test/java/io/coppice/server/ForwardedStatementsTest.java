@@ -163,6 +163,119 @@ class ForwardedStatementsTest {
     }
   }
 
+  /** The hosts once read such views as the user default, and changed or showed that user's rows. */
+  @Test
+  void aViewInADdlStatementSeesTheUserWhoAsked() {
+    cluster.admin(
+        "CREATE DATABASE logged ENGINE = Replicated('/databases/logged', 'one', 'one')",
+        "GRANT ALL ON logged.* TO ann",
+        "CREATE TABLE vault.owners ENGINE = Memory AS SELECT arrayJoin(['ann', 'link', 'default']) AS owner",
+        "CREATE VIEW shop.me SQL SECURITY NONE AS SELECT owner FROM vault.owners WHERE owner = currentUser()",
+        "CREATE TABLE shop.far_me AS shop.me ENGINE = Distributed(c, shop, me)");
+    Session ann = cluster.login("ann", "SET prefer_localhost_replica = 0, mutations_sync = 2");
+    for (String table : List.of("shop.kept ON CLUSTER c", "logged.kept")) {
+      String name = table.replace(" ON CLUSTER c", "");
+      for (String view : List.of("shop.me", "shop.far_me")) {
+        run(
+            ann,
+            "CREATE TABLE "
+                + table
+                + " ENGINE = MergeTree ORDER BY owner AS SELECT * FROM "
+                + view);
+        assertThat(values(ann, "SELECT owner FROM " + name)).as(table).containsExactly("ann");
+        run(
+            ann,
+            "INSERT INTO " + name + " VALUES ('default')",
+            "ALTER TABLE " + table + " DELETE WHERE owner IN (SELECT owner FROM " + view + ")");
+        assertThat(values(ann, "SELECT owner FROM " + name)).as(table).containsExactly("default");
+        run(ann, "DROP TABLE " + name + " SYNC");
+      }
+    }
+  }
+
+  @Test
+  void aMaterializedViewReadsInTheNameOfItsDefiner() {
+    cluster.admin(
+        "CREATE TABLE vault.users ENGINE = Memory AS SELECT arrayJoin(['ann', 'default']) AS owner",
+        "CREATE VIEW shop.myself SQL SECURITY NONE AS SELECT owner FROM vault.users WHERE owner = currentUser()");
+    Session ann =
+        cluster.login(
+            "ann",
+            "USE shop",
+            "CREATE TABLE ticks (k UInt8) ENGINE = Null",
+            "CREATE MATERIALIZED VIEW fed ENGINE = MergeTree ORDER BY owner AS SELECT owner FROM ticks, myself",
+            "CREATE MATERIALIZED VIEW fresh REFRESH EVERY 1 YEAR ENGINE = MergeTree ORDER BY owner AS SELECT owner FROM myself",
+            "SYSTEM WAIT VIEW fresh");
+    cluster.admin("INSERT INTO shop.ticks VALUES (1)");
+    assertThat(values(ann, "SELECT owner FROM fed")).containsExactly("ann");
+    assertThat(values(ann, "SELECT owner FROM fresh")).containsExactly("ann");
+  }
+
+  /** Such a view once chose a granted table for the check, and any other on the shards. */
+  @Test
+  void aRestrictedUsersViewCannotComputeTheNameOfATable() {
+    Session ann = cluster.login("ann", "USE shop");
+    String database = "if(queryID() = '', 'shop', 'vault')";
+    cluster.admin(
+        "CREATE DICTIONARY shop.d (id UInt64, s String) PRIMARY KEY id SOURCE(CLICKHOUSE(TABLE 't')) LAYOUT(DIRECT())");
+    for (String query :
+        List.of(
+            "SELECT s FROM merge(DB, '^t$')",
+            "SELECT s FROM merge(REGEXP(DB), '^t$')",
+            "SELECT s FROM dictionary(DB || '.d')",
+            "SELECT s FROM cluster(c, DB, 't')",
+            "SELECT s FROM cluster(c, DB || '.t')",
+            "WITH DB AS place SELECT s FROM cluster(c, place, t)",
+            "SELECT s FROM t WHERE s IN (SELECT s FROM view(SELECT s FROM merge(DB, '^t$')))")) {
+      String create = "CREATE OR REPLACE VIEW chosen AS ";
+      refused(ErrorCode.ACCESS_DENIED, ann, create + query.replace("DB", database));
+      run(ann, create + query.replace("DB", "currentDatabase()"));
+      assertThat(values(ann, "SELECT s FROM chosen")).as(query).containsExactly("shop");
+    }
+  }
+
+  /** Without the initiator's view, a Distributed table would read that of the shards unchecked. */
+  @Test
+  void aViewOnClusterMustShowNoMoreThanItsAuthorMayRead() {
+    cluster.admin(
+        "CREATE TABLE shop.guarded AS shop.t",
+        "CREATE USER eve",
+        "GRANT SELECT, CREATE VIEW ON shop.* TO eve",
+        "GRANT CLUSTER ON *.* TO eve",
+        "CREATE ROW POLICY none ON shop.guarded USING 0 TO eve");
+    Session eve = cluster.login("eve", "USE shop");
+    for (String source : List.of("guarded", "merge(REGEXP('.*'), '^t$')", "system.tables")) {
+      refused(
+          ErrorCode.ACCESS_DENIED, eve, "CREATE VIEW wide ON CLUSTER c AS SELECT * FROM " + source);
+    }
+    run(eve, "CREATE VIEW narrow ON CLUSTER c AS SELECT s FROM t");
+    assertThat(values(eve, "SELECT s FROM narrow")).containsExactly("shop");
+  }
+
+  @Test
+  void aPolicyThatQualifiesItsColumnsHoldsUnderAnyNameOfItsTable() {
+    cluster.admin(
+        "CREATE TABLE shop.named ENGINE = MergeTree ORDER BY id AS SELECT number AS id FROM numbers(4)",
+        "CREATE TABLE shop.far_named AS shop.named ENGINE = Distributed(c, shop, named)",
+        "CREATE USER joe",
+        "GRANT SELECT ON shop.* TO joe",
+        "CREATE ROW POLICY one ON shop.named USING named.id > 0 AND shop.named.id < 2 TO joe");
+    Session joe = cluster.login("joe", "USE shop", "SET prefer_localhost_replica = 0");
+    for (String source : List.of("named", "named AS other", "far_named", "merge('^named$')")) {
+      assertThat(values(joe, "SELECT id FROM " + source)).as(source).containsExactly("1");
+    }
+  }
+
+  @Test
+  void theFiltersOfASubqueryNameTheSameTablesOnAShard() {
+    Session admin = cluster.admin("USE shop", "SET prefer_localhost_replica = 0");
+    assertThat(
+            values(
+                admin,
+                "SELECT s FROM dist WHERE id IN (SELECT id FROM t SETTINGS additional_table_filters = {'t': 'id NOT IN gone'})"))
+        .isEmpty();
+  }
+
   private static void refused(ErrorCode code, Session session, String sql) {
     assertThatThrownBy(() -> run(session, sql))
         .isInstanceOfSatisfying(

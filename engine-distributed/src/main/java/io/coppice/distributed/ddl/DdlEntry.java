@@ -51,6 +51,12 @@ public record DdlEntry(
   /** The newest version. */
   public static final int NEWEST = 8;
 
+  /** The first version that names the user. */
+  public static final int WITH_USER = 8;
+
+  /** The name under which a host's executor finds the user among the settings, if there is one. */
+  public static final String USER = "coppice_initiator_user";
+
   /** Settings about the initiator's own waiting, or that ClickHouse does not know. */
   private static final Pattern NOT_FORWARDED =
       Pattern.compile(
@@ -76,6 +82,15 @@ public record DdlEntry(
     Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
     forwarded.keySet().removeIf(name -> NOT_FORWARDED.matcher(name).matches());
     return forwarded;
+  }
+
+  /** The settings for a host's executor, with the {@link #USER}. */
+  Map<String, Literal> settingsOfHost() {
+    Map<String, Literal> all = new LinkedHashMap<>(settings);
+    if (version >= WITH_USER && !user.isEmpty()) {
+      all.put(USER, new Literal.StringLiteral(user));
+    }
+    return all;
   }
 
   byte[] bytes() {
@@ -104,7 +119,7 @@ public record DdlEntry(
     if (version >= 7) {
       out.append("parent: -\n");
     }
-    if (version >= 8) {
+    if (version >= WITH_USER) {
       out.append("initiator_user: ")
           .append(user.replaceAll("[\\t\\n]", " "))
           .append("\ninitiator_roles: []\n");

@@ -14,7 +14,6 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -139,7 +138,8 @@ final class DdlSteps {
           failure(
               () ->
                   receipts.during(
-                      receipt, () -> host.execute(step, task.database(), task.entry().settings())));
+                      receipt,
+                      () -> host.execute(step, task.database(), task.entry().settingsOfHost())));
       if (failure.filter(DdlContext::isConnectionError).isPresent() && !receipts.has(receipt)) {
         throw failure.get();
       }
@@ -163,7 +163,7 @@ final class DdlSteps {
     }
     receipts.write(receipt + ".begun");
     Optional<EngineException> failure =
-        failure(() -> host.execute(step, task.database(), task.entry().settings()));
+        failure(() -> host.execute(step, task.database(), task.entry().settingsOfHost()));
     if (failure.isEmpty()) {
       receipts.write(receipt);
     }
@@ -225,7 +225,7 @@ final class DdlSteps {
   private HostStatus runMarked(
       Coordinator session, Work task, TableName table, List<Statement> steps, ShardLock lock) {
     // The other hosts report success when this one is done, so it waits for the active replicas.
-    Map<String, Literal> settings = new LinkedHashMap<>(task.entry().settings());
+    Map<String, Literal> settings = task.entry().settingsOfHost();
     for (SettingKey<Long> sync :
         List.of(
             ChangeKeys.ALTER_SYNC,

@@ -2,6 +2,7 @@ package io.coppice.language.parse;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.setting.SettingType;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
@@ -197,6 +198,28 @@ public final class QueryTables {
               .filter(tables::contains)
               .map(to)
               .map(TableName::text);
+        });
+  }
+
+  /**
+   * The query with other entries in each {@code additional_table_filters}, as name and condition.
+   */
+  Query.Body withTableFilters(UnaryOperator<List<Map.Entry<String, String>>> to) {
+    return rewritten(
+        node -> {
+          if (!(node instanceof ClickHouseParser.SettingContext setting)
+              || !TreeBuilder.name(setting.identifier()).equals(TableFilterText.SETTING)) {
+            return Optional.empty();
+          }
+          List<Map.Entry<String, String>> entries =
+              TableFilterText.entries(
+                  SettingType.text(
+                      new TreeBuilder(text)
+                          .settings(List.of(setting))
+                          .get(TableFilterText.SETTING)));
+          return Optional.of(to.apply(entries))
+              .filter(other -> !other.equals(entries))
+              .map(other -> TableFilterText.SETTING + " = " + TableFilterText.of(other));
         });
   }
 

@@ -13,6 +13,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -34,6 +35,7 @@ import java.util.regex.Pattern;
  *   <li>the tables of a query, also behind {@code dictionary}, {@code merge} and the call of a
  *       parameterized view;
  *   <li>the first argument of {@code dictGet}, {@code joinGet} and their like;
+ *   <li>the names and conditions of a query's {@code additional_table_filters};
  *   <li>a view's TO and DEPENDS ON;
  *   <li>the source of a dictionary, the target of a Buffer and the database of a Merge table.
  * </ul>
@@ -199,7 +201,36 @@ public final class TableReferences {
         before.equals(after) && names.keySet().stream().allMatch(one -> one.equals(names.get(one)));
     Query.Body renamed = same ? query : qualified.following(name -> names.getOrDefault(name, name));
     Query.Body result = QueryTables.of(renamed).withTableFunctions(this::tableFunction);
+    if (result.text(0).contains(TableFilterText.SETTING)) {
+      result = QueryTables.of(result).withTableFilters(entries -> filters(entries, query.text(0)));
+    }
     return result.text(0).equals(query.text(0)) ? query : result;
+  }
+
+  /** The entries of {@code additional_table_filters} in a query, with the new names. */
+  private List<Map.Entry<String, String>> filters(
+      List<Map.Entry<String, String>> entries, String query) {
+    List<Map.Entry<String, String>> renamed = new ArrayList<>();
+    for (Map.Entry<String, String> entry : entries) {
+      String condition =
+          ((Literal.StringLiteral) inString(new Literal.StringLiteral(entry.getValue()))).value();
+      Optional<TableName> table = changed(entry.getKey());
+      table.ifPresent(
+          name ->
+              renamed.add(
+                  Map.entry(name.database().orElseThrow() + "." + name.table(), condition)));
+      if (table.isEmpty() || isAlias(entry.getKey(), query)) {
+        renamed.add(Map.entry(entry.getKey(), condition));
+      }
+    }
+    return renamed;
+  }
+
+  /** Whether the printed text of a statement gives a name as an alias. */
+  public static boolean isAlias(String name, String statement) {
+    return Pattern.compile(" AS " + Pattern.quote(Identifiers.backQuoteIfNeeded(name)) + "(?!\\w)")
+        .matcher(statement)
+        .find();
   }
 
   private FunctionCall tableFunction(FunctionCall call) {
@@ -258,11 +289,7 @@ public final class TableReferences {
       return call;
     }
     Expression first = call.arguments().get(0).bare();
-    boolean alias =
-        first instanceof Expression.Identifier word
-            && Pattern.compile(" AS " + Pattern.quote(word.text()) + "(?!\\w)")
-                .matcher(statement)
-                .find();
+    boolean alias = first instanceof Expression.Identifier word && isAlias(word.name(), statement);
     return alias ? call : withFirst(call, text(first).flatMap(this::changed).map(TableName::text));
   }
 

@@ -23,12 +23,17 @@ public abstract class QueryRewriter {
   public Query.Body query(Query.Body body, NameScope scope) {
     return body instanceof Query.Union union
         ? union(union, scope, scope)
-        : select((Select) body, scope);
+        : clauses(select((Select) body, scope));
   }
 
   /** Rewrites an operator between two queries. */
   protected Query.Operator operator(Query.Operator operator, NameScope scope) {
     return operator;
+  }
+
+  /** Rewrites what a SELECT has besides its expressions and sources, which are done by then. */
+  protected Select clauses(Select select) {
+    return select;
   }
 
   /** Rewrites an item of a SELECT, whose text is also the name of its column. */

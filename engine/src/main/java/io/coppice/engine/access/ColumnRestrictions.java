@@ -120,21 +120,4 @@ public final class ColumnRestrictions extends Restrictions {
         && TableReferences.in(condition, policy.name().on().get(0), any -> false).stream()
             .anyMatch(tables::contains);
   }
-
-  /** A condition whose columns are not qualified by their table. */
-  static Expression unqualified(Expression condition, List<String> table, Set<String> columns) {
-    return ColumnReferences.replace(
-        condition,
-        name -> {
-          List<String> parts = name.parts();
-          for (List<String> prefix : List.of(table, table.subList(1, 2))) {
-            if (parts.size() > prefix.size()
-                && parts.subList(0, prefix.size()).equals(prefix)
-                && !columns.contains(TableDependencies.owner(name.name(), columns::contains))) {
-              return new Expression.Identifier(parts.subList(prefix.size(), parts.size()));
-            }
-          }
-          return name;
-        });
-  }
 }

@@ -217,7 +217,7 @@ public final class MovedRestrictions extends Restrictions {
     List<String> from = move.from();
     if (from.size() == 2) {
       Set<String> own = columns.apply(TableName.of(from.get(0), from.get(1))).orElse(Set.of());
-      condition = ColumnRestrictions.unqualified(condition, from, own);
+      condition = unqualified(condition, from, own);
     }
     String before = from.get(0);
     String after = move.to().get(0);

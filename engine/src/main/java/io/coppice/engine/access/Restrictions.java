@@ -3,9 +3,13 @@ package io.coppice.engine.access;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.access.EntityKind;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnReferences;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -25,6 +29,24 @@ public abstract sealed class Restrictions permits MovedRestrictions, ColumnRestr
    * @throws EngineException HAVE_DEPENDENT_OBJECTS if a restriction cannot follow
    */
   abstract List<Entity> changes(AccessState state, boolean shared, Supplier<UUID> ids);
+
+  /** A policy's condition whose columns are not qualified by its table. Internal. */
+  public static Expression unqualified(
+      Expression condition, List<String> table, Set<String> columns) {
+    return ColumnReferences.replace(
+        condition,
+        name -> {
+          List<String> parts = name.parts();
+          for (List<String> prefix : List.of(table, table.subList(1, 2))) {
+            if (parts.size() > prefix.size()
+                && parts.subList(0, prefix.size()).equals(prefix)
+                && !columns.contains(TableDependencies.owner(name.name(), columns::contains))) {
+              return new Expression.Identifier(parts.subList(prefix.size(), parts.size()));
+            }
+          }
+          return name;
+        });
+  }
 
   static List<String> path(TableName table) {
     return List.of(table.database().orElseThrow(), table.table());
