@@ -87,7 +87,7 @@ final class Names {
         });
   }
 
-  /** Leaves the names that are not known here as they are, for who computes the expression. */
+  /** Leaves unknown names as they are. The engine resolves them when it computes the expression. */
   Names leavingUnknown() {
     outer = Optional::of;
     return this;
@@ -567,26 +567,22 @@ final class Names {
         || !(aliases.containsKey(first) && !within.contains(first) || isReplaced(first))
         || isColumn
             && (source.types().containsKey(identifier.name())
-                || source.qualifiers().contains(List.of(first)))) {
+                || source.qualifiers().stream().anyMatch(one -> one.indexOf(first) == 0))) {
       return Optional.empty();
     }
     Expression whole = unbound(Identifier.of(first));
-    if (isColumn && column(Identifier.of(first)).filter(whole::equals).isPresent()) {
+    if (isColumn
+        && (column(Identifier.of(first)).filter(whole::equals).isPresent()
+            || ResultTypes.of(whole, subqueries.compiler(source.types()))
+                .flatMap(type -> subqueries.typeOf(identifier, Map.of(first, type)))
+                .isEmpty())) {
       return Optional.empty();
     }
     String rest = identifier.name().substring(first.length() + 1);
-    if (subqueries.typeOf(whole, source.types()).map(SubcolumnCalls::applyTo).orElse(true)) {
-      return Optional.of(
-          subcolumn(SubcolumnCalls.flattened(SubcolumnCalls.of(whole, rest), source.types())));
-    }
-    try {
-      return Optional.of(subqueries.compiler(source.types()).subcolumns(whole, rest, identifier));
-    } catch (EngineException e) {
-      if (isColumn && e.code() == ErrorCode.UNKNOWN_IDENTIFIER) {
-        return Optional.empty();
-      }
-      throw e;
-    }
+    return Optional.of(
+        subqueries.typeOf(whole, source.types()).map(SubcolumnCalls::applyTo).orElse(true)
+            ? subcolumn(SubcolumnCalls.flattened(SubcolumnCalls.of(whole, rest), source.types()))
+            : subqueries.compiler(source.types()).subcolumns(whole, rest, identifier));
   }
 
   private Expression identifier(Identifier identifier) {

@@ -7,17 +7,17 @@ import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.text.Identifiers;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * The names that are bound at one place of a query: by WITH, aliases, lambdas and the columns of
@@ -48,26 +48,30 @@ public final class NameScope {
   /** The columns of each source. Null until they are needed. */
   private List<Optional<Set<String>>> columns;
 
-  private NameScope(Tables tables, NameScope outer) {
+  /** The results of {@link #namesRead}, which all scopes of a statement share. */
+  private final Map<Select.With.Table, Set<String>> read;
+
+  private NameScope(Tables tables, NameScope outer, Map<Select.With.Table, Set<String>> read) {
     this.tables = tables;
     this.outer = outer;
+    this.read = read;
   }
 
   /** A scope in which nothing is bound. */
   public static NameScope of(Tables tables) {
-    return new NameScope(tables, null);
+    return new NameScope(tables, null, new IdentityHashMap<>());
   }
 
   /** The scope of a lambda's body. */
   public NameScope withVariables(Collection<String> names) {
-    NameScope inner = new NameScope(tables, this);
+    NameScope inner = new NameScope(tables, this, read);
     inner.variables.addAll(names);
     return inner;
   }
 
   /** The scope of expressions over the rows of some sources. */
   public NameScope over(List<Select.Source> from, List<Expression> expressions) {
-    NameScope inner = new NameScope(tables, this);
+    NameScope inner = new NameScope(tables, this, read);
     inner.sources.addAll(from);
     expressions.forEach(inner::collectAliases);
     return inner;
@@ -82,7 +86,7 @@ public final class NameScope {
 
   /** The scope behind a WITH, in a SELECT with a SETTINGS clause. */
   NameScope with(List<Select.With> elements, Map<String, Literal> clause) {
-    NameScope inner = new NameScope(tables, this);
+    NameScope inner = new NameScope(tables, this, read);
     inner.settings = clause;
     for (Select.With element : elements) {
       if (element instanceof Select.With.Table table) {
@@ -99,31 +103,58 @@ public final class NameScope {
    * later elements that read it.
    */
   NameScope without(Select.With.Table element) {
-    NameScope others = new NameScope(tables, outer);
+    NameScope others = new NameScope(tables, outer, read);
     others.settings = settings;
     others.values.putAll(values);
     others.queries.putAll(queries);
-    others.queries.remove(element.name());
-    List<String> readers = new ArrayList<>(List.of(element.name()));
-    queries.values().stream()
-        .dropWhile(one -> !one.name().equals(element.name()))
-        .skip(1)
-        .filter(later -> readers.stream().anyMatch(name -> reads(later, name)))
-        .forEachOrdered(later -> readers.add(later.name()));
-    readers.forEach(others.queries::remove);
+    Set<String> readers = new HashSet<>();
+    for (Select.With.Table query : queries.values()) {
+      if (query.name().equals(element.name())
+          || !readers.isEmpty() && !Collections.disjoint(readers, namesRead(query))) {
+        readers.add(query.name());
+      }
+    }
+    others.queries.keySet().removeAll(readers);
     return others;
   }
 
-  private static boolean reads(Select.With.Table query, String name) {
-    String word = Pattern.quote(Identifiers.backQuoteIfNeeded(name));
-    return Pattern.compile("(FROM|JOIN|IN|,)\\s+\\(?" + word + "(?![\\w.])")
-        .matcher(query.body().text(0))
-        .find();
+  /** The tables without a database that a query of WITH names. */
+  private Set<String> namesRead(Select.With.Table query) {
+    Set<String> names = read.get(query);
+    if (names == null) {
+      UnqualifiedTables found = new UnqualifiedTables();
+      found.query(query.body(), new NameScope(source -> Optional.empty(), null, read));
+      names = found.names;
+      read.put(query, names);
+    }
+    return names;
+  }
+
+  private static final class UnqualifiedTables extends TableRewriter {
+    private final Set<String> names = new HashSet<>();
+
+    @Override
+    protected Select.Source table(Select.Source.Table table, NameScope scope) {
+      add(table.name());
+      return table;
+    }
+
+    @Override
+    protected Optional<Expression> set(TableName name, NameScope scope) {
+      add(name);
+      return Optional.empty();
+    }
+
+    private void add(TableName name) {
+      if (name.database().isEmpty()) {
+        names.add(name.table());
+      }
+    }
   }
 
   /** The scope of the expression of an alias. */
   NameScope defining(String alias) {
-    NameScope inner = new NameScope(tables, this);
+    NameScope inner = new NameScope(tables, this, read);
     inner.defining = Optional.of(alias);
     return inner;
   }

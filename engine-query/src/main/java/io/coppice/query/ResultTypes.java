@@ -1,0 +1,48 @@
+package io.coppice.query;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.query.plan.Expressions;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds the type of a resolved expression that may aggregate or join an array. Stateless. */
+final class ResultTypes {
+  private ResultTypes() {}
+
+  /** The type, or empty if only the plan can tell it. */
+  static Optional<DataType> of(Expression resolved, ExpressionCompiler compiler) {
+    try {
+      return Optional.of(compiler.typeOf(ofOneRow(resolved, compiler)));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return Optional.empty();
+    }
+  }
+
+  /** An expression of the same type that the compiler knows. */
+  private static Expression ofOneRow(Expression expression, ExpressionCompiler compiler) {
+    Expression part = expression instanceof Expression.Over over ? over.function() : expression;
+    Expression plain = Expressions.withChildren(part, child -> ofOneRow(child, compiler));
+    if (!(plain instanceof FunctionCall call)) {
+      return plain;
+    }
+    if (call.name().equals("arrayJoin") && call.arguments().size() == 1) {
+      return FunctionCall.of("arrayElement", call.arguments().get(0), Literal.IntegerLiteral.of(1));
+    }
+    if (!AggregatePlan.aggregates(call)) {
+      return call;
+    }
+    List<Object> parameters =
+        call.parameters().stream().flatMap(one -> AggregateFunctions.parameter(one).stream()).toList();
+    List<DataType> types = call.arguments().stream().map(compiler::typeOf).toList();
+    DataType result = AggregateFunctions.withParameters(call.name(), parameters, types).type();
+    return FunctionCall.of("defaultValueOfTypeName", new Literal.StringLiteral(result.text()));
+  }
+}
