@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.logging.Logger;
 
 /**
  * The {@code coppice} command. Exit status: 0 when all is fine, 1 when the thing that was looked at
@@ -55,6 +56,9 @@ public final class Main {
     if (System.getProperty(LOG_FORMAT) == null) { // read once, at the first message
       boolean timed = asked.equals("server") || asked.equals("keeper") || asked.equals("load");
       System.setProperty(LOG_FORMAT, (timed ? LOG_TIME : "") + "coppice: %4$s: %5$s%n");
+    }
+    if (asked.equals("server")) {
+      MaskedLog.install(Logger.getLogger(""));
     }
     if (asked.equals("local") || asked.equals("demo")) {
       Ahead.begin();

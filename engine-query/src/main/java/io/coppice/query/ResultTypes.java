@@ -40,7 +40,9 @@ final class ResultTypes {
       return call;
     }
     List<Object> parameters =
-        call.parameters().stream().flatMap(one -> AggregateFunctions.parameter(one).stream()).toList();
+        call.parameters().stream()
+            .flatMap(one -> AggregateFunctions.parameter(one).stream())
+            .toList();
     List<DataType> types = call.arguments().stream().map(compiler::typeOf).toList();
     DataType result = AggregateFunctions.withParameters(call.name(), parameters, types).type();
     return FunctionCall.of("defaultValueOfTypeName", new Literal.StringLiteral(result.text()));

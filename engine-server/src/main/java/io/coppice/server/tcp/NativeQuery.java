@@ -50,6 +50,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -322,7 +323,8 @@ final class NativeQuery implements AutoCloseable {
       send(
           () -> {
             if (!secondary() && ClientSettings.wantsDefaults(packet, client.revision())) {
-              blocks.writeTableColumns(ColumnDescriptions.text(table, client.user().name()));
+              List<String> sent = expected.getFields().stream().map(Field::getName).toList();
+              blocks.writeTableColumns(ColumnDescriptions.text(table, sent, client.user().name()));
             }
             blocks.writeHeader(DATA, "", expected);
           });
