@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import java.time.ZoneOffset;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -165,7 +166,7 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
       Optional<String> user,
       Surroundings given,
       BufferAllocator allocator) {
-    Surroundings surroundings = InsertingUser.in(given, user);
+    Surroundings surroundings = InsertingUser.in(given.with(options.settings()).in(ZoneOffset.UTC), user);
     TableDefinition columns = route.definition();
     if (!route.feedsViews()) {
       return spooled(columns, options, surroundings, allocator);

@@ -1,5 +1,8 @@
 package io.coppice.engine;
 
+import io.coppice.language.expression.Literal;
+import java.util.Map;
+import io.coppice.language.setting.TypeKeys;
 import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.BlockLimits;
@@ -21,6 +24,8 @@ import java.util.OptionalLong;
  *     it: {@code optimize_on_insert}
  * @param replicated the quorum and the kind of ids, if the table is replicated
  * @param user who inserts; empty for rows that a Distributed table has sent
+ * @param conversions the query settings, such as {@code session_timezone}, under which defaults are
+ *     computed and given values converted. Keys and indexes never depend on them
  */
 public record InsertSettings(
     BlockLimits blocks,
@@ -30,7 +35,26 @@ public record InsertSettings(
     boolean withoutViews,
     boolean folding,
     ReplicatedInsert replicated,
-    Optional<String> user) {
+    Optional<String> user,
+    Map<String, Literal> conversions) {
+  /** Keeps only the settings that can change a value, so that equal inserts share parts. */
+  public InsertSettings {
+    conversions = TypeKeys.changingValues(conversions);
+  }
+
+  /** Settings that convert values as a new session does. */
+  public InsertSettings(
+      BlockLimits blocks,
+      PartitionLimit partitions,
+      OptionalLong partsToDelay,
+      OptionalLong partsToThrow,
+      boolean withoutViews,
+      boolean folding,
+      ReplicatedInsert replicated,
+      Optional<String> user) {
+    this(blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, Map.of());
+  }
+
   /** Settings of the user {@code default}. */
   public InsertSettings(
       BlockLimits blocks,
@@ -65,47 +89,53 @@ public record InsertSettings(
   /** What is asked of a replicated table. */
   public InsertSettings withReplicated(ReplicatedInsert other) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, other, user);
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, other, user, conversions);
   }
 
   /** How large blocks are. */
   public InsertSettings withBlocks(BlockLimits other) {
     return new InsertSettings(
-        other, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user);
+        other, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, conversions);
   }
 
   /** Of how many partitions the rows of a block may be. */
   public InsertSettings withPartitions(PartitionLimit other) {
     return new InsertSettings(
-        blocks, other, partsToDelay, partsToThrow, withoutViews, folding, replicated, user);
+        blocks, other, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, conversions);
   }
 
   /** With how many parts in a partition inserts wait, and with how many they are refused. */
   public InsertSettings withParts(OptionalLong toDelay, OptionalLong toThrow) {
     return new InsertSettings(
-        blocks, partitions, toDelay, toThrow, withoutViews, folding, replicated, user);
+        blocks, partitions, toDelay, toThrow, withoutViews, folding, replicated, user, conversions);
   }
 
   /** Whether rows go into a table although one of its materialized views does not get them. */
   public InsertSettings withoutViews(boolean without) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, without, folding, replicated, user);
+        blocks, partitions, partsToDelay, partsToThrow, without, folding, replicated, user, conversions);
   }
 
   /** Whether rows with equal keys are folded at once. */
   public InsertSettings withFolding(boolean fold) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, fold, replicated, user);
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, fold, replicated, user, conversions);
   }
 
   /** These with another value of {@code currentUser()} for defaults and constraints. */
   public InsertSettings withUser(Optional<String> other) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, other);
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, other, conversions);
   }
 
-  /** Surroundings that know the user. */
+  /** These with the query settings under which values are computed and converted. */
+  public InsertSettings withConversions(Map<String, Literal> other) {
+    return new InsertSettings(
+        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, other);
+  }
+
+  /** Surroundings that know the user and the settings. */
   Surroundings with(Surroundings surroundings) {
-    return InsertingUser.in(surroundings, user);
+    return InsertingUser.in(surroundings.with(conversions), user);
   }
 }

@@ -19,7 +19,7 @@ final class ShardSettings {
 
   /** The named settings that differ from their defaults. */
   static Map<String, Literal> named(InsertSettings settings) {
-    Map<String, Literal> named = new HashMap<>();
+    Map<String, Literal> named = new HashMap<>(settings.conversions());
     Map<String, Object> defaults = values(InsertSettings.DEFAULT);
     values(settings)
         .forEach(
@@ -67,6 +67,6 @@ final class ShardSettings {
             OptionalLong.of(InsertKeys.PARTS_TO_THROW_INSERT.in(named)))
         .withoutViews(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.in(named))
         .withFolding(InsertKeys.OPTIMIZE_ON_INSERT.in(named))
-        .withReplicated(ReplicatedInsert.of(named));
+        .withReplicated(ReplicatedInsert.of(named)).withConversions(named);
   }
 }

@@ -154,7 +154,7 @@ public final class DistributedInsert implements AutoCloseable {
     table.storedColumns().forEach(column -> schema.put(column.name(), column.type()));
     TypedExpression compiled;
     try {
-      compiled = ExpressionCompiler.of(schema).in(surroundings.in(ZoneOffset.UTC)).compile(key);
+      compiled = ExpressionCompiler.of(schema).in(surroundings.under(Map.of())).compile(key);
     } catch (EngineException e) {
       throw e.within("the sharding key " + key.text());
     }

@@ -111,6 +111,11 @@ final class Batch {
     return new ShardConnection.Request(key.query(), settings, first.user(), key.depth());
   }
 
+  /** The settings of the inserts that travel with the rows. */
+  Map<String, String> settings() {
+    return key.settings();
+  }
+
   private static String token(SpoolHeader header) {
     return header.settings().getOrDefault(RemoteSettings.TOKEN, "");
   }

@@ -1,5 +1,9 @@
 package io.coppice.distributed.send;
 
+import java.util.HashMap;
+import io.coppice.language.expression.Literal;
+import java.util.Map;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.link.ShardConnection.Column;
@@ -18,9 +22,14 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 /** Gives blocks the columns that a shard asks for: matched by name, converted like CAST. */
 final class Conversion {
   private final List<Column> wanted;
+  private final Surroundings surroundings;
   private final BufferAllocator allocator;
 
-  Conversion(List<Column> wanted, BufferAllocator allocator) {
+  /** A conversion under the settings of the insert. */
+  Conversion(List<Column> wanted, Map<String, String> settings, BufferAllocator allocator) {
+    Map<String, Literal> literals = new HashMap<>();
+    settings.forEach((name, text) -> literals.put(name, new Literal.StringLiteral(text)));
+    this.surroundings = Surroundings.system().under(literals);
     this.wanted = wanted;
     this.allocator = allocator;
   }
@@ -61,7 +70,7 @@ final class Conversion {
     }
     DataType type = Parser.type(column.type());
     FieldVector converted =
-        ColumnExpression.conversion(column.name(), ArrowMapping.typeOf(given.getField()), type)
+        ColumnExpression.conversion(column.name(), ArrowMapping.typeOf(given.getField()), type, surroundings)
             .evaluate(block, ArrowMapping.field(column.name(), type), allocator);
     made.add(converted);
     return converted;

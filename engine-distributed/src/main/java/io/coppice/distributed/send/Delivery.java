@@ -92,7 +92,7 @@ public final class Delivery {
       List<ShardConnection.Column> wanted,
       ShardConnection connection)
       throws IOException {
-    Conversion conversion = new Conversion(wanted, allocator);
+    Conversion conversion = new Conversion(wanted, batch.settings(), allocator);
     for (SpoolFile file : batch.files()) {
       if (connection.acceptsFrames(file.header().revision())
           && file.header().columns().equals(Optional.of(wanted))) {

@@ -34,8 +34,13 @@ public final class RemoteSettings {
   public static boolean travels(String name) {
     RegisteredSetting known = SettingsRegistry.ofQueries().get(name);
     return known == null
-        || SettingsRegistry.has(name, Trait.SENT_WITH_ROWS)
+        || isHonoured(name)
         || GROUPS.contains(known.group());
+  }
+
+  private static boolean isHonoured(String name) {
+    return SettingsRegistry.has(name, Trait.SENT_WITH_ROWS)
+        || SettingsRegistry.has(name, Trait.CHANGES_VALUES);
   }
 
   /** Whether settings let a shard drop rows that it has taken before. */
@@ -59,7 +64,7 @@ public final class RemoteSettings {
   /** Without those that a Coppice shard would ignore or refuse. */
   static Map<String, String> forCoppice(Map<String, String> shared) {
     Map<String, String> honoured = new LinkedHashMap<>(shared);
-    honoured.keySet().removeIf(name -> !SettingsRegistry.has(name, Trait.SENT_WITH_ROWS));
+    honoured.keySet().removeIf(name -> !isHonoured(name));
     return honoured;
   }
 }

@@ -1,5 +1,8 @@
 package io.coppice.parts.expression;
 
+import io.coppice.parts.table.ColumnReferences;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.TypeKeys;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -52,12 +55,38 @@ public final class ColumnExpression {
     return of(
         "column " + column + " " + kind + " " + expression.text(),
         Expression.FunctionCall.of(
-            "CAST",
+            TypeKeys.CAST_KEEP_NULLABLE.in(compiler.surroundings().settings())
+                ? ExpressionCompiler.STORING_CAST
+                : "CAST",
             kind.matches("DEFAULT|MATERIALIZED|EPHEMERAL")
-                ? InsertingUser.bound(expression, compiler)
+                ? withColumnsInUtc(InsertingUser.bound(expression, compiler), compiler)
                 : expression,
             new Literal.StringLiteral(type.text())),
         compiler);
+  }
+
+  /** As in ClickHouse, the zone of an insert reads its texts, and is not that of the columns. */
+  private static Expression withColumnsInUtc(Expression expression, ExpressionCompiler compiler) {
+    if (QueryKeys.SESSION_TIMEZONE.in(compiler.surroundings().settings()).isEmpty()
+        || PinnedSettings.isUtc(compiler.surroundings().zone())) {
+      return expression;
+    }
+    return ColumnReferences.replace(
+        expression,
+        column -> {
+          DataType type = compiler.typeOf(column);
+          return LeafTypes.any(type, ColumnExpression::lacksZone)
+              ? ExpressionCompiler.stored(
+                  column,
+                  LeafTypes.map(
+                      type,
+                      leaf -> lacksZone(leaf) ? ConversionFunctions.inZone(leaf, "UTC") : leaf))
+              : column;
+        });
+  }
+
+  private static boolean lacksZone(DataType type) {
+    return type.isInstant() && type.zone().isEmpty();
   }
 
   /**
@@ -66,10 +95,16 @@ public final class ColumnExpression {
    * @throws EngineException naming column and types when there is none
    */
   public static ColumnExpression conversion(String column, DataType from, DataType to) {
+    return conversion(column, from, to, Surroundings.system());
+  }
+
+  /** A conversion in the zone and under the settings of a statement. */
+  public static ColumnExpression conversion(
+      String column, DataType from, DataType to, Surroundings surroundings) {
     return of(
         "column " + column + ", given as " + from.text() + ", converted to " + to.text(),
         ExpressionCompiler.stored(Expression.Identifier.of(column), to),
-        ExpressionCompiler.of(Map.of(column, from)));
+        ExpressionCompiler.of(Map.of(column, from)).in(surroundings));
   }
 
   /** An expression that is compiled already, under a label for messages. */

@@ -38,8 +38,10 @@ public final class ExactConversion {
   private final BufferAllocator allocator;
 
   private final boolean jsonText;
+  private final Surroundings surroundings;
 
-  private ExactConversion(String name, boolean jsonText, BufferAllocator allocator) {
+  private ExactConversion(String name, boolean jsonText, Surroundings surroundings, BufferAllocator allocator) {
+    this.surroundings = surroundings;
     this.jsonText = jsonText;
     this.name = name;
     this.allocator = allocator;
@@ -76,6 +78,18 @@ public final class ExactConversion {
       DataType to,
       boolean jsonText,
       BufferAllocator allocator) {
+    return convert(vector, from, name, to, jsonText, Surroundings.system(), allocator);
+  }
+
+  /** Converts values, and reads texts in the zone and under the settings of an insert. */
+  public static FieldVector convert(
+      FieldVector vector,
+      DataType from,
+      String name,
+      DataType to,
+      boolean jsonText,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
     int rows = vector.getValueCount();
     FieldVector made = ArrowMapping.field(name, to).createVector(allocator);
     try {
@@ -89,7 +103,7 @@ public final class ExactConversion {
       } else {
         requireStorable(vector, from);
         Values values =
-            new ExactConversion(name, jsonText, allocator)
+            new ExactConversion(name, jsonText, surroundings, allocator)
                 .convert(ArrowValues.read(vector, from), from, to);
         ResultVectors.write(values, to, made, rows);
       }
@@ -218,7 +232,7 @@ public final class ExactConversion {
           });
     }
     Values.Strings texts = (Values.Strings) values;
-    DocumentParser parser = new DocumentParser(to, JsonOptions.of(Map.of()), ZoneOffset.UTC);
+    DocumentParser parser = new DocumentParser(to, JsonOptions.of(surroundings.settings()), surroundings.zone());
     return TextLoops.rows(
         texts.size(),
         false,
@@ -336,7 +350,7 @@ public final class ExactConversion {
     TypedExpression cast;
     try {
       cast =
-          ExpressionCompiler.of(Map.of(name, from))
+          ExpressionCompiler.of(Map.of(name, from)).in(surroundings)
               .compile(ExpressionCompiler.stored(Expression.Identifier.of(name), to));
     } catch (EngineException e) {
       throw e.within(

@@ -22,8 +22,7 @@ final class ObjectReader {
   private final JsonType type;
   private final PathTree tree;
   private final InferredValues inferred;
-  private final List<byte[]> skippedPaths;
-  private final List<Regex> skippedPatterns = new ArrayList<>();
+  private final SkippedPaths skipped;
   private final List<byte[]> typedNames;
   private final List<Path> typedPaths = new ArrayList<>();
   private final TextBytes values = new TextBytes();
@@ -42,11 +41,7 @@ final class ObjectReader {
     this.in = context.in;
     this.type = type;
     this.inferred = new InferredValues(context, type.nestedType());
-    this.skippedPaths = type.skippedPaths().stream().map(ByteText::bytes).toList();
-    boolean partial = context.options.is(Flag.JSON_PARTIAL_SKIP_MATCH);
-    for (String pattern : type.skippedPatterns()) {
-      skippedPatterns.add(Regex.of(partial ? pattern : "\\A(?:" + pattern + ")\\z"));
-    }
+    this.skipped = new SkippedPaths(type, context.options);
     this.typedNames =
         type.typedPaths().stream().map(typed -> ByteText.bytes(typed.path())).toList();
     this.tree = new PathTree(context, this::describe);
@@ -58,21 +53,10 @@ final class ObjectReader {
   }
 
   private void describe(Path path) {
-    for (byte[] skipped : skippedPaths) {
-      path.skipped |= Arrays.equals(path.bytes, skipped) || isBelow(path.bytes, skipped);
-    }
-    for (Regex pattern : skippedPatterns) {
-      path.skipped |= pattern.isFoundIn(ByteText.of(path.bytes));
-    }
+    path.skipped = skipped.covers(path.bytes);
     for (byte[] typed : typedNames) {
-      path.typedBelow |= isBelow(typed, path.bytes);
+      path.typedBelow |= SkippedPaths.isBelow(typed, path.bytes);
     }
-  }
-
-  private static boolean isBelow(byte[] path, byte[] above) {
-    return path.length > above.length
-        && path[above.length] == '.'
-        && ByteScans.equal(path, 0, above, 0, above.length);
   }
 
   /** Appends the object that is next in the form that documents have in memory. */

@@ -4,6 +4,8 @@ import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import io.coppice.language.expression.Literal;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +93,15 @@ public final class TypeKeys {
   /** Whether an expression may have other values under these settings than under the defaults. */
   public static boolean changeValues(Map<String, Literal> settings) {
     return ValueKeys.ALL.stream().anyMatch(key -> !key.agrees(settings, Map.of()));
+  }
+
+  /** The settings that can change values and lack their defaults, the zone among them. */
+  public static Map<String, Literal> changingValues(Map<String, Literal> settings) {
+    return Stream.concat(ValueKeys.ALL.stream(), Stream.of(QueryKeys.SESSION_TIMEZONE))
+        .filter(key -> !key.agrees(settings, Map.of()))
+        .collect(
+            Collectors.toUnmodifiableMap(
+                SettingKey::name, key -> key.canonical(key.literalIn(settings))));
   }
 
   /** A holder, because the list needs all topics. The zone is compared apart. */

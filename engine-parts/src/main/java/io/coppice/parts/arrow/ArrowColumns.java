@@ -1,5 +1,6 @@
 package io.coppice.parts.arrow;
 
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
@@ -35,12 +36,24 @@ public final class ArrowColumns {
       DataType type,
       boolean nullAsEmpty,
       BufferAllocator allocator) {
+    return read(array, rows, name, type, nullAsEmpty, Surroundings.system(), allocator);
+  }
+
+  /** Reads a column, and converts it in the zone and under the settings of an insert. */
+  public static FieldVector read(
+      ArrowArray array,
+      int rows,
+      String name,
+      DataType type,
+      boolean nullAsEmpty,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
     DataType own = ownType(array.field(), type);
     FieldVector plain = ArrowMapping.field(name, own).createVector(allocator);
     try (plain) {
       new PlainVectors(nullAsEmpty).copy(array, rows, plain);
       return ExactConversion.convert(
-          plain, own, name, type, ArrowMapping.isJsonText(array.field()), allocator);
+          plain, own, name, type, ArrowMapping.isJsonText(array.field()), surroundings, allocator);
     }
   }
 

@@ -713,10 +713,10 @@ public final class Scan {
     Optional<Expression> filter = wishes.filter.map(this::meant).map(now::fixed);
     Optional<VirtualColumns> virtual =
         wishes.table.map(table -> new VirtualColumns(table, wishes.database));
-    // An engine stores the defaults of columns in UTC, whatever the zone of who reads.
+    // A merge will store a missing column in UTC and under the default settings, whoever reads it.
     ScanPlanner planner =
         new ScanPlanner(
-            types, wishes.table, virtual, now, wishes.ofEngine ? now.in(ZoneOffset.UTC) : now);
+            types, wishes.table, virtual, now, wishes.ofEngine ? now.under(Map.of()) : now);
     for (String column : wanted) {
       planner.need(column);
     }

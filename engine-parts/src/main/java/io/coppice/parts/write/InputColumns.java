@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -51,11 +52,14 @@ final class InputColumns {
   private final Map<String, ColumnExpression> expressions = new HashMap<>();
 
   /**
-   * @param surroundings time and chance for the expressions of columns
+   * @param surroundings for defaults and conversions, which have the zone that its settings name
    */
   InputColumns(TableDefinition table, Surroundings surroundings, BufferAllocator allocator) {
     this.table = table;
-    this.surroundings = surroundings;
+    this.surroundings =
+        QueryKeys.SESSION_TIMEZONE.in(surroundings.settings()).isEmpty()
+            ? surroundings
+            : surroundings.under(surroundings.settings());
     this.allocator = allocator;
     for (ColumnDefinition column : table.columns()) {
       types.put(column.name(), column.type());
@@ -159,7 +163,7 @@ final class InputColumns {
     }
     FieldVector made =
         ArrowColumns.read(
-            ArrowArray.of(vector, dictionaries), rowCount, name, column.type(), false, allocator);
+            ArrowArray.of(vector, dictionaries), rowCount, name, column.type(), false, surroundings, allocator);
     rows.made.add(made);
     return made;
   }

@@ -137,7 +137,7 @@ public final class PartBuilder implements AutoCloseable {
     Map<String, DataType> schema = new LinkedHashMap<>();
     columns.forEach(c -> schema.put(c.name(), c.type()));
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings);
-    this.forKeys = compiler.forKeys();
+    this.forKeys = compiler.in(surroundings.with(Map.of())).forKeys();
     this.writer = new BlockWriter(table, disk, forKeys, allocator, workers, fold, patch);
     this.input = new InputColumns(table, surroundings, allocator);
     this.checks = new RowChecks(table, compiler);
