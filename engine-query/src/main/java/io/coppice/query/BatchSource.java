@@ -1,5 +1,8 @@
 package io.coppice.query;
 
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.search.TextIndex;
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.MemoryTable;
@@ -22,6 +25,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 /** Rows in memory: those of a Memory table, or the new rows that a materialized view reads. */
 final class BatchSource extends DeclaredSource {
   private final List<OutputColumn> stored;
+  private final Optional<TableDefinition> table;
   private final Supplier<MemoryTable.Snapshot> snapshots;
 
   /**
@@ -32,13 +36,31 @@ final class BatchSource extends DeclaredSource {
       DeclaredColumns columns,
       List<ColumnDefinition> held,
       Supplier<MemoryTable.Snapshot> snapshots) {
+    this(context, columns, held, Optional.empty(), snapshots);
+  }
+
+  /**
+   * @param table that is to store the rows. Its text indexes decide what searches mean
+   */
+  BatchSource(
+      Context context,
+      DeclaredColumns columns,
+      List<ColumnDefinition> held,
+      Optional<TableDefinition> table,
+      Supplier<MemoryTable.Snapshot> snapshots) {
     super(context, columns);
+    this.table = table;
     this.snapshots = snapshots;
     this.stored =
         held.stream()
             .filter(ColumnDefinition::stored)
             .map(column -> new OutputColumn(column.name(), column.type()))
             .toList();
+  }
+
+  @Override
+  public Optional<TextIndex> textIndex(Expression subject) {
+    return table.flatMap(definition -> TextIndexes.on(definition, subject));
   }
 
   @Override
@@ -60,6 +82,6 @@ final class BatchSource extends DeclaredSource {
                 : new CountedRows(new NamedRows(new BorrowedRows(batches), stored), context.read()),
             snapshot);
     return new ColumnSupply(columns, rows.types(), Map.of())
-        .rows(context, rows, columns.needed(wanted, filter), filter);
+        .rows(context, rows, columns.needed(wanted, filter), filter.map(context.searches(this::textIndex)::bound));
   }
 }

@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.parts.expression.PinnedSettings;
+import io.coppice.parts.search.Searches;
+import io.coppice.expression.setting.SettingEffects;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -32,6 +36,7 @@ import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -376,5 +381,17 @@ record Context(
   /** Compiles expressions over columns. */
   ExpressionCompiler compiler(Map<String, DataType> types) {
     return ExpressionCompiler.of(types).in(surroundings);
+  }
+
+  /** Whether an expression has the values that keys and projections were computed to have. */
+  boolean computesAsStored(Expression expression, Map<String, DataType> columns) {
+    return expression.bare() instanceof Expression.Identifier
+        || PinnedSettings.isUtc(surroundings().zone())
+            && new SettingEffects(columns, surroundings(), Surroundings.system()).spares(expression);
+  }
+
+  /** Binds the statement's searches with the indexes that a function finds. */
+  Searches searches(Function<Expression, Optional<TextIndex>> indexOf) {
+    return new Searches(indexOf, compiler(Map.of()));
   }
 }

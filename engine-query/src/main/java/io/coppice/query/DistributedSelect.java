@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -41,6 +42,7 @@ final class DistributedSelect {
   private final DistributedSource first;
   private final ShardedTable table;
   private final ShardAccess access;
+  private final ShardIndexes indexes;
   private final QueryPlanner planner;
 
   DistributedSelect(Context context, DistributedSource source) {
@@ -55,6 +57,7 @@ final class DistributedSelect {
     this.first = first;
     this.table = first.table();
     this.access = new ShardAccess(context);
+    this.indexes = new ShardIndexes(context, first);
     // Names are resolved, so what WITH names must not apply again.
     this.planner = QueryPlanner.of(context);
   }
@@ -97,6 +100,11 @@ final class DistributedSelect {
     }
 
     @Override
+    public Optional<TextIndex> textIndex(Expression subject) {
+      return joins.isEmpty() ? indexes.on(subject) : Optional.empty();
+    }
+
+    @Override
     public String description() {
       return numbers.stream().map(String::valueOf).collect(Collectors.joining(", "))
           + " of "
@@ -121,7 +129,7 @@ final class DistributedSelect {
                 ? joins.get().prepare(select, first, sets)
                 : sets.prepare(
                     Trees.withExpressions(
-                        ShardGuards.restricted(first, select), first::withoutAliases));
+                        ShardGuards.restricted(first, select, context.searches(indexes::on)), first::withoutAliases));
         shards.start(
             number -> Query.of(forShard(sent, number)),
             sets.tables(),

@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /**
  * Moves a condition into the plan of a view or a subquery, down to where its rows are read. A
- * search for tokens must be asked only there, because a text index may give it another meaning.
+ * search for tokens then has the meaning of each table's own text index.
  */
 final class FilterDescent {
   private final boolean hidesRows;
@@ -185,7 +185,9 @@ final class FilterDescent {
     for (int i = 0; i < columns.size(); i++) {
       byName.putIfAbsent(columns.get(i).name(), values.get(i));
     }
-    if (!byName.keySet().containsAll(Conjuncts.names(condition))) {
+    // A search in a SELECT list has no index, and would get one in a filter.
+    if (!byName.keySet().containsAll(Conjuncts.names(condition))
+        || Conjuncts.names(condition).stream().map(byName::get).anyMatch(TextIndexes::searches)) {
       return Optional.empty();
     }
     return Optional.of(

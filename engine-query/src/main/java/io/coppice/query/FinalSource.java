@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -130,6 +131,11 @@ final class FinalSource implements Source {
   }
 
   @Override
+  public Optional<TextIndex> textIndex(Expression subject) {
+    return plain.textIndex(subject);
+  }
+
+  @Override
   public Expression meant(Expression condition) {
     return plain.meant(condition);
   }
@@ -140,7 +146,8 @@ final class FinalSource implements Source {
   }
 
   @Override
-  public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
+  public Rows open(List<String> wanted, Optional<Expression> given) throws IOException {
+    Optional<Expression> filter = given.map(this::meant);
     Merged merged = new Merged(wanted, filter);
     Scan.Source.Held held = merged.scan.hold();
     List<AutoCloseable> owned = new ArrayList<>(List.of(held.lease()));
@@ -161,8 +168,9 @@ final class FinalSource implements Source {
   /** The merged ranges go into the sinks between the granules that need no merge. */
   @Override
   public <S extends BatchSink> Optional<Runs<S>> openRuns(
-      List<String> wanted, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
+      List<String> wanted, Optional<Expression> given, boolean counting, Supplier<S> sinks)
       throws IOException {
+    Optional<Expression> filter = given.map(this::meant);
     if (context.read().mayBreak()
         || Stream.concat(before.stream(), filter.stream())
             .anyMatch(

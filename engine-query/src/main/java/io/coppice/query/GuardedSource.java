@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.scan.BatchSink;
@@ -23,10 +24,12 @@ import java.util.function.Supplier;
  * condition, so no projection and no summary of parts answers in its place.
  */
 final class GuardedSource implements Source {
+  private final Context context;
   private final Source inner;
   private final ReadGuard guard;
 
-  GuardedSource(Source inner, ReadGuard guard) {
+  GuardedSource(Context context, Source inner, ReadGuard guard) {
+    this.context = context;
     this.inner = inner;
     this.guard = guard;
   }
@@ -60,7 +63,7 @@ final class GuardedSource implements Source {
   @Override
   public Source merged(Optional<Expression> before) {
     guard.require(List.of(), before);
-    return new GuardedSource(inner.merged(guard.restrictedBeforeFinal(before)), guard);
+    return new GuardedSource(context, inner.merged(guard.restrictedBeforeFinal(before, context.searches(inner::textIndex))), guard);
   }
 
   @Override
@@ -81,12 +84,17 @@ final class GuardedSource implements Source {
 
   @Override
   public Source withSizes(Set<String> names) {
-    return new GuardedSource(inner.withSizes(names), guard);
+    return new GuardedSource(context, inner.withSizes(names), guard);
   }
 
   @Override
   public Source withSubcolumns(Map<String, DataType> subcolumns) {
-    return new GuardedSource(inner.withSubcolumns(subcolumns), guard);
+    return new GuardedSource(context, inner.withSubcolumns(subcolumns), guard);
+  }
+
+  @Override
+  public Optional<TextIndex> textIndex(Expression subject) {
+    return inner.textIndex(subject);
   }
 
   @Override
@@ -107,7 +115,7 @@ final class GuardedSource implements Source {
 
   private Optional<Expression> checked(List<String> columns, Optional<Expression> filter) {
     guard.require(columns, filter);
-    return guard.restricted(filter);
+    return guard.restricted(filter, context.searches(inner::textIndex));
   }
 
   @Override

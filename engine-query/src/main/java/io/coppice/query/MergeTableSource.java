@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -89,6 +90,28 @@ final class MergeTableSource extends DeclaredSource {
   }
 
   @Override
+  public Optional<TextIndex> textIndex(Expression subject) {
+    List<Optional<TextIndex>> indexes = new ArrayList<>();
+    for (TableName table : members) {
+      try (Analysis analysis = new Analysis(true)) {
+        Select.Source.Table from = new Select.Source.Table(table, Optional.empty());
+        Relation relation = QueryPlanner.of(context).relation(from, analysis);
+        indexes.add(textIndex(relation, supply(table, relation).over(subject)));
+      } catch (IOException e) {
+        throw new EngineException(
+            ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, table.text() + " can't be opened: " + e, e);
+      }
+    }
+    return TextIndex.shared(indexes);
+  }
+
+  private Optional<TextIndex> textIndex(Relation member, Expression subject) {
+    return member instanceof DistributedSource shards
+        ? new ShardIndexes(context, shards).on(subject)
+        : member.textIndex(subject);
+  }
+
+  @Override
   public Rows open(List<String> wanted, Optional<Expression> filter) {
     List<String> needed = columns.needed(wanted, filter);
     filter.ifPresent(condition -> Conditions.compile(context, condition, types()));
@@ -129,6 +152,13 @@ final class MergeTableSource extends DeclaredSource {
     };
   }
 
+  private ColumnSupply supply(TableName table, Relation relation) {
+    return new ColumnSupply(
+        columns,
+        relation.types(),
+        Map.of("_table", name(table.table()), "_database", name(table.database().orElseThrow())));
+  }
+
   private static Expression name(String text) {
     return ExpressionCompiler.stored(new Literal.StringLiteral(text), NAME);
   }
@@ -143,15 +173,7 @@ final class MergeTableSource extends DeclaredSource {
     Rows rows;
     try {
       Relation relation = QueryPlanner.of(context).relation(from, analysis);
-      supply =
-          new ColumnSupply(
-              columns,
-              relation.types(),
-              Map.of(
-                  "_table",
-                  name(table.table()),
-                  "_database",
-                  name(table.database().orElseThrow())));
+      supply = supply(table, relation);
       List<Expression> early = new ArrayList<>();
       for (Expression written : List.copyOf(late)) {
         Expression condition = supply.over(written);
@@ -172,6 +194,7 @@ final class MergeTableSource extends DeclaredSource {
           return Optional.empty();
         }
       }
+      late.replaceAll(context.searches(one -> textIndex(relation, supply.over(one)))::bound);
       List<String> read =
           List.copyOf(Needed.columns(needed.stream().map(supply::value).toList(), relation));
       rows =

@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.parts.scan.FormerIntervals;
+import java.util.stream.Stream;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -79,6 +81,9 @@ final class ProjectionChoice {
     }
     List<Candidate> candidates = new ArrayList<>();
     for (Projection projection : Projection.supported(definition)) {
+      if (projection.aggregating() && hasMovedInterval(projection)) {
+        continue;
+      }
       if (!projection.aggregating()) {
         sorted(projection, node, used).ifPresent(candidates::add);
       } else if (node instanceof PlanNode.Aggregate groups) {
@@ -90,6 +95,13 @@ final class ProjectionChoice {
             .filter(one -> one.wish().projection().name().equals(settings.preferred()))
             .toList();
     return preferred.isEmpty() ? candidates : preferred;
+  }
+
+  private boolean hasMovedInterval(Projection projection) {
+    return Stream.concat(
+            projection.values().stream().map(Projection.Value::expression),
+            projection.states().stream().map(Projection.State::call))
+        .anyMatch(stored -> FormerIntervals.hasMovedInterval(stored, definition));
   }
 
   private Optional<Candidate> sorted(Projection projection, PlanNode node, List<String> used) {

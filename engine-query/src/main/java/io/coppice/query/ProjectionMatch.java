@@ -64,7 +64,7 @@ final class ProjectionMatch {
     for (Projection.Value key : projection.values()) {
       if (!bound
           && named(key.expression()).equals(expression)
-          && (utc || expression instanceof Identifier)) {
+          && context.computesAsStored(expression, types)) {
         return Optional.of(Identifier.of(key.column()));
       }
     }
@@ -100,7 +100,7 @@ final class ProjectionMatch {
         call.name().substring(0, call.name().length() - (givesState ? "State".length() : 0));
     FunctionCall wanted =
         (FunctionCall) normal(new FunctionCall(name, call.parameters(), call.arguments(), false));
-    if (!utc && !wanted.arguments().stream().allMatch(Identifier.class::isInstance)) {
+    if (!wanted.arguments().stream().allMatch(one -> context.computesAsStored(one, types))) {
       return Optional.empty();
     }
     return projection.states().stream()

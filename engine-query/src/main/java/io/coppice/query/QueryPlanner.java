@@ -34,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -206,9 +207,16 @@ final class QueryPlanner {
       return new SelectAnalyzer(context, with(select.with()), select, analysis).analyze();
     }
     Context inner = context.nested(select.settings());
-    Rows rows = new QueryPlanner(inner, queries, steps, outer, values, own, false).plan(select);
+    QueryPlanner apart = new QueryPlanner(inner, queries, steps, outer, values, own, false);
+    AtomicReference<PlanNode> origin = new AtomicReference<>();
+    Rows rows =
+        apart.open(
+            its -> {
+              origin.set(apart.analyze(select, its));
+              return origin.get();
+            });
     rows = BoundedRows.isSetBy(select.settings()) ? BoundedRows.of(rows, inner) : rows;
-    return new PlanNode.Opaque(analysis.own(new RowsSource(context, rows, Optional.empty())));
+    return new PlanNode.Opaque(analysis.own(new RowsSource(context, rows, origin.get())));
   }
 
   /** A subquery that can be planned anywhere: what it uses of WITH stands before it. */

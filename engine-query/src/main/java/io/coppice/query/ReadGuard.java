@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
@@ -133,7 +134,7 @@ final class ReadGuard {
             guard ->
                 relation instanceof DistributedSource shards
                     ? shards.guardedBy(guard, false)
-                    : new GuardedSource((Source) relation, guard))
+                    : new GuardedSource(context, (Source) relation, guard))
         .orElse(relation);
   }
 
@@ -277,8 +278,10 @@ final class ReadGuard {
   /**
    * A condition with the policy added. A part that could fail, and show a value in its error, is
    * computed only for rows that pass the policy. The other parts stay where indexes can use them.
+   *
+   * @param searches binds the searches of the former, which the table no longer sees as filters
    */
-  Optional<Expression> restricted(Optional<Expression> filter) {
+  Optional<Expression> restricted(Optional<Expression> filter, Searches searches) {
     if (policy.isEmpty()) {
       return filter;
     }
@@ -294,12 +297,12 @@ final class ReadGuard {
             rest ->
                 all.add(
                     Expression.FunctionCall.of(
-                        "if", policy.get(), rest, Literal.IntegerLiteral.of(0))));
+                        "if", searches.bound(policy.get()), searches.bound(rest), Literal.IntegerLiteral.of(0))));
     return Expressions.chain("and", all);
   }
 
   /** A condition on the rows before FINAL, with the policy added where that is needed. */
-  Optional<Expression> restrictedBeforeFinal(Optional<Expression> filter) {
-    return filter.isPresent() || blends ? restricted(filter) : filter;
+  Optional<Expression> restrictedBeforeFinal(Optional<Expression> filter, Searches searches) {
+    return filter.isPresent() || blends ? restricted(filter, searches) : filter;
   }
 }

@@ -66,7 +66,8 @@ final class SafeConditions {
 
   /** A string is converted to the type of a set that a subquery gave, which may fail. */
   private boolean convertsText(FunctionCall test) {
-    return typeOf(test.arguments().get(0)).contains("String")
+    Expression tested = test.arguments().get(0);
+    return (typeOf(tested).contains("String") || isCased(tested))
         && test.arguments().stream()
             .flatMap(set -> ValueSet.of(set).stream())
             .anyMatch(
@@ -78,8 +79,11 @@ final class SafeConditions {
         && Expressions.deterministic(expression);
   }
 
-  /** A column whose values all have one type, or a part of a date. */
+  /** A column whose values all have one type, a part of a date, or a string in one case. */
   private boolean isPlain(Expression value) {
+    if (isCased(value)) {
+      return isPlain(value.children().get(0));
+    }
     if (inAnyZone(value) instanceof FunctionCall call) {
       return OF_TIME.matcher(call.name()).matches()
           && call.arguments().size() == 1
@@ -87,6 +91,12 @@ final class SafeConditions {
     }
     String type = typeOf(value);
     return !type.isEmpty() && Stream.of("Dynamic", "Variant", "JSON").noneMatch(type::contains);
+  }
+
+  private static boolean isCased(Expression value) {
+    return value instanceof FunctionCall call
+        && call.name().matches("lower|upper")
+        && call.arguments().size() == 1;
   }
 
   private static Expression inAnyZone(Expression value) {

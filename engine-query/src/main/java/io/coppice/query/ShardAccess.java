@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.language.statement.Show;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -167,6 +168,9 @@ final class ShardAccess implements ShardFunctions.Environment, ShippedSets.Envir
         context
             .under(TableFilters.qualified(context, database(self)))
             .ofLocalShard(database(self), inputs);
+    if (statement instanceof Show show) {
+      return new Descriptions(shard).show(show);
+    }
     return statement instanceof Query query
         ? QueryPlanner.of(shard).plan(query.body())
         : new Descriptions(shard).describe((DescribeTable) statement);

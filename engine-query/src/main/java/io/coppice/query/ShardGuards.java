@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
@@ -120,7 +121,7 @@ final class ShardGuards {
   }
 
   /** The shards' SELECT with the policies. */
-  static Select restricted(DistributedSource shards, Select select) {
+  static Select restricted(DistributedSource shards, Select select, Searches searches) {
     if (shards.guards().stream().allMatch(ReadGuard::allRows)) {
       return select;
     }
@@ -128,15 +129,15 @@ final class ShardGuards {
     Optional<Expression> where = select.where();
     for (ReadGuard guard : shards.guards()) {
       if (guard
-          .restricted(Optional.empty())
+          .restricted(Optional.empty(), searches)
           .filter(policy -> !MergeTableSource.printable(policy))
           .isPresent()) {
         throw new EngineException(
             ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
             "the set of a row policy is too large to be sent to the shards");
       }
-      prewhere = guard.restrictedBeforeFinal(prewhere);
-      where = guard.restricted(where);
+      prewhere = guard.restrictedBeforeFinal(prewhere, searches);
+      where = guard.restricted(where, searches);
     }
     return Trees.withConditions(select, prewhere, where);
   }

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Select;
@@ -26,6 +27,7 @@ final class ShardTableSource implements Source {
   private final Context context;
   private final DistributedSource table;
   private final Select all;
+  private final ShardIndexes indexes;
 
   /**
    * @param all a SELECT with the FINAL and SAMPLE of the table
@@ -34,6 +36,7 @@ final class ShardTableSource implements Source {
     this.context = context;
     this.table = table;
     this.all = all;
+    this.indexes = new ShardIndexes(context, table);
   }
 
   @Override
@@ -55,6 +58,11 @@ final class ShardTableSource implements Source {
   public void requireReadable(List<String> columns, Optional<Expression> filter) {
     table.requireReadable(
         Stream.concat(columns.stream().<Expression>map(Identifier::of), filter.stream()).toList());
+  }
+
+  @Override
+  public Optional<TextIndex> textIndex(Expression subject) {
+    return indexes.on(subject);
   }
 
   /** Shards get the conditions, but for those with a set that is held here. */

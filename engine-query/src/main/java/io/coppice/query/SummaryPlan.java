@@ -73,11 +73,9 @@ final class SummaryPlan {
     Map<String, DataType> types = PartSummaries.types(definition);
     Set<String> told = new LinkedHashSet<>(types.keySet());
     definition.storedColumns().forEach(column -> told.remove(column.name()));
-    // Parts hold what their partition key gave in UTC; in another zone it means other values.
-    boolean utc = context.surroundings().zone().getRules().equals(ZoneOffset.UTC.getRules());
     List<Expression> elements =
         definition.partitionKey().stream()
-            .filter(key -> utc || key.bare() instanceof Identifier)
+            .filter(key -> context.computesAsStored(key, table.types()))
             .filter(key -> types.containsKey(PartSummaries.element(key)))
             .toList();
     elements.forEach(key -> told.add(PartSummaries.element(key)));

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -164,8 +165,13 @@ final class TableSource implements Source {
   }
 
   @Override
+  public Optional<TextIndex> textIndex(Expression subject) {
+    return TextIndexes.on(definition(), subject);
+  }
+
+  @Override
   public Expression meant(Expression condition) {
-    return TextIndexes.bind(definition(), condition);
+    return TextIndexes.bind(definition(), condition, context.surroundings());
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.query.plan.SearchedIndex;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.ViewTable;
@@ -42,6 +44,20 @@ final class ViewSource extends DeclaredSource {
     if (query.context().access().isUnfiltered()) {
       StoredQueries.plan(query.context(), query.body()); // which else is planned when it is read
     }
+  }
+
+  @Override
+  public Optional<TextIndex> textIndex(Expression subject) {
+    try (Analysis analysis = new Analysis(true)) {
+      return textIndex(query.planner().analyze(query.body(), analysis), subject);
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, "the view can't be planned: " + e, e);
+    }
+  }
+
+  private Optional<TextIndex> textIndex(PlanNode plan, Expression subject) {
+    return SearchedIndex.of(plan, new ColumnSupply(columns, plan.types(), Map.of()).over(subject));
   }
 
   @Override
@@ -116,11 +132,14 @@ final class ViewSource extends DeclaredSource {
     for (Expression condition : Conjuncts.of(context, filter)) {
       Optional<Expression> same = effects.portable(condition);
       FilterDescent descent = new FilterDescent(hidesRows);
-      if (same.isPresent()) {
-        plan = descent.filtered(plan, supply.over(same.get()));
-      }
-      if (same.isEmpty() || !descent.complete() || !TextIndexes.searches(condition)) {
+      PlanNode moved = same.isPresent() ? descent.filtered(plan, supply.over(same.get())) : plan;
+      if (!TextIndexes.searches(condition)) {
+        plan = moved;
         late.add(condition);
+      } else if (same.isPresent() && descent.complete()) {
+        plan = moved;
+      } else {
+        late.add(context.searches(subject -> textIndex(whole, subject)).bound(condition));
       }
     }
     return plan;

@@ -52,6 +52,7 @@ final class RandomTextTable {
   private final String type;
   private final String element;
   private final String subject;
+  private final String columns;
   private final String definition;
   private int nextId;
 
@@ -68,12 +69,8 @@ final class RandomTextTable {
             "FixedString(200)");
     this.element = pick("String", "String", "LowCardinality(String)", "Nullable(String)");
     this.subject = pick("s", "s", "s", "lower(s)");
-    this.definition =
-        ("(id UInt32, s %s, a Array(%s), m Map(%s, String), %s, %s, %s, %s, INDEX range id TYPE minmax)"
-                + " ENGINE = MergeTree ORDER BY id %% 3 SETTINGS index_granularity = %d,"
-                + " min_bytes_for_wide_part = %d, packed_skip_index_max_bytes = %d,"
-                + " enable_block_number_column = 1, enable_block_offset_column = 1,"
-                + " max_bytes_to_merge_at_max_space_in_pool = 1%s")
+    this.columns =
+        "id UInt32, s %s, a Array(%s), m Map(%s, String), %s, %s, %s, %s"
             .formatted(
                 type,
                 element,
@@ -81,7 +78,15 @@ final class RandomTextTable {
                 index("i", subject),
                 index("ia", "a"),
                 index("ik", "mapKeys(m)"),
-                index("iv", "mapValues(m)"),
+                index("iv", "mapValues(m)"));
+    this.definition =
+        ("(%s, INDEX range id TYPE minmax)"
+                + " ENGINE = MergeTree ORDER BY id %% 3 SETTINGS index_granularity = %d,"
+                + " min_bytes_for_wide_part = %d, packed_skip_index_max_bytes = %d,"
+                + " enable_block_number_column = 1, enable_block_offset_column = 1,"
+                + " max_bytes_to_merge_at_max_space_in_pool = 1%s")
+            .formatted(
+                columns,
                 1 + random.nextInt(20),
                 random.nextInt(2) << 20,
                 random.nextInt(2) << 20,
@@ -96,6 +101,11 @@ final class RandomTextTable {
   /** What follows the table's name in its CREATE TABLE. */
   String definition() {
     return definition;
+  }
+
+  /** The columns and their text indexes i, ia, ik and iv, as a CREATE TABLE lists them. */
+  String columns() {
+    return columns;
   }
 
   private String pick(String... choices) {
@@ -156,7 +166,12 @@ final class RandomTextTable {
   }
 
   private String row() {
-    return "(%d, %s, [%s], map(%s))"
+    return "(" + cells() + ")";
+  }
+
+  /** The values of a new row, without brackets. */
+  String cells() {
+    return "%d, %s, [%s], map(%s)"
         .formatted(
             nextId++,
             type.contains("Nullable") && random.nextInt(6) == 0 ? "NULL" : text(random.nextInt(6)),

@@ -60,6 +60,11 @@ public final class SettingEffects {
     return zoneDiffers || !differing.isEmpty();
   }
 
+  /** Whether an expression has the same values as it stands. */
+  public boolean spares(Expression expression) {
+    return portable(expression).equals(Optional.of(expression));
+  }
+
   /** An expression with the same values. The operands of AND, OR and NOT stay apart. */
   public Expression pinned(Expression expression) {
     return any()

@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.parts.scan.FormerIntervals;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.KeyPrefixes;
 import io.coppice.parts.scan.LoadedPart;
@@ -119,7 +120,7 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
     return table.kind() == MergingKind.GRAPHITE
         ? 0
         : (int)
-            KeyPrefixes.expressions(table).stream()
+            KeyPrefixes.expressions(table).stream().limit(FormerIntervals.sortedElements(table))
                 .takeWhile(key -> !key.type().text().contains("Float"))
                 .count();
   }

@@ -1,5 +1,6 @@
 package io.coppice.parts.inspect;
 
+import io.coppice.parts.scan.FormerIntervals;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -150,6 +151,10 @@ final class KeyCheck implements AutoCloseable {
   /** The expressions of a key over the part's columns; none when they need what it lacks. */
   private List<TypedExpression> compile(List<Expression> elements, String what) {
     Map<String, DataType> types = new LinkedHashMap<>(part.columns());
+    if (elements.stream().anyMatch(element -> FormerIntervals.hasMovedInterval(element, types))) {
+      notes.add("the " + what + " was not compared with the rows: earlier releases counted its intervals otherwise");
+      return List.of();
+    }
     ExpressionCompiler compiler = ExpressionCompiler.of(types).withZone(zone.getId()).forKeys();
     List<TypedExpression> compiled = new ArrayList<>();
     try {

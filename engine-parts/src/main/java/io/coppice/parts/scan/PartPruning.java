@@ -181,12 +181,12 @@ final class PartPruning implements Pruning {
       stored.put(column.name(), column.type());
     }
     this.compiler = ExpressionCompiler.of(stored);
-    this.partitionSpace = FormerIntervals.hidden(space(table.partitionKey(), KeySpace.Ends.VALUE));
+    this.partitionSpace = FormerIntervals.hidden(space(table.partitionKey(), KeySpace.Ends.VALUE), stored);
     List<Expression> names =
         PartitionColumns.of(table).keySet().stream().<Expression>map(Identifier::of).toList();
     this.minMaxSpace = space(names, KeySpace.Ends.EXTREMES);
     this.primarySpace =
-        space(table.primaryKey(), KeySpace.Ends.NEIGHBOURS)
+        FormerIntervals.hiddenFromFirst(space(table.primaryKey(), KeySpace.Ends.NEIGHBOURS), stored)
             .descending(table.descending().subList(0, table.primaryKeySize()));
     Expression expanded = named(SubcolumnCalls.resolved(Aliases.expand(table, filter), stored));
     this.types = withSubcolumns(types, expanded);
@@ -814,6 +814,9 @@ final class PartPruning implements Pruning {
       LoadedPart part,
       TableDependencies dependencies,
       Map<String, DataType> types) {
+    if (FormerIntervals.hasMovedInterval(index.expression(), types)) {
+      return false;
+    }
     for (String column : dependencies.named(index.expression())) {
       if (!part.holds(column)
           || TableDependencies.reinterpreted(part.stored(column).storedType(), types.get(column))

@@ -75,7 +75,7 @@ public record PartSummaries(List<FieldVector> vectors, int parts) {
       }
     }
     for (Expression key : table.partitionKey()) {
-      if (!FormerIntervals.hasMovedInterval(key)) {
+      if (!FormerIntervals.hasMovedInterval(key, table)) {
         types.put(element(key), compiler(table).typeOf(key));
       }
     }

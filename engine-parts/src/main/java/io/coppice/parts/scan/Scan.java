@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.parts.expression.Aliases;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -328,8 +329,8 @@ public final class Scan {
   }
 
   /**
-   * Whether skip indexes are used, as with {@code use_skip_indexes}. Without them, searches for
-   * tokens are {@link #asWritten}.
+   * Whether skip indexes are used, as with {@code use_skip_indexes}. The rows are the same
+   * without them.
    */
   public Scan skipIndexes(boolean on) {
     return with(w -> w.skipIndexes = on);
@@ -710,7 +711,7 @@ public final class Scan {
     Map<String, DataType> types = visibleTypes();
     List<String> wanted = wishes.columns.orElseGet(() -> defaultColumns(types));
     Surroundings now = wishes.surroundings.atThisMoment();
-    Optional<Expression> filter = wishes.filter.map(this::meant).map(now::fixed);
+    Optional<Expression> filter = wishes.filter.map(now::fixed).map(this::meant);
     Optional<VirtualColumns> virtual =
         wishes.table.map(table -> new VirtualColumns(table, wishes.database));
     // A merge will store a missing column in UTC and under the default settings, whoever reads it.
@@ -740,7 +741,7 @@ public final class Scan {
       boolean utc = now.zone().getRules().equals(ZoneOffset.UTC.getRules());
       // So are they under the default settings of conversions.
       boolean usual =
-          !TypeKeys.changeValues(now.settings()) || filter.filter(Scan::converts).isEmpty();
+          !TypeKeys.changeValues(now.settings()) || filter.map(this::withoutAliases).filter(Scan::converts).isEmpty();
       boolean pruned = wishes.pruning && utc && usual && wishes.table.isPresent();
       Pruning choice =
           pruned && filter.isPresent()
@@ -759,7 +760,7 @@ public final class Scan {
       Optional<TextFilter> text =
           filter
               .filter(any -> wishes.skipIndexes && (wishes.pruning || wishes.granules.isPresent()))
-              .flatMap(condition -> planner.textFilter(condition, utc, wishes.marks, child));
+              .flatMap(condition -> planner.textFilter(condition, utc && usual, wishes.marks, child));
       Chosen work;
       try (Prefetches indexFiles = new Prefetches()) {
         work =
@@ -809,8 +810,8 @@ public final class Scan {
   }
 
   private Expression meant(Expression condition) {
-    return wishes.table.isPresent() && wishes.skipIndexes && !wishes.asWritten
-        ? TextIndexes.bind(wishes.table.get(), condition)
+    return wishes.table.isPresent() && !wishes.asWritten
+        ? TextIndexes.bind(wishes.table.get(), condition, wishes.surroundings)
         : condition;
   }
 
@@ -977,9 +978,13 @@ public final class Scan {
   }
 
   /** Whether a condition may have a conversion: CAST, or a function such as toInt64. */
+  private Expression withoutAliases(Expression condition) {
+    return wishes.table.map(table -> Aliases.expand(table, condition)).orElse(condition);
+  }
+
   private static boolean converts(Expression condition) {
     return condition instanceof Expression.FunctionCall call
-            && (call.name().equalsIgnoreCase("CAST") || call.name().startsWith("to"))
+            && call.name().matches("to.*|(?i:.*cast.*)|JSONExtract.*")
         || condition.children().stream().anyMatch(Scan::converts);
   }
 }

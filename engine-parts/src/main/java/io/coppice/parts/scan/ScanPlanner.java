@@ -198,14 +198,14 @@ final class ScanPlanner {
   /**
    * What text indexes can answer of a condition that {@link #filter} has planned.
    *
-   * @param utc whether the scan has the zone in which indexes are built
+   * @param utc whether the scan has the zone and the settings in which indexes are built
    */
   Optional<TextFilter> textFilter(
       Expression condition, boolean utc, MarkCache cache, BufferAllocator allocator) {
     if (table.filter(TextIndexes::any).isEmpty()) {
       return Optional.empty();
     }
-    TokenQueries queries = TokenQueries.of(table.get(), condition);
+    TokenQueries queries = TokenQueries.of(table.get(), condition, surroundings);
     TableDependencies dependencies = TableDependencies.of(table.get());
     return queries.all().isEmpty()
         ? Optional.empty()

@@ -1,5 +1,7 @@
 package io.coppice.parts.search;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -45,6 +47,15 @@ final class Forms {
         : expression;
   }
 
+  /** An expression that names no column, compiled. */
+  static Optional<TypedExpression> constant(Expression expression, ExpressionCompiler compiler) {
+    Set<String> names = new HashSet<>();
+    expression.collectNames(names);
+    return names.isEmpty()
+        ? Optional.of(compiler.compile(expression)).filter(one -> one.constantValue().isPresent())
+        : Optional.empty();
+  }
+
   /** The bytes of a constant String or FixedString; empty for NULL and for anything else. */
   static Optional<byte[]> bytes(TypedExpression constant) {
     DataType type = constant.type().bare();
@@ -55,9 +66,9 @@ final class Forms {
         .map(literal -> ((Literal.StringLiteral) literal).bytes());
   }
 
-  /** The bytes of a constant String. */
+  /** The bytes of a constant String that is not NULL. */
   static Optional<byte[]> string(TypedExpression constant) {
-    return constant.type().withoutLowCardinality() == PlainType.STRING
+    return constant.type().bare() == PlainType.STRING
         ? bytes(constant)
         : Optional.empty();
   }

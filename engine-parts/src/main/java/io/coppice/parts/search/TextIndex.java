@@ -150,13 +150,18 @@ public final class TextIndex {
 
   /** The expression whose strings {@link #tokenizer} cuts into what the index holds. */
   public Expression input() {
+    return input(subject);
+  }
+
+  /** The {@link #input} for another expression that has the values of the indexed one. */
+  Expression input(Expression values) {
     if (postprocessor.isEmpty()) {
-      return preprocessed();
+      return preprocessed(values);
     }
     Expression tokens =
         FunctionCall.of(
             "tokens", preprocessor.orElse(VALUE), new Literal.StringLiteral(cutting.text()));
-    Expression all = each(tokens, subject, depth());
+    Expression all = each(tokens, values, depth());
     return each(postprocessor.get(), depth() > 0 ? FunctionCall.of("arrayFlatten", all) : all, 1);
   }
 
@@ -184,7 +189,26 @@ public final class TextIndex {
 
   /** The subject after the preprocessor. */
   Expression preprocessed() {
-    return preprocessor.map(function -> each(function, subject, depth())).orElse(subject);
+    return preprocessed(subject);
+  }
+
+  private Expression preprocessed(Expression values) {
+    return preprocessor.map(function -> each(function, values, depth())).orElse(values);
+  }
+
+  DataType subjectType() {
+    return subjectType;
+  }
+
+  /** One of the indexes of several tables, if each has one and all search alike. */
+  public static Optional<TextIndex> shared(List<Optional<TextIndex>> indexes) {
+    return indexes.stream().map(one -> one.map(TextIndex::meaning)).distinct().count() == 1
+        ? indexes.get(0)
+        : Optional.empty();
+  }
+
+  private List<Object> meaning() {
+    return List.of(cutting, preprocessor, postprocessor, depth(), nullable);
   }
 
   /** The tokenizer that was declared. */

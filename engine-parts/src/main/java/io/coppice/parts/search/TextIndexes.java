@@ -1,5 +1,6 @@
 package io.coppice.parts.search;
 
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
@@ -37,18 +38,19 @@ public final class TextIndexes {
   private final Map<Expression, EngineException> refused = new LinkedHashMap<>();
 
   /** Those indexes that a condition may concern. */
-  TextIndexes(TableDefinition table, Expression condition) {
+  TextIndexes(TableDefinition table, Expression condition, Surroundings surroundings) {
     this.table = table;
     Map<String, DataType> types = new LinkedHashMap<>();
     table.columns().forEach(column -> types.put(column.name(), column.type()));
-    this.compiler = ExpressionCompiler.of(types);
+    ExpressionCompiler stored = ExpressionCompiler.of(types);
+    this.compiler = stored.in(surroundings);
     TableDependencies dependencies = TableDependencies.of(table);
     Set<String> named = dependencies.inputs(condition);
     for (CreateTable.Index declared : table.indexes()) {
       try {
         if (TextIndex.is(declared)
             && named.containsAll(dependencies.named(declared.expression()))) {
-          indexes.add(TextIndex.of(declared, compiler));
+          indexes.add(TextIndex.of(declared, stored));
         }
       } catch (EngineException e) {
         Heap.rethrowIfFull(e);
@@ -63,13 +65,32 @@ public final class TextIndexes {
   }
 
   /**
-   * A filter that says by itself what it means on a table. As in ClickHouse, a search on an indexed
-   * expression uses that index's tokenizer and processors, and but for {@code hasPhrase} finds no
-   * token in NULL. That holds for searches that name no tokenizer, and have nothing but AND, OR and
-   * NOT around them. A second call changes nothing.
+   * The index on an expression over a table's columns.
+   *
+   * @throws EngineException if there is one that cannot be used
    */
+  public static Optional<TextIndex> on(TableDefinition table, Expression subject) {
+    if (!any(table)) {
+      return Optional.empty();
+    }
+    TextIndexes indexes = new TextIndexes(table, subject, Surroundings.system());
+    Expression plain = indexes.plain(subject);
+    if (indexes.refused.containsKey(plain)) {
+      throw indexes.refused.get(plain);
+    }
+    return indexes.all().stream().filter(index -> index.subject().equals(plain)).findFirst();
+  }
+
+  /** A filter on a table with its {@link Searches} bound. */
   public static Expression bind(TableDefinition table, Expression condition) {
-    return any(table) ? new TextIndexes(table, condition).bound(condition) : condition;
+    return bind(table, condition, Surroundings.system());
+  }
+
+  /** Binds a filter whose constants are computed in the zone and settings of a statement. */
+  public static Expression bind(
+      TableDefinition table, Expression condition, Surroundings surroundings) {
+    return new Searches(subject -> on(table, subject), ExpressionCompiler.of(Map.of()).in(surroundings))
+        .bound(condition);
   }
 
   /** Whether a condition has a search to which {@link #bind} may give another meaning. */
@@ -101,11 +122,7 @@ public final class TextIndexes {
 
   /** An expression that names no column, compiled. */
   Optional<TypedExpression> constant(Expression expression) {
-    Set<String> names = new HashSet<>();
-    expression.collectNames(names);
-    return names.isEmpty()
-        ? Optional.of(compiler.compile(expression)).filter(one -> one.constantValue().isPresent())
-        : Optional.empty();
+    return Forms.constant(expression, compiler);
   }
 
   /** Whether a call is AND, OR or NOT. */
@@ -115,83 +132,9 @@ public final class TextIndexes {
         : (call.name().equals("and") || call.name().equals("or")) && call.arguments().size() > 1;
   }
 
-  private static boolean isSearch(FunctionCall call) {
+  static boolean isSearch(FunctionCall call) {
     return SEARCHES.contains(ExpressionCompiler.canonicalName(call.name()))
         && call.arguments().size() == 2;
   }
 
-  private Expression bound(Expression condition) {
-    if (!(condition.bare() instanceof FunctionCall call)) {
-      return condition;
-    }
-    if (logical(call)) {
-      Expression changed = Forms.withChildren(call, this::bound);
-      return changed.equals(call) ? condition : changed;
-    }
-    if (!isSearch(call)) {
-      return condition;
-    }
-    Expression subject = plain(call.arguments().get(0));
-    if (refused.containsKey(subject)) {
-      throw refused.get(subject);
-    }
-    return indexes.stream()
-        .filter(index -> index.subject().equals(subject))
-        .findFirst()
-        .flatMap(index -> bound(call, index))
-        .orElse(condition);
-  }
-
-  private Optional<Expression> bound(FunctionCall call, TextIndex index) {
-    String function = ExpressionCompiler.canonicalName(call.name());
-    boolean words = index.cutting().equals(Tokenizer.words());
-    boolean standard = words && !index.hasPreprocessor() && !index.hasPostprocessor();
-    if ((standard && !index.nullable())
-        || (function.equals("hasToken") && !words)
-        || (function.equals("hasPhrase") && !index.cutting().findsPhrases())) {
-      return Optional.empty();
-    }
-    compiler.compile(call); // refuses what the function refuses
-    Optional<TypedExpression> needle = constant(call.arguments().get(1));
-    Optional<byte[]> text =
-        needle.flatMap(Forms::string).map(one -> index.preprocess(Literal.StringLiteral.of(one)));
-    Optional<Expression> search =
-        function.equals("hasPhrase")
-            ? text.map(phrase -> phrase(index, phrase))
-            : text.map(index::needles)
-                .or(() -> needle.flatMap(Forms::strings).map(index::postprocess))
-                .map(
-                    tokens ->
-                        FunctionCall.of(
-                            function.equals("hasToken") ? "hasAllTokens" : function,
-                            index.input(),
-                            Forms.array(tokens),
-                            new Literal.StringLiteral(index.tokenizer().text())));
-    return search.map(
-        one ->
-            index.nullable() && !function.equals("hasPhrase")
-                ? FunctionCall.of("ifNull", one, Literal.IntegerLiteral.of(0))
-                : one);
-  }
-
-  private static Expression phrase(TextIndex index, byte[] phrase) {
-    if (!index.hasPostprocessor()) {
-      return FunctionCall.of(
-          "hasPhrase",
-          index.input(),
-          Literal.StringLiteral.of(phrase),
-          new Literal.StringLiteral(index.tokenizer().text()));
-    }
-    // As in ClickHouse, the changed tokens are put together again.
-    Expression space = new Literal.StringLiteral(" ");
-    Expression tokens = Forms.array(index.needles(phrase));
-    return FunctionCall.of(
-        "and",
-        FunctionCall.of("hasAllTokens", index.input(), tokens, new Literal.StringLiteral("array")),
-        FunctionCall.of(
-            "hasPhrase",
-            FunctionCall.of("arrayStringConcat", index.input(), space),
-            FunctionCall.of("arrayStringConcat", tokens, space),
-            new Literal.StringLiteral("splitByString")));
-  }
 }

@@ -1,5 +1,6 @@
 package io.coppice.parts.search;
 
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
@@ -53,7 +54,12 @@ public final class TokenQueries {
 
   /** The searches of those calls that have nothing but AND, OR and NOT around them. */
   public static TokenQueries of(TableDefinition table, Expression condition) {
-    TokenQueries queries = new TokenQueries(new TextIndexes(table, condition));
+    return of(table, condition, Surroundings.system());
+  }
+
+  /** The searches of a condition whose constants have the zone and settings of a statement. */
+  public static TokenQueries of(TableDefinition table, Expression condition, Surroundings surroundings) {
+    TokenQueries queries = new TokenQueries(new TextIndexes(table, condition, surroundings));
     if (!queries.indexes.all().isEmpty()) {
       queries.collect(condition);
     }

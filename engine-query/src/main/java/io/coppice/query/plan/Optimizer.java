@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Rewrites the joins of a plan. Then applies the rules, each once and from the leaves up. */
+/** Binds the searches of a plan and rewrites its joins. Then applies the rules, each once and from the leaves up. */
 public final class Optimizer {
   private Optimizer() {}
 
@@ -37,7 +37,7 @@ public final class Optimizer {
             new ReadSubcolumns(compilers),
             new ReadSizes(compilers),
             new ColumnPruning());
-    PlanNode plan = JoinRewrite.of(analyzed);
+    PlanNode plan = JoinRewrite.of(rewrite(analyzed, new BindSearches(compilers.apply(Map.of()))));
     for (Rule rule : rules) {
       plan = rewrite(plan, rule);
     }

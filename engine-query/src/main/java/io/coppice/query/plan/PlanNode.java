@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.statement.Join.Kind;
@@ -115,6 +116,11 @@ public sealed interface PlanNode {
       /** Whether they can compute all that this server can. */
       boolean areCurrent();
 
+      /** The text index on an expression over the columns of their table. */
+      default Optional<TextIndex> textIndex(Expression subject) {
+        return Optional.empty();
+      }
+
       /** Sends the SELECT, once at most. */
       Rows open(Select select, List<OutputColumn> columns) throws IOException;
     }
@@ -130,6 +136,11 @@ public sealed interface PlanNode {
       implements Unary, Relation {
     public Subquery(PlanNode input, List<List<String>> qualifiers) {
       this(input, input.types(), qualifiers);
+    }
+
+    @Override
+    public Optional<TextIndex> textIndex(Expression subject) {
+      return SearchedIndex.of(input, subject);
     }
 
     @Override

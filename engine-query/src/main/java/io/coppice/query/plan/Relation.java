@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -19,6 +20,11 @@ public interface Relation {
 
   /** The names that may stand before a column's, each a list of parts. */
   List<List<String>> qualifiers();
+
+  /** The text index that has the values of an expression over these columns. */
+  default Optional<TextIndex> textIndex(Expression subject) {
+    return Optional.empty();
+  }
 
   /** What SAMPLE chooses rows by, if it can. */
   default Optional<Expression> samplingKey() {

@@ -1,5 +1,6 @@
 package io.coppice.engine.alter;
 
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -80,7 +81,9 @@ public final class MutationSettings {
     return !ofSettings.any() && !ofZone.any();
   }
 
-  private Expression condition(Expression condition) {
+  private Expression condition(Expression written) {
+    // The mutation then needs no index, which may be dropped or replaced before it ends.
+    Expression condition = TextIndexes.bind(table, written, session);
     return withDocumentTexts(
         hasDefaults()
             ? session.fixed(condition)
