@@ -17,7 +17,7 @@ SELECT k FROM t FINAL WHERE hasAllTokens(s, 'EEDL');
 -- 3
 -- 1
 -- 0
--- 0
+-- 2
 -- 0
 -- 1
 
@@ -34,19 +34,19 @@ SELECT count() FROM (SELECT * FROM t LIMIT 5) WHERE hasToken(s, 'HAY');
 -- 2
 -- 3
 -- 3
--- 0
+-- 1
 
--- case text_index_in_mutations: a mutation takes a search as it is written, and a lightweight UPDATE as a SELECT does
+-- case text_index_in_mutations: a mutation and a lightweight UPDATE search as a SELECT does
 CREATE TABLE t (k Int8, v Int8, s String, INDEX i s TYPE text(tokenizer = array)) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;
 INSERT INTO t VALUES (1, 0, 'a b'), (2, 0, 'a'), (3, 0, 'c d');
 UPDATE t SET v = 1 WHERE hasAnyTokens(s, 'a');
 SELECT k FROM t WHERE v = 1;
-ALTER TABLE t DELETE WHERE hasAnyTokens(s, 'c') SETTINGS mutations_sync = 2;
+ALTER TABLE t DELETE WHERE hasAnyTokens(s, 'c') OR hasAnyTokens(s, 'a b') SETTINGS mutations_sync = 2;
 SELECT k FROM t ORDER BY k;
 -- expect:
 -- 2
--- 1
 -- 2
+-- 3
 
 -- case text_index_null: an index finds no token in NULL
 CREATE TABLE t (k Int8, s Nullable(String), INDEX i s TYPE text(tokenizer = splitByNonAlpha)) ENGINE = MergeTree ORDER BY k;

@@ -1,13 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.search.TextIndex;
-import io.coppice.parts.search.TextIndexes;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.MemoryTable;
 import io.coppice.language.expression.Expression;
+import io.coppice.parts.search.TextIndex;
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.BorrowedRows;
 import io.coppice.query.exec.CountedRows;
 import io.coppice.query.exec.FixedRows;
@@ -82,6 +82,10 @@ final class BatchSource extends DeclaredSource {
                 : new CountedRows(new NamedRows(new BorrowedRows(batches), stored), context.read()),
             snapshot);
     return new ColumnSupply(columns, rows.types(), Map.of())
-        .rows(context, rows, columns.needed(wanted, filter), filter.map(context.searches(this::textIndex)::bound));
+        .rows(
+            context,
+            rows,
+            columns.needed(wanted, filter),
+            filter.map(context.searches(this::textIndex)::bound));
   }
 }

@@ -1,9 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.expression.PinnedSettings;
-import io.coppice.parts.search.Searches;
-import io.coppice.expression.setting.SettingEffects;
-import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -12,6 +8,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -20,8 +17,11 @@ import io.coppice.language.setting.SettingType;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.PinnedSettings;
 import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.search.Searches;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.exec.GroupResources;
@@ -36,8 +36,8 @@ import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -387,7 +387,8 @@ record Context(
   boolean computesAsStored(Expression expression, Map<String, DataType> columns) {
     return expression.bare() instanceof Expression.Identifier
         || PinnedSettings.isUtc(surroundings().zone())
-            && new SettingEffects(columns, surroundings(), Surroundings.system()).spares(expression);
+            && new SettingEffects(columns, surroundings(), Surroundings.system())
+                .spares(expression);
   }
 
   /** Binds the statement's searches with the indexes that a function finds. */

@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -9,6 +8,7 @@ import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.parts.expression.ConstantExpressions;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -129,7 +129,8 @@ final class DistributedSelect {
                 ? joins.get().prepare(select, first, sets)
                 : sets.prepare(
                     Trees.withExpressions(
-                        ShardGuards.restricted(first, select, context.searches(indexes::on)), first::withoutAliases));
+                        ShardGuards.restricted(first, select, context.searches(indexes::on)),
+                        first::withoutAliases));
         shards.start(
             number -> Query.of(forShard(sent, number)),
             sets.tables(),

@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -25,6 +24,7 @@ import io.coppice.parts.scan.RunPiece;
 import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.FilterRows;

@@ -1,10 +1,10 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -63,7 +63,10 @@ final class GuardedSource implements Source {
   @Override
   public Source merged(Optional<Expression> before) {
     guard.require(List.of(), before);
-    return new GuardedSource(context, inner.merged(guard.restrictedBeforeFinal(before, context.searches(inner::textIndex))), guard);
+    return new GuardedSource(
+        context,
+        inner.merged(guard.restrictedBeforeFinal(before, context.searches(inner::textIndex))),
+        guard);
   }
 
   @Override

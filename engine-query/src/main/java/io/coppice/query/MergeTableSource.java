@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -16,6 +15,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;

@@ -1,11 +1,11 @@
 package io.coppice.query;
 
-import io.coppice.engine.Table;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.MemoryTable;
 import io.coppice.engine.MergeTable;
 import io.coppice.engine.Storage;
+import io.coppice.engine.Table;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Permissions;
@@ -33,7 +33,7 @@ final class PartlessRelations {
               context,
               new DeclaredColumns(full, named.alias(), rows.get().columns()),
               rows.get().held(),
- context.engine().findStorage(full).flatMap(Storage::table).map(Table::definition),
+              context.engine().findStorage(full).flatMap(Storage::table).map(Table::definition),
               () -> borrowed(rows.get().batches()));
       return Optional.of(ReadGuard.around(context, full, rows.get().columns(), block, analysis));
     }

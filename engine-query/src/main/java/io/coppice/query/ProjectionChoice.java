@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.scan.FormerIntervals;
-import java.util.stream.Stream;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -10,6 +8,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.projection.Projection;
+import io.coppice.parts.scan.FormerIntervals;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
@@ -30,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Chooses the projection by which one read of a table takes the fewest rows. Used once. */
 final class ProjectionChoice {

@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
@@ -14,6 +13,7 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Aliases;
+import io.coppice.parts.search.Searches;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -297,7 +297,10 @@ final class ReadGuard {
             rest ->
                 all.add(
                     Expression.FunctionCall.of(
-                        "if", searches.bound(policy.get()), searches.bound(rest), Literal.IntegerLiteral.of(0))));
+                        "if",
+                        searches.bound(policy.get()),
+                        searches.bound(rest),
+                        Literal.IntegerLiteral.of(0))));
     return Expressions.chain("and", all);
   }
 

@@ -1,13 +1,13 @@
 package io.coppice.query;
 
-import io.coppice.query.plan.PlanNode;
-import io.coppice.query.plan.SearchedIndex;
-import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.SearchedIndex;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.List;
@@ -32,7 +32,8 @@ final class RowsSource implements Source {
     this(context, rows, Optional.empty(), Optional.of(origin));
   }
 
-  private RowsSource(Context context, Rows rows, Optional<String> alias, Optional<PlanNode> origin) {
+  private RowsSource(
+      Context context, Rows rows, Optional<String> alias, Optional<PlanNode> origin) {
     this.origin = origin;
     this.context = context;
     this.rows = rows;

@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.language.statement.Show;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -11,6 +10,7 @@ import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.protocol.ClientInfo;

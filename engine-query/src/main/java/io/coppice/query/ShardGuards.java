@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
@@ -16,6 +15,7 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.search.Searches;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.ShardedTable;
 import io.coppice.query.shard.Trees;

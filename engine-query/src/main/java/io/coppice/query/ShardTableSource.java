@@ -1,11 +1,11 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;

@@ -18,7 +18,6 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

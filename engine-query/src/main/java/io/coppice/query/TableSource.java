@@ -1,6 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -20,6 +19,7 @@ import io.coppice.parts.scan.PartSummaries;
 import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;

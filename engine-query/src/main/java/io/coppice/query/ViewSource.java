@@ -1,19 +1,19 @@
 package io.coppice.query;
 
-import io.coppice.query.plan.SearchedIndex;
-import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.ViewTable;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Query;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.SearchedIndex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

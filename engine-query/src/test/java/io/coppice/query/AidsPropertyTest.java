@@ -70,7 +70,9 @@ class AidsPropertyTest {
             EngineConfig.at(directory).withDurability(Durability.FAST).withBackgroundThreads(0))) {
       engine = opened;
       int count = Seeds.count(Sweep.size(2, 40));
-      for (seed = first; (seed < first + count || System.nanoTime() < end) && wrong.isEmpty(); seed++) {
+      for (seed = first;
+          (seed < first + count || System.nanoTime() < end) && wrong.isEmpty();
+          seed++) {
         table = new RandomAidedTable(seed);
         createTables();
         for (int round = 0; round < 3; round++) {
@@ -81,7 +83,8 @@ class AidsPropertyTest {
         }
       }
     }
-    System.out.printf("%d tables, %d comparisons, %d with rows%n", seed - first, compared, withRows);
+    System.out.printf(
+        "%d tables, %d comparisons, %d with rows%n", seed - first, compared, withRows);
     assertThat(wrong).isEmpty();
     assertThat(withRows).isGreaterThan(compared / 4);
   }
@@ -126,7 +129,8 @@ class AidsPropertyTest {
     for (String query :
         List.of(
             "SELECT count(), min(ts), max(ts) FROM #" + where,
-            "SELECT %1$s AS g, count(), max(ts) FROM #%2$s GROUP BY g ORDER BY g".formatted(key, where),
+            "SELECT %1$s AS g, count(), max(ts) FROM #%2$s GROUP BY g ORDER BY g"
+                .formatted(key, where),
             "SELECT id FROM #%s ORDER BY %s %s, id LIMIT 7"
                 .formatted(where, key, table.pick("ASC", "DESC")))) {
       compare(
@@ -138,10 +142,7 @@ class AidsPropertyTest {
       compare(
           meaning,
           fill(ids, table.pick("t FINAL", "merged FINAL"), given),
-          reference(
-              meaning,
-              ids.replace("@", "@ AND id IN (SELECT id FROM t FINAL)"),
-              condition));
+          reference(meaning, ids.replace("@", "@ AND id IN (SELECT id FROM t FINAL)"), condition));
     }
   }
 
@@ -160,7 +161,9 @@ class AidsPropertyTest {
     String found = "id IN (SELECT id FROM # WHERE @)";
     String expected =
         reference(
-            meaning, "SELECT id FROM # WHERE " + (deletes ? "NOT " : "") + found + " ORDER BY id", condition);
+            meaning,
+            "SELECT id FROM # WHERE " + (deletes ? "NOT " : "") + found + " ORDER BY id",
+            condition);
     String outcome = ask(meaning + ", mutations_sync = 1", statement + where);
     note(meaning, statement + where, outcome.startsWith("error") ? outcome : "", "");
     String left = "SELECT id FROM t" + (deletes ? "" : " WHERE a = " + mark) + " ORDER BY id";

@@ -2,9 +2,9 @@ package io.coppice.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import io.coppice.engine.Engine;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,7 +92,8 @@ class FormerIntervalsTest {
   }
 
   private void unpack(String name, Path directory) throws Exception {
-    Path archive = Path.of(getClass().getResource("/releases/ba281d02/" + name + ".tar.gz").toURI());
+    Path archive =
+        Path.of(getClass().getResource("/releases/ba281d02/" + name + ".tar.gz").toURI());
     Process tar =
         new ProcessBuilder("tar", "-xzf", archive.toString(), "-C", directory.toString()).start();
     assertThat(tar.waitFor()).isZero();

@@ -65,7 +65,8 @@ final class RandomAidedTable {
     StringBuilder aids = new StringBuilder();
     for (int i = 0; i < INDEXES.size(); i++) {
       // A token index takes no Nullable column.
-      boolean refused = INDEXES.get(i).startsWith("s TYPE") && texts.columns().contains("Nullable(");
+      boolean refused =
+          INDEXES.get(i).startsWith("s TYPE") && texts.columns().contains("Nullable(");
       if (random.nextInt(3) == 0 && !refused) {
         aids.append(
             ", INDEX x%d %s GRANULARITY %d".formatted(i, INDEXES.get(i), 1 + random.nextInt(2)));
@@ -208,7 +209,10 @@ final class RandomAidedTable {
                 .formatted(
                     SENT,
                     operator,
-                    pick("'2024-10-27T02:00:00+02:00'", "'2024-10-27 00:00:00'", "'2024-10-27 01:00:00'")),
+                    pick(
+                        "'2024-10-27T02:00:00+02:00'",
+                        "'2024-10-27 00:00:00'",
+                        "'2024-10-27 01:00:00'")),
             "id %% 3 %s %d".formatted(operator, random.nextInt(3)))
         + ")";
   }

@@ -1,6 +1,5 @@
 package io.coppice.engine;
 
-import java.time.ZoneOffset;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -26,6 +25,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -166,7 +166,8 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
       Optional<String> user,
       Surroundings given,
       BufferAllocator allocator) {
-    Surroundings surroundings = InsertingUser.in(given.with(options.settings()).in(ZoneOffset.UTC), user);
+    Surroundings surroundings =
+        InsertingUser.in(given.with(options.settings()).in(ZoneOffset.UTC), user);
     TableDefinition columns = route.definition();
     if (!route.feedsViews()) {
       return spooled(columns, options, surroundings, allocator);

@@ -1,13 +1,13 @@
 package io.coppice.engine;
 
 import io.coppice.language.expression.Literal;
-import java.util.Map;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
 import io.coppice.replicated.insert.ReplicatedInsert;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -52,7 +52,16 @@ public record InsertSettings(
       boolean folding,
       ReplicatedInsert replicated,
       Optional<String> user) {
-    this(blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, Map.of());
+    this(
+        blocks,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        folding,
+        replicated,
+        user,
+        Map.of());
   }
 
   /** Settings of the user {@code default}. */
@@ -89,19 +98,43 @@ public record InsertSettings(
   /** What is asked of a replicated table. */
   public InsertSettings withReplicated(ReplicatedInsert other) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, other, user, conversions);
+        blocks,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        folding,
+        other,
+        user,
+        conversions);
   }
 
   /** How large blocks are. */
   public InsertSettings withBlocks(BlockLimits other) {
     return new InsertSettings(
-        other, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, conversions);
+        other,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        folding,
+        replicated,
+        user,
+        conversions);
   }
 
   /** Of how many partitions the rows of a block may be. */
   public InsertSettings withPartitions(PartitionLimit other) {
     return new InsertSettings(
-        blocks, other, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, conversions);
+        blocks,
+        other,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        folding,
+        replicated,
+        user,
+        conversions);
   }
 
   /** With how many parts in a partition inserts wait, and with how many they are refused. */
@@ -113,25 +146,57 @@ public record InsertSettings(
   /** Whether rows go into a table although one of its materialized views does not get them. */
   public InsertSettings withoutViews(boolean without) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, without, folding, replicated, user, conversions);
+        blocks,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        without,
+        folding,
+        replicated,
+        user,
+        conversions);
   }
 
   /** Whether rows with equal keys are folded at once. */
   public InsertSettings withFolding(boolean fold) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, fold, replicated, user, conversions);
+        blocks,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        fold,
+        replicated,
+        user,
+        conversions);
   }
 
   /** These with another value of {@code currentUser()} for defaults and constraints. */
   public InsertSettings withUser(Optional<String> other) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, other, conversions);
+        blocks,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        folding,
+        replicated,
+        other,
+        conversions);
   }
 
   /** These with the query settings under which values are computed and converted. */
   public InsertSettings withConversions(Map<String, Literal> other) {
     return new InsertSettings(
-        blocks, partitions, partsToDelay, partsToThrow, withoutViews, folding, replicated, user, other);
+        blocks,
+        partitions,
+        partsToDelay,
+        partsToThrow,
+        withoutViews,
+        folding,
+        replicated,
+        user,
+        other);
   }
 
   /** Surroundings that know the user and the settings. */

@@ -67,6 +67,7 @@ final class ShardSettings {
             OptionalLong.of(InsertKeys.PARTS_TO_THROW_INSERT.in(named)))
         .withoutViews(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.in(named))
         .withFolding(InsertKeys.OPTIMIZE_ON_INSERT.in(named))
-        .withReplicated(ReplicatedInsert.of(named)).withConversions(named);
+        .withReplicated(ReplicatedInsert.of(named))
+        .withConversions(named);
   }
 }

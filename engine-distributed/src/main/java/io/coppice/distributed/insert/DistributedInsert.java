@@ -27,7 +27,6 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.CompleteRows;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

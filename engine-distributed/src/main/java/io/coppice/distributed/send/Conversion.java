@@ -1,19 +1,19 @@
 package io.coppice.distributed.send;
 
-import java.util.HashMap;
-import io.coppice.language.expression.Literal;
-import java.util.Map;
-import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.link.ShardConnection.Column;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ColumnExpression;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -70,7 +70,8 @@ final class Conversion {
     }
     DataType type = Parser.type(column.type());
     FieldVector converted =
-        ColumnExpression.conversion(column.name(), ArrowMapping.typeOf(given.getField()), type, surroundings)
+        ColumnExpression.conversion(
+                column.name(), ArrowMapping.typeOf(given.getField()), type, surroundings)
             .evaluate(block, ArrowMapping.field(column.name(), type), allocator);
     made.add(converted);
     return converted;

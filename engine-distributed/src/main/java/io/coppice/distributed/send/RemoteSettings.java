@@ -33,9 +33,7 @@ public final class RemoteSettings {
   /** Whether a setting travels. One that is unknown here may matter to a newer shard. */
   public static boolean travels(String name) {
     RegisteredSetting known = SettingsRegistry.ofQueries().get(name);
-    return known == null
-        || isHonoured(name)
-        || GROUPS.contains(known.group());
+    return known == null || isHonoured(name) || GROUPS.contains(known.group());
   }
 
   private static boolean isHonoured(String name) {

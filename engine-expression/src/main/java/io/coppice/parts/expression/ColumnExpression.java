@@ -1,14 +1,14 @@
 package io.coppice.parts.expression;
 
-import io.coppice.parts.table.ColumnReferences;
-import io.coppice.language.setting.QueryKeys;
-import io.coppice.language.setting.TypeKeys;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.table.ColumnReferences;
 import io.coppice.parts.value.TextBytes;
 import io.coppice.parts.value.ValuePrinter;
 import java.time.ZoneOffset;

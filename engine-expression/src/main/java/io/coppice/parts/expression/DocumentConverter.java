@@ -1,6 +1,5 @@
 package io.coppice.parts.expression;
 
-import io.coppice.language.type.TypeKind;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
@@ -11,6 +10,7 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.JsonType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.language.type.TypeKind;
 import io.coppice.parts.dynamic.DocumentBuilder;
 import io.coppice.parts.dynamic.DocumentCursor;
 import io.coppice.parts.dynamic.ValueType;

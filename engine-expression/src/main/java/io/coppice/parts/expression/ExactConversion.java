@@ -16,7 +16,6 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.InputNames;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -40,7 +39,8 @@ public final class ExactConversion {
   private final boolean jsonText;
   private final Surroundings surroundings;
 
-  private ExactConversion(String name, boolean jsonText, Surroundings surroundings, BufferAllocator allocator) {
+  private ExactConversion(
+      String name, boolean jsonText, Surroundings surroundings, BufferAllocator allocator) {
     this.surroundings = surroundings;
     this.jsonText = jsonText;
     this.name = name;
@@ -232,7 +232,8 @@ public final class ExactConversion {
           });
     }
     Values.Strings texts = (Values.Strings) values;
-    DocumentParser parser = new DocumentParser(to, JsonOptions.of(surroundings.settings()), surroundings.zone());
+    DocumentParser parser =
+        new DocumentParser(to, JsonOptions.of(surroundings.settings()), surroundings.zone());
     return TextLoops.rows(
         texts.size(),
         false,
@@ -350,7 +351,8 @@ public final class ExactConversion {
     TypedExpression cast;
     try {
       cast =
-          ExpressionCompiler.of(Map.of(name, from)).in(surroundings)
+          ExpressionCompiler.of(Map.of(name, from))
+              .in(surroundings)
               .compile(ExpressionCompiler.stored(Expression.Identifier.of(name), to));
     } catch (EngineException e) {
       throw e.within(

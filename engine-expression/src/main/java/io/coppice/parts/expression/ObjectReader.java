@@ -10,7 +10,6 @@ import io.coppice.parts.expression.PathTree.Member;
 import io.coppice.parts.expression.PathTree.Path;
 import io.coppice.parts.value.TextBytes;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /** Reads the JSON objects at one place as documents of a type. For one thread. */

@@ -4,11 +4,11 @@ import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import io.coppice.language.expression.Literal;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The query settings of conversions, and of the types Variant and Dynamic in expressions. */
 public final class TypeKeys {

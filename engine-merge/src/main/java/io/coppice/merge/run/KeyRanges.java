@@ -120,7 +120,8 @@ public record KeyRanges(TableDefinition table, MarkCache marks, BufferAllocator 
     return table.kind() == MergingKind.GRAPHITE
         ? 0
         : (int)
-            KeyPrefixes.expressions(table).stream().limit(FormerIntervals.sortedElements(table))
+            KeyPrefixes.expressions(table).stream()
+                .limit(FormerIntervals.sortedElements(table))
                 .takeWhile(key -> !key.type().text().contains("Float"))
                 .count();
   }

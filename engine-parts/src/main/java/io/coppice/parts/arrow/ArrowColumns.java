@@ -1,6 +1,5 @@
 package io.coppice.parts.arrow;
 
-import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
@@ -9,6 +8,7 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.RefusedValue;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;

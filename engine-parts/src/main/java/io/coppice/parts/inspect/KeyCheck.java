@@ -1,6 +1,5 @@
 package io.coppice.parts.inspect;
 
-import io.coppice.parts.scan.FormerIntervals;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -19,6 +18,7 @@ import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.name.PartitionId;
 import io.coppice.parts.scan.BatchStream;
+import io.coppice.parts.scan.FormerIntervals;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.ArrowMapping;
@@ -152,7 +152,10 @@ final class KeyCheck implements AutoCloseable {
   private List<TypedExpression> compile(List<Expression> elements, String what) {
     Map<String, DataType> types = new LinkedHashMap<>(part.columns());
     if (elements.stream().anyMatch(element -> FormerIntervals.hasMovedInterval(element, types))) {
-      notes.add("the " + what + " was not compared with the rows: earlier releases counted its intervals otherwise");
+      notes.add(
+          "the "
+              + what
+              + " was not compared with the rows: earlier releases counted its intervals otherwise");
       return List.of();
     }
     ExpressionCompiler compiler = ExpressionCompiler.of(types).withZone(zone.getId()).forKeys();

@@ -23,8 +23,9 @@ import java.util.stream.Stream;
 
 /**
  * Finds the stored values that an earlier release may have computed otherwise, so that no read
- * trusts them. Up to ba281d02, {@code toStartOfInterval} counted months from the year 0, and minutes
- * and seconds from the local epoch. A part does not say which release wrote it. Internal. Stateless.
+ * trusts them. Up to ba281d02, {@code toStartOfInterval} counted months from the year 0, and
+ * minutes and seconds from the local epoch. A part does not say which release wrote it. Internal.
+ * Stateless.
  */
 public final class FormerIntervals {
   /** The months between the former and the present origin. */

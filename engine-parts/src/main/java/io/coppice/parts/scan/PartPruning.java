@@ -181,7 +181,8 @@ final class PartPruning implements Pruning {
       stored.put(column.name(), column.type());
     }
     this.compiler = ExpressionCompiler.of(stored);
-    this.partitionSpace = FormerIntervals.hidden(space(table.partitionKey(), KeySpace.Ends.VALUE), stored);
+    this.partitionSpace =
+        FormerIntervals.hidden(space(table.partitionKey(), KeySpace.Ends.VALUE), stored);
     List<Expression> names =
         PartitionColumns.of(table).keySet().stream().<Expression>map(Identifier::of).toList();
     this.minMaxSpace = space(names, KeySpace.Ends.EXTREMES);

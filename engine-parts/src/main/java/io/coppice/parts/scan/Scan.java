@@ -1,6 +1,5 @@
 package io.coppice.parts.scan;
 
-import io.coppice.parts.expression.Aliases;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -10,6 +9,7 @@ import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.arrow.JsonTextBatch;
+import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.stream.DirectMemory;
@@ -329,8 +329,8 @@ public final class Scan {
   }
 
   /**
-   * Whether skip indexes are used, as with {@code use_skip_indexes}. The rows are the same
-   * without them.
+   * Whether skip indexes are used, as with {@code use_skip_indexes}. The rows are the same without
+   * them.
    */
   public Scan skipIndexes(boolean on) {
     return with(w -> w.skipIndexes = on);
@@ -741,7 +741,8 @@ public final class Scan {
       boolean utc = now.zone().getRules().equals(ZoneOffset.UTC.getRules());
       // So are they under the default settings of conversions.
       boolean usual =
-          !TypeKeys.changeValues(now.settings()) || filter.map(this::withoutAliases).filter(Scan::converts).isEmpty();
+          !TypeKeys.changeValues(now.settings())
+              || filter.map(this::withoutAliases).filter(Scan::converts).isEmpty();
       boolean pruned = wishes.pruning && utc && usual && wishes.table.isPresent();
       Pruning choice =
           pruned && filter.isPresent()
@@ -760,7 +761,8 @@ public final class Scan {
       Optional<TextFilter> text =
           filter
               .filter(any -> wishes.skipIndexes && (wishes.pruning || wishes.granules.isPresent()))
-              .flatMap(condition -> planner.textFilter(condition, utc && usual, wishes.marks, child));
+              .flatMap(
+                  condition -> planner.textFilter(condition, utc && usual, wishes.marks, child));
       Chosen work;
       try (Prefetches indexFiles = new Prefetches()) {
         work =

@@ -1,7 +1,5 @@
 package io.coppice.parts.search;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -11,8 +9,10 @@ import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /** Compares expressions, and reads their constants. Stateless. */
@@ -68,9 +68,7 @@ final class Forms {
 
   /** The bytes of a constant String that is not NULL. */
   static Optional<byte[]> string(TypedExpression constant) {
-    return constant.type().bare() == PlainType.STRING
-        ? bytes(constant)
-        : Optional.empty();
+    return constant.type().bare() == PlainType.STRING ? bytes(constant) : Optional.empty();
   }
 
   /** The elements of a constant array of String. */

@@ -1,22 +1,19 @@
 package io.coppice.parts.search;
 
-import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.SubcolumnCalls;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
-import io.coppice.parts.textindex.Tokenizer;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +86,8 @@ public final class TextIndexes {
   /** Binds a filter whose constants are computed in the zone and settings of a statement. */
   public static Expression bind(
       TableDefinition table, Expression condition, Surroundings surroundings) {
-    return new Searches(subject -> on(table, subject), ExpressionCompiler.of(Map.of()).in(surroundings))
+    return new Searches(
+            subject -> on(table, subject), ExpressionCompiler.of(Map.of()).in(surroundings))
         .bound(condition);
   }
 
@@ -136,5 +134,4 @@ public final class TextIndexes {
     return SEARCHES.contains(ExpressionCompiler.canonicalName(call.name()))
         && call.arguments().size() == 2;
   }
-
 }

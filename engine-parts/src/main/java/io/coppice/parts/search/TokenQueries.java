@@ -1,6 +1,5 @@
 package io.coppice.parts.search;
 
-import io.coppice.parts.expression.Surroundings;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
@@ -9,6 +8,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.textindex.Tokenizer;
@@ -58,7 +58,8 @@ public final class TokenQueries {
   }
 
   /** The searches of a condition whose constants have the zone and settings of a statement. */
-  public static TokenQueries of(TableDefinition table, Expression condition, Surroundings surroundings) {
+  public static TokenQueries of(
+      TableDefinition table, Expression condition, Surroundings surroundings) {
     TokenQueries queries = new TokenQueries(new TextIndexes(table, condition, surroundings));
     if (!queries.indexes.all().isEmpty()) {
       queries.collect(condition);

@@ -257,7 +257,13 @@ final class ArrowStreamInput implements BatchReader {
         try {
           vectors.add(
               ArrowColumns.read(
-                  body.next(fields.get(i)), rows, column.name(), column.type(), true, options.surroundings(), allocator));
+                  body.next(fields.get(i)),
+                  rows,
+                  column.name(),
+                  column.type(),
+                  true,
+                  options.surroundings(),
+                  allocator));
         } catch (RefusedValue e) {
           throw e.in(column.name(), rowsRead);
         }

@@ -129,7 +129,8 @@ final class WholeFileInput implements BatchReader {
                   ArrowMapping.typeOf(vector.getField()),
                   column.name(),
                   column.type(),
-                  opened.orElseThrow().isJsonText(vector.getName()), options.surroundings(),
+                  opened.orElseThrow().isJsonText(vector.getName()),
+                  options.surroundings(),
                   allocator));
         } catch (RefusedValue e) {
           throw e.in(column.name(), rowsRead).within(name);

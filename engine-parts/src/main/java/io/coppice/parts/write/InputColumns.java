@@ -1,8 +1,8 @@
 package io.coppice.parts.write;
 
-import io.coppice.language.setting.QueryKeys;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -163,7 +163,13 @@ final class InputColumns {
     }
     FieldVector made =
         ArrowColumns.read(
-            ArrowArray.of(vector, dictionaries), rowCount, name, column.type(), false, surroundings, allocator);
+            ArrowArray.of(vector, dictionaries),
+            rowCount,
+            name,
+            column.type(),
+            false,
+            surroundings,
+            allocator);
     rows.made.add(made);
     return made;
   }

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Binds the searches of a plan and rewrites its joins. Then applies the rules, each once and from the leaves up. */
+/**
+ * Binds the searches of a plan and rewrites its joins. Then applies the rules, each once and from
+ * the leaves up.
+ */
 public final class Optimizer {
   private Optimizer() {}
 

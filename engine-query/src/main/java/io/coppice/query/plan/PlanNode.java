@@ -1,6 +1,5 @@
 package io.coppice.query.plan;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.statement.Join.Kind;
@@ -9,6 +8,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.query.exec.FillRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;

@@ -1,10 +1,10 @@
 package io.coppice.query.plan;
 
-import io.coppice.parts.search.TextIndex;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.search.TextIndex;
 import io.coppice.query.exec.OutputColumn;
 import java.util.List;
 import java.util.Map;

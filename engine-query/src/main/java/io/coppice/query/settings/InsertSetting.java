@@ -122,7 +122,8 @@ public enum InsertSetting {
             OptionalLong.of(InsertKeys.PARTS_TO_THROW_INSERT.in(settings)))
         .withoutViews(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.in(settings))
         .withFolding(InsertKeys.OPTIMIZE_ON_INSERT.in(settings))
-        .withReplicated(ReplicatedInsert.of(settings)).withConversions(settings);
+        .withReplicated(ReplicatedInsert.of(settings))
+        .withConversions(settings);
   }
 
   /** When gathered inserts are written. */

@@ -1,6 +1,5 @@
 package io.coppice.engine.alter;
 
-import io.coppice.parts.search.TextIndexes;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -17,6 +16,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.PinnedSettings;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.scan.Scan;
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.TableDefinition;
 import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
