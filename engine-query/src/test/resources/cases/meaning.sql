@@ -292,6 +292,26 @@ SELECT stock(CAST('{"left": 4}', 'JSON')) AS n, toTypeName(n);
 -- expect:
 -- 4	Nullable(Int64)
 
+-- case union_in_brackets_is_read_again: EXCEPT is stored with brackets around its operands, also inside an expression and a call
+CREATE TABLE t (k UInt8) ENGINE = Memory;
+INSERT INTO t VALUES (1), (2), (3);
+SELECT 1 IN ((SELECT 1) EXCEPT (SELECT 1)), 2 IN (((SELECT 1)) UNION ALL SELECT 2), ((SELECT 5) INTERSECT (SELECT 5));
+CREATE VIEW v AS SELECT k FROM view(SELECT k FROM t EXCEPT SELECT 3) WHERE k IN (WITH g AS (SELECT k FROM t) SELECT k FROM g EXCEPT SELECT min(k) FROM g);
+CREATE VIEW w AS WITH g AS (SELECT k FROM t) SELECT k FROM g EXCEPT SELECT k + 1 FROM g;
+RENAME TABLE t TO u;
+DETACH VIEW v;
+ATTACH VIEW v;
+SELECT * FROM v;
+SELECT * FROM w;
+SELECT (1 UNION ALL SELECT 2);
+SELECT (UNION ALL SELECT 2);
+-- expect:
+-- 0	1	5
+-- 2
+-- 1
+-- error 62
+-- error 62
+
 -- case with_is_lexical: a query of WITH reads the names of the place where it is written
 CREATE TABLE t (id UInt8) ENGINE = Memory;
 INSERT INTO t VALUES (1), (2);

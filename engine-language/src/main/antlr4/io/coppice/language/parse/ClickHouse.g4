@@ -191,9 +191,12 @@ over: OVER (alias | window);
 callSuffix: (filter=ID '(' WHERE expression ')')? (nulls=ID NULLS)? over?;
 
 // Only a parameterized view has a database.
-tableFunction: (identifier '.')? (functionName | NULL) '(' (arguments | bareQuery)? ')';
+tableFunction: (identifier '.')? (functionName | NULL) '(' (arguments moreOperands? | bareQuery)? ')';
 
 bareQuery: select (unionWord selectOperand)*;
+
+// A query in brackets that was read as an argument turns out to be the first operand of a union.
+moreOperands: (unionWord selectOperand)+;
 
 formatName: identifier | NULL;
 
@@ -606,13 +609,14 @@ primary
   | '(' (select (unionWord selectOperand)*) ')'                                # subqueryPrimary
   | (ALL | ANY | ID) '(' bareQuery ')'                                         # queryCallPrimary
   | '.' NUMBER                                                                 # fractionPrimary
-  | '(' arguments? ','? ')'                                                    # tuplePrimary
+  | '(' arguments? (',' | moreOperands)? ')'                                   # tuplePrimary
   | '[' arguments? ']'                                                         # arrayPrimary
   | VIEW '(' bareQuery ')'                                                     # viewPrimary
   | EXISTS '(' selectUnion ')'                                                 # existsPrimary
   | COLUMNS '(' STRING ')' columnsModifier*                                    # matchingColumnsPrimary
   | functionName '(' DISTINCT direction (',' direction)* ')' callSuffix        # distinctCallPrimary
-  | functionName '(' arguments? ')' ('(' DISTINCT? arguments? ')')? callSuffix # callPrimary
+  | functionName '(' (arguments moreOperands?)? ')' ('(' DISTINCT? arguments? ')')? callSuffix
+                                                                               # callPrimary
   | compoundName                                                               # namePrimary
   | '*' columnsModifier*                                                       # asteriskPrimary
   ;

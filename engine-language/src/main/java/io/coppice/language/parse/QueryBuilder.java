@@ -83,6 +83,20 @@ final class QueryBuilder {
     return joined(operands, node.unionWord());
   }
 
+  /** A union whose first operand was read as the only one of some arguments. */
+  Query.Body continued(List<Expression> arguments, ClickHouseParser.MoreOperandsContext more) {
+    Expression first = arguments.get(0);
+    while (first instanceof Expression.Parenthesized brackets) {
+      first = brackets.inner();
+    }
+    if (arguments.size() > 1 || !(first instanceof Expression.Subquery query) || query.exists()) {
+      throw SyntaxErrors.error(more.getStart(), "a closing bracket");
+    }
+    List<Query.Body> operands = new ArrayList<>(List.of((Query.Body) query.body()));
+    more.selectOperand().forEach(o -> operands.add(operand(o)));
+    return joined(operands, more.unionWord());
+  }
+
   /** What stands in the brackets of a call. */
   Query.Body bare(ClickHouseParser.BareQueryContext node) {
     List<Query.Body> operands = new ArrayList<>(List.of(select(node.select())));

@@ -82,8 +82,9 @@ public final class QueryTables {
     for (ParserRuleContext around = place; around != null; around = around.getParent()) {
       // The WITH of a union's first SELECT holds for the others too.
       ClickHouseParser.SelectContext select =
-          around instanceof ClickHouseParser.SelectUnionContext union
-              ? union.selectOperand(0).select()
+          around instanceof ClickHouseParser.SelectUnionContext
+                  || around.getRuleContext(ClickHouseParser.MoreOperandsContext.class, 0) != null
+              ? firstSelect(around)
               : around instanceof ClickHouseParser.SelectContext one
                   ? one
                   : around.getRuleContext(ClickHouseParser.SelectContext.class, 0);
@@ -99,6 +100,19 @@ public final class QueryTables {
       }
     }
     return Optional.empty();
+  }
+
+  /** The first operand of a union, in whatever brackets. Null if that is a union itself. */
+  private static ClickHouseParser.SelectContext firstSelect(ParserRuleContext union) {
+    ParserRuleContext node =
+        union instanceof ClickHouseParser.SelectUnionContext plain
+            ? plain.selectOperand(0)
+            : union.getRuleContext(ClickHouseParser.ArgumentsContext.class, 0);
+    while (node != null && !(node instanceof ClickHouseParser.SelectContext)) {
+      List<ParserRuleContext> children = node.getRuleContexts(ParserRuleContext.class);
+      node = children.size() == 1 ? children.get(0) : null;
+    }
+    return (ClickHouseParser.SelectContext) node;
   }
 
   /** An element sees the others, but no later one that reads it, as in {@code NameScope}. */

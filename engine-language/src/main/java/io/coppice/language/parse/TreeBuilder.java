@@ -704,6 +704,12 @@ final class TreeBuilder {
 
   private Expression tuple(ClickHouseParser.TuplePrimaryContext node) {
     List<Expression> elements = arguments(node.arguments());
+    if (node.moreOperands() != null) {
+      if (elements.isEmpty()) {
+        throw SyntaxErrors.error(node.moreOperands().getStart(), "a query");
+      }
+      return elements.get(0);
+    }
     boolean commaAtEnd = ",".equals(node.getChild(node.getChildCount() - 2).getText());
     if (elements.size() == 1 && !commaAtEnd) {
       Expression inner = elements.get(0);
@@ -850,6 +856,11 @@ final class TreeBuilder {
     List<Expression> arguments = new ArrayList<>();
     if (list != null) {
       list.direction().forEach(d -> arguments.add(withoutDirection(d)));
+      ClickHouseParser.MoreOperandsContext more =
+          list.getParent().getRuleContext(ClickHouseParser.MoreOperandsContext.class, 0);
+      if (more != null && more.getStart().getTokenIndex() > list.getStop().getTokenIndex()) {
+        return List.of(new Subquery(new QueryBuilder(this).continued(arguments, more), false));
+      }
     }
     return list != null && list.getParent() instanceof ClickHouseParser.CallPrimaryContext
         ? StandardForms.withWholeLambda(arguments)
