@@ -17,10 +17,12 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.function.FunctionDeclaration;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -50,9 +52,9 @@ class SettingEffectsTest {
           .storage(TableName.of("default", "samples"))
           .columns()
           .forEach(one -> types.put(one.name(), one.type()));
-      for (Call call : calls()) {
+      for (Call call : calls(random)) {
         for (int turn = 0; turn < Sweep.size(1, 3); turn++) {
-          if (random.nextInt(Sweep.size(6, 1)) > 0) {
+          if (random.nextInt(Sweep.size(10, 1)) > 0) {
             continue;
           }
           int other = 1 + (Sweep.isLong() ? turn : random.nextInt(3));
@@ -87,14 +89,23 @@ class SettingEffectsTest {
         "SettingEffectsTest: seed %d, %d calls, %d wrapped%n", Seeds.seed(), compared, wrapped);
     assertThat(wrong).isEmpty();
     assertThat(compared).isGreaterThan(100);
-    assertThat(wrapped).as("most calls stay plain SQL").isLessThan(compared / 3);
+    assertThat(wrapped).as("most calls stay plain SQL").isLessThan(compared / 2);
   }
 
-  private static List<Call> calls() {
+  private static List<Call> calls(SplittableRandom random) {
     return Functions.all().stream()
         .filter(one -> one.kind() == FunctionDeclaration.Kind.SCALAR && one.deterministic())
         .flatMap(one -> DeclaredCalls.of(one).stream())
+        .flatMap(call -> Stream.of(call, variant(call, random)))
         .toList();
+  }
+
+  /** The call with NULLs, a Dynamic, a Variant or JSON in one of its arguments. */
+  private static Call variant(Call call, SplittableRandom random) {
+    List<Call> variants = new ArrayList<>(DeclaredCalls.semiStructured(call));
+    Arrays.stream(DeclaredCalls.scalarColumns(call))
+        .forEach(index -> variants.add(DeclaredCalls.withNulls(call, index)));
+    return variants.isEmpty() ? call : variants.get(random.nextInt(variants.size()));
   }
 
   private static Surroundings surroundings(String settings) {

@@ -49,7 +49,7 @@ final class RandomConditions {
                   + " | (SELECT sum(k) % 9 FROM merge('^gone$')) | dictGet('names', 'n', k) | above($N) | if($C, $N, 1) | timezoneOffset($T) / 3600"
                   + " | (SELECT countIf(b.k IS NULL) FROM numbers(5) AS a LEFT JOIN gone AS b ON a.number = b.k) | (toUInt32($T) % 7)"
                   + " | (SELECT count() FROM (SELECT k % 2 FROM gone EXCEPT SELECT 1)) | (SELECT sum(k) FROM (SELECT k + 1 AS k FROM gone WHERE k > 3))"
-                  + " | (SELECT count() FROM gone AS a JOIN gone AS b ON a.k % 2 = b.k % 2) | (SELECT max(toHour(at)) FROM gone)"),
+                  + " | (SELECT k FROM gone WHERE k = 3 EXCEPT SELECT 1) | (SELECT count() FROM gone AS a JOIN gone AS b ON a.k % 2 = b.k % 2) | (SELECT max(toHour(at)) FROM gone)"),
           "$S",
           words(
               "s | toString($T) | formatDateTime($T, '%d %H') | currentDatabase() | timezone() | toString(times) | toString(doc.at)"
@@ -59,7 +59,7 @@ final class RandomConditions {
           words(
               "$N < $N | $N = $N | $N > 2 | $T < $T | $T >= '2024-10-27 02:00:00' | $T < $D | $D = $D | $D = '2024-10-27' | $S < $S | $S LIKE '%1%'"
                   + " | $S IN ('shop', 'String', 'Int64', 'UTC') | ($C) AND ($C) | ($C) OR ($C) | NOT ($C) | isNull($N) | k IN gone_keys"
-                  + " | $N IN (SELECT k FROM gone) | $T IN (SELECT at FROM gone) | $D IN (SELECT at FROM gone) | $T IN ('2024-10-27 00:00:00', '2024-10-26 23:00:00')"
+                  + " | $N IN (SELECT k FROM gone) | k IN (WITH g AS (SELECT k FROM gone) SELECT k FROM g EXCEPT SELECT k + 4 FROM g) | $T IN (SELECT at FROM gone) | $D IN (SELECT at FROM gone) | $T IN ('2024-10-27 00:00:00', '2024-10-26 23:00:00')"
                   + " | arrayExists(t -> toHour(t) < $N, times) | arrayExists(at -> toHour(at) = hour, times) | has(times, $T) | x NOT IN (2) = 0"
                   + " | (x + 1 AS y) > 0 AND y < 4 | is_gone(k) | doc.at > '2024-10-27 02:00:00' | d = 1 | doc = CAST(line, 'JSON') | $T < now() | $D <= today()"
                   + " | doc IN (SELECT doc FROM gone) | (at, k) < (toDateTime('2024-10-27 00:00:00'), 5) | EXISTS (SELECT 1 FROM gone WHERE k = 3)"));

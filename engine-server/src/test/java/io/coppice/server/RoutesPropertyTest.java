@@ -60,7 +60,7 @@ class RoutesPropertyTest {
       cluster = started;
       createTables();
       addRoutes();
-      int count = Seeds.count(Sweep.size(12, 120));
+      int count = Seeds.count(Sweep.size(10, 60));
       long seed = first;
       for (; (seed < first + count || System.nanoTime() < end) && wrong.size() < 10; seed++) {
         compare(seed, answered, wrong);

@@ -86,8 +86,11 @@ record CallSensitivity(String function, List<DataType> arguments, DataType resul
   /** Whether another setting that changes values matters. */
   boolean to(SettingKey<?> key) {
     if (key == TypeKeys.CAST_KEEP_NULLABLE) {
-      return function.toUpperCase(Locale.ROOT).contains("CAST")
-          && (arguments.get(0).withoutLowCardinality().nullable() || first().isVariantOrDynamic());
+      // A conversion such as toString keeps the NULL of a Nullable under any setting.
+      return function.toUpperCase(Locale.ROOT).contains("CAST") && takes(DataType::nullable)
+          || !ACCESSORS.contains(function)
+              && !COMPARISONS.contains(function)
+              && takes(DataType::isVariantOrDynamic);
     }
     if (ACCESSORS.contains(function) || !involves(DataType::isSemiStructured)) {
       return false;

@@ -418,11 +418,13 @@ final class CreateTableBuilder {
         && node.expression() instanceof ClickHouseParser.ValueExpressionContext plain
         && plain.value() instanceof ClickHouseParser.PrimaryValueContext value) {
       if (value.primary() instanceof ClickHouseParser.TuplePrimaryContext tuple
-          && tuple.arguments() != null && tuple.moreOperands() == null) {
+          && tuple.arguments() != null
+          && tuple.moreOperands() == null) {
         return tuple.arguments().direction();
       }
       if (value.primary() instanceof ClickHouseParser.CallPrimaryContext call
-          && call.arguments().size() == 1 && call.moreOperands() == null
+          && call.arguments().size() == 1
+          && call.moreOperands() == null
           && call.functionName().getText().equals("tuple")) {
         return call.arguments(0).direction();
       }

@@ -37,7 +37,10 @@ public final class SettingKey<T> {
     READONLY_MAY_LOWER,
     /** It can change what a shard stores, so it travels with the rows of a Distributed table. */
     SENT_WITH_ROWS,
-    /** It concerns the client's result or session, so a query does not take it to the shards. */
+    /**
+     * It concerns the client's result or session, so a query does not take it to the shards, unless
+     * it also {@link #CHANGES_VALUES}.
+     */
     NOT_SENT_WITH_QUERY,
     /** It is applied before a statement is planned, so a subquery cannot change it. */
     WHOLE_STATEMENT,

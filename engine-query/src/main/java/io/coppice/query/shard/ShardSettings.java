@@ -79,7 +79,10 @@ public record ShardSettings(Map<String, Literal> all) {
   WireSettings forShards() {
     Map<String, String> sent = new LinkedHashMap<>();
     all.keySet().stream()
-        .filter(name -> !SettingsRegistry.has(name, Trait.NOT_SENT_WITH_QUERY))
+        .filter(
+            name ->
+                !SettingsRegistry.has(name, Trait.NOT_SENT_WITH_QUERY)
+                    || SettingsRegistry.has(name, Trait.CHANGES_VALUES))
         .forEach(name -> sent.put(name, text(name)));
     boolean zoned = !List.of("", "UTC").contains(text(Settings.TIMEZONE));
     if (!zoned) {
