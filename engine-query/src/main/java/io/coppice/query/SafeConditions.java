@@ -29,6 +29,11 @@ final class SafeConditions {
   private static final Pattern OF_TIME =
       Pattern.compile("to(Date|Year|Month|Monday|YYYYMM(DD)?|StartOf(Year|Month|Day|Hour|Minute))");
 
+  private static final Pattern COMPARISONS =
+      Pattern.compile("equals|notEquals|(less|greater)(OrEquals)?");
+
+  private static final String TIME_TYPES = "Date|Date32|DateTime(64)?(\\(.*\\))?";
+
   private final Map<String, DataType> columns;
 
   SafeConditions(Map<String, DataType> columns) {
@@ -57,6 +62,11 @@ final class SafeConditions {
     if (LOGICAL.contains(call.name())) {
       return arguments.stream().allMatch(this::cannotFail);
     }
+    if (COMPARISONS.matcher(call.name()).matches()
+        && arguments.size() == 2
+        && isConstant(arguments.get(0))) {
+      return isPlain(arguments.get(1));
+    }
     return TESTS.matcher(call.name()).matches()
         && !arguments.isEmpty()
         && isPlain(arguments.get(0))
@@ -67,7 +77,7 @@ final class SafeConditions {
   /** A string is converted to the type of a set that a subquery gave, which may fail. */
   private boolean convertsText(FunctionCall test) {
     Expression tested = test.arguments().get(0);
-    return (typeOf(tested).contains("String") || isCased(tested))
+    return Expressions.any(tested, part -> typeOf(part).contains("String") || isCased(part))
         && test.arguments().stream()
             .flatMap(set -> ValueSet.of(set).stream())
             .anyMatch(
@@ -79,15 +89,15 @@ final class SafeConditions {
         && Expressions.deterministic(expression);
   }
 
-  /** A column whose values all have one type, a part of a date, or a string in one case. */
+  /** A column whose values all have one type, a part of a date, a string in one case, or a tuple of these. */
   private boolean isPlain(Expression value) {
     if (isCased(value)) {
       return isPlain(value.children().get(0));
     }
     if (inAnyZone(value) instanceof FunctionCall call) {
-      return OF_TIME.matcher(call.name()).matches()
-          && call.arguments().size() == 1
-          && typeOf(call.arguments().get(0)).matches("Date|DateTime(\\(.*\\))?");
+      return call.name().equals("tuple")
+          ? call.arguments().stream().allMatch(this::isPlain)
+          : takesPartOfTime(call) && typeOf(call.arguments().get(0)).matches(TIME_TYPES);
     }
     String type = typeOf(value);
     return !type.isEmpty() && Stream.of("Dynamic", "Variant", "JSON").noneMatch(type::contains);
@@ -97,6 +107,15 @@ final class SafeConditions {
     return value instanceof FunctionCall call
         && call.name().matches("lower|upper")
         && call.arguments().size() == 1;
+  }
+
+  private static boolean takesPartOfTime(FunctionCall call) {
+    List<Expression> arguments = call.arguments();
+    return OF_TIME.matcher(call.name()).matches() && arguments.size() == 1
+        || call.name().equalsIgnoreCase("CAST")
+            && arguments.size() == 2
+            && arguments.get(1) instanceof Literal.StringLiteral type
+            && type.value().equalsIgnoreCase("Date");
   }
 
   private static Expression inAnyZone(Expression value) {

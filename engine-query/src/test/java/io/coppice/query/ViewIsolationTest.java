@@ -201,6 +201,28 @@ class ViewIsolationTest {
   }
 
   @Test
+  void theUsualConditionsOfToolsReachTheKeyOfAViewWithOtherRights() {
+    db.admin(
+        "CREATE TABLE d.hits (at DateTime64(3), k UInt32) ENGINE = MergeTree ORDER BY (at, k) SETTINGS index_granularity = 10;"
+            + " INSERT INTO d.hits SELECT toDateTime(number * 86400), number FROM numbers(1000);"
+            + " CREATE VIEW pub.hits"
+            + DEFINED
+            + "SELECT * FROM d.hits");
+    for (String condition :
+        List.of(
+            "toDate(at) = '1970-01-05'",
+            "CAST(at AS date) = '1970-01-05'",
+            "'1970-01-05 00:00:00' = at",
+            "(at, k) IN (('1970-01-05 00:00:00', 4), ('1970-01-06 00:00:00', 4))")) {
+      assertThat(
+              db.ann(
+                  "SELECT k FROM pub.hits WHERE " + condition + " SETTINGS max_rows_to_read = 100"))
+          .as(condition)
+          .isEqualTo("4");
+    }
+  }
+
+  @Test
   void aViewThatNamesNoSettingsHasThoseOfItsDefinersProfile() {
     db.admin(
         "CREATE VIEW pub.lone"
