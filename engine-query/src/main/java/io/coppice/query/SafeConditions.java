@@ -89,7 +89,10 @@ final class SafeConditions {
         && Expressions.deterministic(expression);
   }
 
-  /** A column whose values all have one type, a part of a date, a string in one case, or a tuple of these. */
+  /**
+   * A column whose values all have one type, a part of a date, a string in one case, or a tuple of
+   * these.
+   */
   private boolean isPlain(Expression value) {
     if (isCased(value)) {
       return isPlain(value.children().get(0));

@@ -30,8 +30,7 @@ record CallSensitivity(String function, List<DataType> arguments, DataType resul
           "dynamicElement",
           "tupleElement",
           "isNull",
-          "isNotNull",
-          "toTimeZone");
+          "isNotNull");
 
   /** The settings of functions over Variant and Dynamic. The others concern reading text. */
   private static final Set<SettingKey<?>> OF_MEMBERS =
@@ -52,7 +51,10 @@ record CallSensitivity(String function, List<DataType> arguments, DataType resul
 
   /** Whether the session's time zone matters. */
   boolean toZone() {
-    if (ACCESSORS.contains(function)) {
+    if (ACCESSORS.contains(function)
+        || function.equals("toTimezone")
+            && first().isInstant()
+            && result.bare().zone().isPresent()) {
       return false;
     }
     boolean compares = COMPARISONS.contains(function);

@@ -403,8 +403,8 @@ public final class Scan {
   /**
    * The time and the random numbers for {@code now()}, {@code rand()} and their like in the
    * condition and in defaults, and the zone of times that name none; the machine's and UTC unless
-   * said. The time is that of {@link #open}. In a zone other than UTC no granules are left out by
-   * keys and indexes.
+   * said. The time is that of {@link #open}. In a zone other than UTC, keys and indexes serve the
+   * operands of AND that can be rewritten to mean the same in UTC.
    */
   public Scan in(Surroundings surroundings) {
     return with(w -> w.surroundings = surroundings);
@@ -737,25 +737,31 @@ public final class Scan {
     BufferAllocator child = allocator.newChildAllocator("scan", 0, Long.MAX_VALUE);
     boolean opened = false;
     try {
-      // Keys and indexes are looked at in UTC: in another zone a condition may mean other rows.
+      // Keys and indexes are computed in UTC, so a condition of another zone is rewritten for them.
       boolean utc = now.zone().getRules().equals(ZoneOffset.UTC.getRules());
-      // So are they under the default settings of conversions.
+      // They are also computed under the default settings of conversions.
       boolean usual =
           !TypeKeys.changeValues(now.settings())
               || filter.map(this::withoutAliases).filter(Scan::converts).isEmpty();
-      boolean pruned = wishes.pruning && utc && usual && wishes.table.isPresent();
+      Function<Expression, Optional<Expression>> forIndexes =
+          condition ->
+              wishes
+                  .table
+                  .filter(any -> wishes.pruning && usual)
+                  .flatMap(any -> utc ? Optional.of(condition) : planner.inUtc(condition));
+      Optional<Expression> indexed = filter.flatMap(forIndexes);
       Pruning choice =
-          pruned && filter.isPresent()
+          indexed.isPresent()
               ? planner.pruning(
-                  filter.get(),
+                  indexed.get(),
                   wishes.skipIndexes,
                   wishes.marks,
-                  new PartPruning.Asking(wishes.explaining, wishes.counting),
+                  new PartPruning.Asking(wishes.explaining, wishes.counting && utc),
                   child)
               : Pruning.NONE;
-      if (pruned && wishes.keyFilter.isPresent()) {
-        choice =
-            choice.and(planner.keyPruning(now.fixed(wishes.keyFilter.get()), wishes.marks, child));
+      Optional<Expression> ofKey = wishes.keyFilter.map(now::fixed).flatMap(forIndexes);
+      if (ofKey.isPresent()) {
+        choice = choice.and(planner.keyPruning(ofKey.get(), wishes.marks, child));
       }
       Pruning chosen = wishes.granules.map(Pruning::fixed).orElse(choice);
       Optional<TextFilter> text =

@@ -227,6 +227,11 @@ final class ScanPlanner {
     return all;
   }
 
+  /** A condition for {@link #pruning} in place of one that has another time zone. */
+  Optional<Expression> inUtc(Expression condition) {
+    return new UtcConditions(table.orElseThrow(), withVirtual(), surroundings).implied(condition);
+  }
+
   Pruning pruning(
       Expression condition,
       boolean skipIndexes,
