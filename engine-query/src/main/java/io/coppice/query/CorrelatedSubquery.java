@@ -279,7 +279,8 @@ final class CorrelatedSubquery {
             part instanceof FunctionCall function
                 && Trees.hasColumns(function)
                 && FAILING.matcher(function.name()).matches()
-                && (!function.name().startsWith("to") || readsText(function)));
+                && (function.name().matches("intDiv|modulo|throwIf|accurateCast")
+                    || readsText(function)));
   }
 
   private boolean readsText(FunctionCall conversion) {
