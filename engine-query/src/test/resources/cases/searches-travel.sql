@@ -99,8 +99,12 @@ SELECT id FROM spans WHERE m['rare.key'] = 'v';
 SELECT id FROM spans WHERE l['rare.key'] = 'v';
 SELECT id FROM spans WHERE p['rare.key'] = 'v';
 SELECT id FROM spans WHERE m['rare.key'] = (SELECT 'v');
+SELECT id FROM spans WHERE hasToken(m['rare.key'], 'v');
+SELECT id FROM spans WHERE m['rare.key'] != '';
 SELECT count() FROM spans WHERE m['rare.key'] = '' SETTINGS max_rows_to_read = 0;
 -- expect:
+-- 55
+-- 55
 -- 55
 -- 55
 -- 55

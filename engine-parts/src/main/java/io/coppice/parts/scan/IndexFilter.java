@@ -119,6 +119,7 @@ final class IndexFilter {
             ? new And(
                 List.of(
                     ofElements(name, arguments.get(0).bare(), arguments.get(1).bare()),
+                    keyIsPresent(call),
                     pathIsPresent(call)))
             : whole;
     }
@@ -152,6 +153,24 @@ final class IndexFilter {
       }
     }
     return UNKNOWN;
+  }
+
+  /** A test of {@code map[key]} that fails where the key is missing needs it among the keys. */
+  private Node keyIsPresent(FunctionCall test) {
+    Expression element = test.arguments().get(0).bare();
+    if (!isElement(element)) {
+      return UNKNOWN;
+    }
+    Node key = has(FunctionCall.of("mapKeys", element.children().get(0)), element.children().get(1));
+    if (unknown(key)) {
+      return UNKNOWN;
+    }
+    Expression none =
+        FunctionCall.of(
+            "defaultValueOfTypeName", new Literal.StringLiteral(compiler.typeOf(element).text()));
+    return fails(FunctionCall.of(test.name(), none, test.arguments().get(1)))
+        ? new And(List.of(key, UNKNOWN))
+        : UNKNOWN;
   }
 
   private boolean fails(Expression constant) {
