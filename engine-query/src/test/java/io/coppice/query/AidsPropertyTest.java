@@ -35,6 +35,7 @@ class AidsPropertyTest {
           "SELECT id FROM t PREWHERE @",
           "SELECT id FROM t WHERE @ SETTINGS use_skip_indexes = 0",
           "SELECT id FROM " + IDS + " LEFT JOIN t ON k = id WHERE @",
+          "SELECT id FROM " + IDS + " LEFT JOIN t ON k = id WHERE @ SETTINGS join_use_nulls = 1",
           "SELECT id FROM t FULL JOIN " + IDS + " ON k = id WHERE @",
           "SELECT id FROM t LEFT JOIN (SELECT id + 1 AS k FROM bare) AS ids ON k = id + 1 AND @ WHERE k > 0",
           "SELECT id FROM t, " + IDS + " WHERE k = id AND (k > 1e6 OR @)",

@@ -64,9 +64,8 @@ final class RandomAidedTable {
     this.keys = Stream.generate(() -> pick(KEYS)).distinct().limit(4).toList();
     StringBuilder aids = new StringBuilder();
     for (int i = 0; i < INDEXES.size(); i++) {
-      // A token index takes no Nullable column.
-      boolean refused =
-          INDEXES.get(i).startsWith("s TYPE") && texts.columns().contains("Nullable(");
+      // The filters on s and a take no NULL.
+      boolean refused = INDEXES.get(i).matches("[sa] TYPE.*") && texts.columns().contains("Nullable(");
       if (random.nextInt(3) == 0 && !refused) {
         aids.append(
             ", INDEX x%d %s GRANULARITY %d".formatted(i, INDEXES.get(i), 1 + random.nextInt(2)));
