@@ -107,8 +107,9 @@ class DistantSearchesTest {
   @Test
   void aShardComputesWithTheSettingsOfTheInsert() {
     cluster.admin(
-        "CREATE TABLE inbox (id UInt8, line String, given JSON, made JSON MATERIALIZED line, at DateTime MATERIALIZED '1970-01-02 00:00:00') ENGINE = MergeTree ORDER BY id",
-        "CREATE TABLE outbox (id UInt8, line String, given String) ENGINE = Distributed(c, default, inbox)");
+        "CREATE TABLE inbox (id UInt8, line String, given JSON, made JSON MATERIALIZED line, at DateTime MATERIALIZED '1970-01-02 00:00:00', type String MATERIALIZED toTypeName(CAST(toNullable(id), 'Int8'))) ENGINE = MergeTree ORDER BY id",
+        "CREATE TABLE outbox (id UInt8, line String, given String) ENGINE = Distributed(c, default, inbox)",
+        "SYSTEM STOP DISTRIBUTED SENDS outbox");
     for (int way = 0; way < 4; way++) {
       cluster.admin(
           "SET input_format_try_infer_dates = 0, input_format_try_infer_datetimes = 0, session_timezone = 'Asia/Tokyo'",
@@ -118,9 +119,9 @@ class DistantSearchesTest {
     }
     assertThat(
             values(
-                cluster.admin("SYSTEM FLUSH DISTRIBUTED outbox"),
-                "SELECT concat(dynamicType(given.d), dynamicType(made.d), toString(toHour(at))) FROM inbox"))
+                cluster.admin("SET input_format_try_infer_dates = 1", "SYSTEM FLUSH DISTRIBUTED outbox"),
+                "SELECT concat(dynamicType(given.d), dynamicType(made.d), toString(toHour(at)), type) FROM inbox"))
         .hasSize(4)
-        .containsOnly("StringString15");
+        .containsOnly("StringString15Int8");
   }
 }

@@ -1,5 +1,7 @@
 package io.coppice.engine;
 
+import io.coppice.language.setting.SettingKey;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -253,7 +255,10 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
   public void flush(Map<String, Literal> settings) {
     requireWritable("flush");
     try {
-      spool.flush(InsertOptions.of(settings).remoteSettings());
+      Map<String, String> overrides = InsertOptions.of(settings).remoteSettings();
+      // The values of the rows depend on who inserted them, and not on who flushes.
+      overrides.keySet().removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.CHANGES_VALUES));
+      spool.flush(overrides);
     } catch (IOException | EngineException e) {
       throw SendErrors.typed(e).within("can't flush " + name().text());
     }
