@@ -101,7 +101,9 @@ final class DistributedSelect {
 
     @Override
     public Optional<TextIndex> textIndex(Expression subject) {
-      return joins.isEmpty() ? indexes.on(subject) : Optional.empty();
+      return first.types().keySet().containsAll(Needed.columns(List.of(subject), source))
+          ? indexes.on(subject)
+          : Optional.empty();
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.query.plan.SearchedIndex;
+import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -107,7 +109,8 @@ final class JoinAnalyzer {
             tables.rows(relation, join),
             columns.values().stream().map(this::column).toList(),
             columns.keySet().stream().<Expression>map(Identifier::of).toList());
-    Optional<Expression> on = join.on().map(this::condition);
+    Searches searches = searches(plan, right);
+    Optional<Expression> on = join.on().map(this::condition).map(searches::bound);
     forShards.join(join, on);
     List<Expression> conditions =
         new ArrayList<>(on.map(all -> Expressions.operands("and", all)).orElse(List.of()));
@@ -142,6 +145,11 @@ final class JoinAnalyzer {
     given.addAll(side(right, kind == Join.Kind.LEFT || kind == Join.Kind.FULL));
     scope.retype(given);
     plan = new PlanNode.Join(plan, right, kind, strictness, conditions, filled, given);
+  }
+
+  /** Binds the searches of ON here, because shards may get a side as rows without an index. */
+  private Searches searches(PlanNode left, PlanNode right) {
+    return context.searches(subject -> SearchedIndex.of(left, right, subject));
   }
 
   private Join.Strictness strictness(Join.Table join) {

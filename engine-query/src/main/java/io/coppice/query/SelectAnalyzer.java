@@ -1,5 +1,7 @@
 package io.coppice.query;
 
+import io.coppice.query.plan.SearchedIndex;
+import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -129,9 +131,13 @@ final class SelectAnalyzer {
       begin(from, own);
       collectAliases();
       Optional<Expression> prewhere = select.prewhere().map(names::resolve);
-      if (scope instanceof JoinedRelation) {
-        joined(read(from, select.from().orElseThrow(), false, Optional.empty()));
-      }
+      Optional<PlanNode> joined =
+          scope instanceof JoinedRelation
+              ? Optional.of(joined(read(from, select.from().orElseThrow(), false, Optional.empty())))
+              : Optional.empty();
+      // A joined table may reach the shards as rows without an index.
+      Searches searches =
+          context.searches(subject -> joined.flatMap(plan -> SearchedIndex.of(plan, subject)));
       List<Expression> items = items();
       Limits limits = limits();
       return new ResolvedSelect(
@@ -142,16 +148,16 @@ final class SelectAnalyzer {
               from instanceof DistributedSource
                   ? additional(from, select.from().orElseThrow())
                   : Optional.empty(),
-              select.where().map(names::resolve)),
+              select.where().map(names::resolve).map(searches::bound)),
           keys(items),
-          select.having().map(names::resolve),
+          select.having().map(names::resolve).map(searches::bound),
           order(items),
           limitBy(items),
           limits.limit(),
           limits.offset(),
           limits.by(),
           limits.byOffset(),
-          select.qualify().map(names::resolve));
+          select.qualify().map(names::resolve).map(searches::bound));
     }
   }
 

@@ -51,12 +51,29 @@ class DistantSearchesTest {
               "(SELECT * FROM dist LIMIT 9)",
               "(SELECT DISTINCT * FROM dist)",
               "(SELECT * FROM cluster(c, default, logs) LIMIT 9)",
+              "(SELECT id, body FROM dist AS d GLOBAL JOIN numbers(5) AS n ON number = id LIMIT 9)",
+              "(SELECT id FROM dist) AS d GLOBAL JOIN logs USING id",
               "numbers(5) AS n LEFT JOIN dist ON number = id",
               "numbers(5) AS n LEFT JOIN merged ON number = id")) {
         for (String needle : List.of("'Error'", "(SELECT 'Error')")) {
           String sql = "SELECT id FROM %s WHERE hasToken(body, %s)".formatted(source, needle);
           assertThat(values(session, sql)).as(sql).containsExactly("1", "3");
         }
+      }
+    }
+  }
+
+  @Test
+  void aTableThatIsSentToTheShardsIsSearchedWithItsIndex() {
+    for (String join : List.of("GLOBAL JOIN logs", "GLOBAL LEFT JOIN dist", "LEFT JOIN logs")) {
+      for (String clause : List.of("WHERE", "AND")) {
+        String sql =
+            "SELECT l.id FROM dist AS d %s AS l ON l.id = d.id %s hasToken(l.body, 'Error')"
+                .formatted(join, clause);
+        assertThat(values(cluster.admin("SET prefer_localhost_replica = 0"), sql))
+            .as(sql)
+            .filteredOn(id -> !id.equals("0"))
+            .containsExactly("1", "3");
       }
     }
   }

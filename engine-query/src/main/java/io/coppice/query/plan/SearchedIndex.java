@@ -36,11 +36,20 @@ public final class SearchedIndex {
           union.inputs().stream().map(input -> ofOperand(union, input, subject, names)).toList());
     }
     if (node instanceof PlanNode.Join join) {
-      PlanNode side = join.left().types().keySet().containsAll(names) ? join.left() : join.right();
-      return side.types().keySet().containsAll(names) ? of(side, subject) : Optional.empty();
+      return of(join.left(), join.right(), subject);
     }
     PlanNode.Unary unary = (PlanNode.Unary) node;
     return ofInput(unary, subject, names).flatMap(inner -> of(unary.input(), inner));
+  }
+
+  /** The index on an expression over the columns of one side of a join. */
+  public static Optional<TextIndex> of(PlanNode left, PlanNode right, Expression subject) {
+    if (Needed.columns(List.of(subject), left.types()).isEmpty()) {
+      return of(right, subject);
+    }
+    return Needed.columns(List.of(subject), right.types()).isEmpty()
+        ? of(left, subject)
+        : Optional.empty();
   }
 
   private static Optional<Expression> ofInput(
