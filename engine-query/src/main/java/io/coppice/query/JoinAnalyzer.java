@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.plan.SearchedIndex;
-import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -15,12 +13,14 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.CommonType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.search.Searches;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.plan.SearchedIndex;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package io.coppice.query;
 
-import io.coppice.query.plan.SearchedIndex;
-import io.coppice.parts.search.Searches;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -14,12 +12,14 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.search.Searches;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.SortKey;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.plan.SearchedIndex;
 import io.coppice.query.plan.Source;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.ResolvedSelect;
@@ -133,7 +133,8 @@ final class SelectAnalyzer {
       Optional<Expression> prewhere = select.prewhere().map(names::resolve);
       Optional<PlanNode> joined =
           scope instanceof JoinedRelation
-              ? Optional.of(joined(read(from, select.from().orElseThrow(), false, Optional.empty())))
+              ? Optional.of(
+                  joined(read(from, select.from().orElseThrow(), false, Optional.empty())))
               : Optional.empty();
       // A joined table may reach the shards as rows without an index.
       Searches searches =

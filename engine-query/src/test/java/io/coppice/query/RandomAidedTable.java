@@ -21,7 +21,7 @@ final class RandomAidedTable {
   private static final long FIRST_SECOND = 1_729_900_800;
 
   /** All its values are times: behind another string, the path would stay a string in its block. */
-  private static final String SENT = "toString(CAST(line, 'JSON').sent)";
+  private static final String SENT = "toString(CAST(assumeNotNull(line), 'JSON').sent)";
 
   /** Keys of tables, indexes, projections and queries. Most depend on a zone or a setting. */
   private static final List<String> KEYS =
@@ -65,7 +65,8 @@ final class RandomAidedTable {
     StringBuilder aids = new StringBuilder();
     for (int i = 0; i < INDEXES.size(); i++) {
       // The filters on s and a take no NULL.
-      boolean refused = INDEXES.get(i).matches("[sa] TYPE.*") && texts.columns().contains("Nullable(");
+      boolean refused =
+          INDEXES.get(i).matches("[sa] TYPE.*") && texts.columns().contains("Nullable(");
       if (random.nextInt(3) == 0 && !refused) {
         aids.append(
             ", INDEX x%d %s GRANULARITY %d".formatted(i, INDEXES.get(i), 1 + random.nextInt(2)));

@@ -136,7 +136,8 @@ class DistantSearchesTest {
     }
     assertThat(
             values(
-                cluster.admin("SET input_format_try_infer_dates = 1", "SYSTEM FLUSH DISTRIBUTED outbox"),
+                cluster.admin(
+                    "SET input_format_try_infer_dates = 1", "SYSTEM FLUSH DISTRIBUTED outbox"),
                 "SELECT concat(dynamicType(given.d), dynamicType(made.d), toString(toHour(at)), type) FROM inbox"))
         .hasSize(4)
         .containsOnly("StringString15Int8");

@@ -1,7 +1,5 @@
 package io.coppice.engine;
 
-import io.coppice.language.setting.SettingKey;
-import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -17,12 +15,14 @@ import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.InsertingUser;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
@@ -257,7 +257,9 @@ final class DistributedStorage implements ManagedStorage, DistributedTable {
     try {
       Map<String, String> overrides = InsertOptions.of(settings).remoteSettings();
       // The values of the rows depend on who inserted them, and not on who flushes.
-      overrides.keySet().removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.CHANGES_VALUES));
+      overrides
+          .keySet()
+          .removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.CHANGES_VALUES));
       spool.flush(overrides);
     } catch (IOException | EngineException e) {
       throw SendErrors.typed(e).within("can't flush " + name().text());

@@ -161,7 +161,8 @@ final class IndexFilter {
     if (!isElement(element)) {
       return UNKNOWN;
     }
-    Node key = has(FunctionCall.of("mapKeys", element.children().get(0)), element.children().get(1));
+    Node key =
+        has(FunctionCall.of("mapKeys", element.children().get(0)), element.children().get(1));
     if (unknown(key)) {
       return UNKNOWN;
     }
