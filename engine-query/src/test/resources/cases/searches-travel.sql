@@ -110,3 +110,15 @@ SELECT count() FROM spans WHERE m['rare.key'] = '' SETTINGS max_rows_to_read = 0
 -- 55
 -- 55
 -- 999
+
+-- case final_keeps_key_under_settings: FINAL merges and prunes by the key that the parts have, whatever the reader's settings
+CREATE TABLE mail (id UInt8, line String) ENGINE = ReplacingMergeTree ORDER BY toString(CAST(line, 'JSON').sent) SETTINGS index_granularity = 1;
+SYSTEM STOP MERGES mail;
+INSERT INTO mail VALUES (1, '{"sent": "2024-01-01T10:00:00+02:00"}'), (2, '{"sent": "2024-01-02T10:00:00+02:00"}'), (3, '{"sent": "2024-01-03T10:00:00+02:00"}');
+INSERT INTO mail VALUES (4, '{"sent": "2024-01-01T09:00:00+01:00"}');
+SET input_format_try_infer_dates = 0, input_format_try_infer_datetimes = 0;
+SELECT arraySort(groupArray(id)) FROM mail FINAL;
+SELECT id FROM mail FINAL WHERE toString(CAST(line, 'JSON').sent) = '2024-01-02T10:00:00+02:00';
+-- expect:
+-- [2,3,4]
+-- 2

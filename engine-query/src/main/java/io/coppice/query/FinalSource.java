@@ -40,7 +40,6 @@ import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -399,7 +398,7 @@ final class FinalSource implements Source {
         splits
             ? Optional.of(
                 new DistinctKeys(
-                    scan.in(context.surroundings().in(ZoneOffset.UTC)),
+                    scan.in(context.surroundings().under(Map.of())),
                     mostRowsChecked,
                     context.workers(),
                     context.read().cancellation(),

@@ -21,7 +21,6 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.TableKeys;
 import java.io.IOException;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -88,7 +87,7 @@ public final class FinalRead implements BatchStream {
     this.parts = parts;
     this.table = table;
     this.options = options;
-    this.surroundings = surroundings.in(ZoneOffset.UTC); // the zone in which parts are sorted
+    this.surroundings = surroundings.under(Map.of()); // parts are sorted in UTC, under the defaults
     this.allocator = allocator;
     Map<String, ColumnDefinition> known = known(table);
     this.columns = columns(table, wanted).stream().map(known::get).toList();

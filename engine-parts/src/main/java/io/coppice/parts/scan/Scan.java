@@ -31,6 +31,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -742,7 +743,9 @@ public final class Scan {
       // They are also computed under the default settings of conversions.
       boolean usual =
           !TypeKeys.changeValues(now.settings())
-              || filter.map(this::withoutAliases).filter(Scan::converts).isEmpty();
+              || Stream.concat(filter.stream(), wishes.keyFilter.stream())
+                  .map(this::withoutAliases)
+                  .noneMatch(Scan::converts);
       Function<Expression, Optional<Expression>> forIndexes =
           condition ->
               wishes
