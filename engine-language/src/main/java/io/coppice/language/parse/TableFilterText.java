@@ -3,6 +3,7 @@ package io.coppice.language.parse;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.text.Identifiers;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.stream.Collectors;
 
 /** The text of the map in {@code additional_table_filters}. Internal. Stateless. */
 public final class TableFilterText {
-  static final String SETTING = "additional_table_filters";
+  static final String SETTING = QueryKeys.ADDITIONAL_TABLE_FILTERS.name();
 
   private static final String TEXT = "'(?:[^'\\\\]|\\\\.|'')*+'";
   private static final Pattern ENTRY =
