@@ -108,3 +108,26 @@ DELETE FROM t WHERE n = 0;
 SELECT n, CAST(7, toTypeName(n)) FROM t WHERE intDiv(10, n) = 2;
 -- expect:
 -- 5	7
+
+-- case long_list_on_set_index: an IN of eight or more integers asks a set index of every width
+CREATE TABLE t (id UInt8, c0 Int8, c1 UInt8, c2 Int16, c3 UInt16, c4 Int32, c5 UInt32, c6 Int64, c7 UInt64, INDEX i0 c0 TYPE set(0) GRANULARITY 1, INDEX i1 c1 TYPE set(0) GRANULARITY 1, INDEX i2 c2 TYPE set(0) GRANULARITY 1, INDEX i3 c3 TYPE set(0) GRANULARITY 1, INDEX i4 c4 TYPE set(0) GRANULARITY 1, INDEX i5 c5 TYPE set(0) GRANULARITY 1, INDEX i6 c6 TYPE set(0) GRANULARITY 1, INDEX i7 c7 TYPE set(0) GRANULARITY 1) ENGINE = MergeTree ORDER BY id SETTINGS index_granularity = 1;
+INSERT INTO t VALUES (1, -128, 255, -32768, 65535, -2147483648, 4294967295, -9223372036854775808, 18446744073709551615), (2, 3, 3, 3, 3, 3, 3, 3, 3), (3, 100, 100, 100, 100, 100, 100, 100, 100);
+SELECT groupArray(id) FROM t WHERE c0 IN (1, 2, 3, 4, 5, 6, 7, -128) SETTINGS force_data_skipping_indices = 'i0';
+SELECT groupArray(id) FROM t WHERE c1 IN (1, 2, 3, 4, 5, 6, 7, 255) SETTINGS force_data_skipping_indices = 'i1';
+SELECT groupArray(id) FROM t WHERE c2 IN (1, 2, 3, 4, 5, 6, 7, -32768) SETTINGS force_data_skipping_indices = 'i2';
+SELECT groupArray(id) FROM t WHERE c3 IN (1, 2, 3, 4, 5, 6, 7, 65535) SETTINGS force_data_skipping_indices = 'i3';
+SELECT groupArray(id) FROM t WHERE c4 IN (1, 2, 3, 4, 5, 6, 7, -2147483648) SETTINGS force_data_skipping_indices = 'i4';
+SELECT groupArray(id) FROM t WHERE c5 IN (1, 2, 3, 4, 5, 6, 7, 4294967295) SETTINGS force_data_skipping_indices = 'i5';
+SELECT groupArray(id) FROM t WHERE c6 IN (1, 2, 3, 4, 5, 6, 7, -9223372036854775808) SETTINGS force_data_skipping_indices = 'i6';
+SELECT groupArray(id) FROM t WHERE c7 IN (1, 2, 3, 4, 5, 6, 7, 18446744073709551615) SETTINGS force_data_skipping_indices = 'i7';
+SELECT id FROM t WHERE c7 NOT IN (1, 2, 3, 4, 5, 6, 7, 18446744073709551615);
+-- expect:
+-- [1,2]
+-- [1,2]
+-- [1,2]
+-- [1,2]
+-- [1,2]
+-- [1,2]
+-- [1,2]
+-- [1,2]
+-- 3

@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.arrow.vector.BaseIntVector;
+import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
@@ -72,7 +72,18 @@ final class KeyMembers {
     if (integers == null) {
       return ((BaseVariableWidthVector) keys).get(row);
     }
-    return ordered(((BaseIntVector) keys).getValueAsLong(row), integers);
+    // By the bytes: a set index gives its integers in a vector of fixed-size binary values.
+    ArrowBuf data = keys.getDataBuffer();
+    int width = integers.widthBytes();
+    long at = (long) row * width;
+    long value =
+        switch (width) {
+          case 1 -> data.getByte(at);
+          case 2 -> data.getShort(at);
+          case 4 -> data.getInt(at);
+          default -> data.getLong(at);
+        };
+    return ordered(integers.signed() ? value : value & (-1L >>> (64 - 8 * width)), integers);
   }
 
   /** Whether the keys of a box's column may be members, and whether they may be others. */
