@@ -242,7 +242,8 @@ class JsonInputTest {
             });
     String type = "'JSON(a Variant(Int8, Array(Date), Tuple(b String)), c Dynamic)'";
     // What is not JSON for the functions is none for the type, and what is stored can be printed.
-    // A large Float64 is printed as an integer beyond 64 bits, which isValidJSON refuses as in 26.7.
+    // A large Float64 is printed as an integer beyond 64 bits, which isValidJSON refuses as in
+    // 26.7.
     assertThat(
             raw(
                 "WITH accurateCastOrNull(s, %s) AS j SELECT countIf(j IS NOT NULL AND NOT (isValidJSON(s) AND isValidJSON(replaceRegexpAll(toString(j), '[1-9][0-9]{18,}', '1234')))), count(j) > 100 FROM %s"
