@@ -59,12 +59,20 @@ public final class Compressor implements AutoCloseable {
    * marks, primary keys and checksums.txt; the data of columns is cut by its writer.
    */
   public byte[] compressAll(CodecChain chain, byte[] content, int blockSizeBytes) {
-    Check.argument(blockSizeBytes > 0, "blocks of %d bytes", blockSizeBytes);
+    return compressAll(chain, content, blockSizeBytes, blockSizeBytes);
+  }
+
+  /** The same with frames that double in size, from {@code firstBytes} up to {@code mostBytes}. */
+  public byte[] compressAll(CodecChain chain, byte[] content, int firstBytes, int mostBytes) {
+    int size = Math.min(firstBytes, mostBytes);
+    Check.argument(size > 0, "blocks of %d bytes", size);
     try (DirectBytes in = new DirectBytes(allocator);
         DirectBytes out = new DirectBytes(allocator)) {
       in.append(content, 0, content.length);
-      for (int at = 0; at < content.length; at += blockSizeBytes) {
-        compress(chain, in.address() + at, Math.min(blockSizeBytes, content.length - at), out);
+      for (int at = 0; at < content.length; ) {
+        compress(chain, in.address() + at, Math.min(size, content.length - at), out);
+        at += size;
+        size = (int) Math.min(2L * size, mostBytes);
       }
       return out.toByteArray();
     }

@@ -113,7 +113,7 @@ final class CompactColumns implements AutoCloseable {
       hash = combine(sink.uncompressedHash(), hash);
     }
     files.finish("data.bin", file, bytes, hash);
-    Marks.write(files, "data", marks, marksPerGranule, granules, settings, true);
+    Marks.write(files, "data", marks, marksPerGranule, granules, settings, true, Integer.MAX_VALUE);
   }
 
   @Override

@@ -51,6 +51,7 @@ final class Marks {
    * Writes the marks of a stream, or of all streams of a Compact part.
    *
    * @param marks per granule, and for the final mark, {@code perGranule} places
+   * @param firstFrameBytes the size with which an adaptive write buffer starts, or no limit
    */
   static void write(
       PartFiles files,
@@ -59,7 +60,8 @@ final class Marks {
       int perGranule,
       Granules granules,
       TableSettings settings,
-      boolean compact)
+      boolean compact,
+      int firstFrameBytes)
       throws IOException {
     MarkFormat format = format(compact, settings);
     MarkFile.Builder builder = MarkFile.builder(format, perGranule);
@@ -71,14 +73,21 @@ final class Marks {
       }
       builder.end(granule < granules.count() ? granules.rows(granule) : 0);
     }
-    write(files, stream + format.extension(), builder.build().content(), settings);
+    write(files, stream + format.extension(), builder.build().content(), settings, firstFrameBytes);
   }
 
   /** Writes the content of a file of marks, in frames if the settings say so. */
   static void write(PartFiles files, String file, byte[] content, TableSettings settings)
       throws IOException {
+    write(files, file, content, settings, Integer.MAX_VALUE);
+  }
+
+  private static void write(
+      PartFiles files, String file, byte[] content, TableSettings settings, int firstFrameBytes)
+      throws IOException {
     if (settings.compressMarks()) {
-      files.writeCompressed(file, content, settings.marksCodec(), settings.marksBlockSize());
+      files.writeCompressed(
+          file, content, settings.marksCodec(), firstFrameBytes, settings.marksBlockSize());
     } else {
       files.write(file, content);
     }

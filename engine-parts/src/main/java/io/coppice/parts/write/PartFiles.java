@@ -133,13 +133,14 @@ final class PartFiles implements Closeable {
   /** Writes a file of frames that checksums.txt lists with its content's hash. */
   void writeCompressed(String name, byte[] content, CodecChain chain, int blockBytes)
       throws IOException {
-    byte[] frames = compressor.compressAll(chain, content, blockBytes);
-    writeUnlisted(name, frames);
-    list(
-        name,
-        frames.length,
-        FileHash.of(frames),
-        Optional.of(new ChecksumsFile.Content(content.length, FileHash.of(content))));
+    writeCompressed(name, content, chain, blockBytes, blockBytes);
+  }
+
+  /** The same with frames that double in size, from {@code firstBytes} up to {@code mostBytes}. */
+  void writeCompressed(String name, byte[] content, CodecChain chain, int firstBytes, int mostBytes)
+      throws IOException {
+    byte[] frames = compressor.compressAll(chain, content, firstBytes, mostBytes);
+    writeFrames(name, frames, content.length, FileHash.of(content));
   }
 
   /** Writes a file of frames made before, which checksums.txt lists with its content's hash. */

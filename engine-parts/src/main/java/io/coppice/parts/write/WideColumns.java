@@ -199,7 +199,8 @@ final class WideColumns {
             stream.file,
             stream.sink.uncompressedBytes(),
             stream.sink.uncompressedHash());
-        Marks.write(files, stream.name, stream.marks, 1, granules, settings, false);
+        Marks.write(
+            files, stream.name, stream.marks, 1, granules, settings, false, firstFrameBytes());
       }
     }
 
@@ -234,10 +235,15 @@ final class WideColumns {
         (int)
             Math.min(
                 streamCount > MANY_STREAMS ? 64 << 10 : 1 << 30, settings.maxCompressBlockSize());
+    return new CompressedSink.Buffering(most, Math.min(most, firstFrameBytes()));
+  }
+
+  /** In a table of many columns the frames of data and of marks start small. */
+  private int firstFrameBytes() {
     long many = settings.adaptiveWriteBufferFromColumns();
-    boolean growing = many > 0 && columnCount >= many;
-    return new CompressedSink.Buffering(
-        most, growing ? settings.adaptiveWriteBufferInitialBytes() : most);
+    return many > 0 && columnCount >= many
+        ? settings.adaptiveWriteBufferInitialBytes()
+        : Integer.MAX_VALUE;
   }
 
   private void mark(List<Stream> streams) throws IOException {

@@ -125,6 +125,13 @@ class RandomSchemaPeerTest {
     assertThat(equalBytes).isEqualTo(2);
   }
 
+  @Tag("kept")
+  @Test
+  void framesOfMarksGrowInATableOfManyColumns() throws Exception {
+    compareWith26(70108, 70145);
+    assertThat(equalBytes).isEqualTo(2);
+  }
+
   private void compareWith26(long... seeds) throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try (BufferAllocator allocator = new RootAllocator();
