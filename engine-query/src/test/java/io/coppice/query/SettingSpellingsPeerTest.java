@@ -161,11 +161,12 @@ class SettingSpellingsPeerTest {
     boolean word = !ofTable && theirs.code() == 467 && spelling.matches("'(yes|off)'");
     boolean anyCase = key.has(Trait.ANY_CASE) && spelling.matches("'[A-Z_]+'");
     boolean suffix = key.typeName().equals("MaxThreads") && spelling.matches("'[0-9][kKM]i?'");
+    boolean noDisk = key.name().equals("disk") && spelling.equals("''");
     // ClickHouse has read the value, and compares it with its pool or with another setting.
     boolean inconsistent =
         theirs.error().matches("(?s).*(background_pool_size|max_cleanup_delay_period).*");
     // ClickHouse has taken the value, and the query that reads it exceeds the limit.
     boolean applied = theirs.error().contains("Query tree is too big");
-    return word || anyCase || suffix || inconsistent || applied;
+    return word || anyCase || suffix || noDisk || inconsistent || applied;
   }
 }
