@@ -70,3 +70,8 @@ SELECT * FROM t ORDER BY k;
 -- 1	\N	\N	5
 -- 2	a	2	6
 -- 3	c	\N	4
+
+-- case digest_divides_as_double: a t-digest interpolates to the last digit as ClickHouse does
+SELECT quantileTDigestMerge(s) FROM (SELECT number % 3 AS g, quantileTDigestState(toInt8(number)) AS s FROM numbers(30000) GROUP BY g ORDER BY g LIMIT 9);
+-- expect:
+-- -0.29887825

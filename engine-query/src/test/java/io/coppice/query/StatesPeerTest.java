@@ -256,15 +256,20 @@ class StatesPeerTest {
       String ours = ask(session, query);
       String kind = function.substring(0, bracket);
       // Of one Int128 or UUID, 26.7 keeps 16 bytes, and Coppice a hash, as its releases have
-      // stored.
+      // stored. Of one IPv4, 26.7 keeps a hash, and Coppice 4 bytes.
       boolean keepsHashes =
           function.equals("uniqUpTo(4)(a)")
-              && a.matches(".*to(Int128|UUID)\\(.*")
+              && a.matches(".*to(Int128|UUID|IPv4)\\(.*")
               && query.contains("hex(")
               && answer.ok()
               && !ours.matches("(?s)(error|failure).*");
+      // The default of an Enum is its least element. 26.7 takes 0, which it then cannot print.
+      boolean leastElement =
+          function.equals("maxOrDefault(a)") && theirs.equals("error 691") && ours.equals("x\n");
       if (keepsHashes && !theirs.equals(ours)) {
         compared.merge("uniqUpTo with hashes", 1, Integer::sum);
+      } else if (leastElement) {
+        compared.merge("default of an Enum", 1, Integer::sum);
       } else if (theirs.equals(ours.startsWith("error") ? ours.lines().findFirst().get() : ours)) {
         compared.merge(kind, 1, Integer::sum);
       } else {

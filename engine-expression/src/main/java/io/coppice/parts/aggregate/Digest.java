@@ -208,7 +208,7 @@ final class Digest implements Sketch {
     if (low == high) { // infinities
       return low;
     }
-    double share = ((float) x - (float) left) / ((float) right - (float) left);
+    double share = (double) ((float) x - (float) left) / ((float) right - (float) left);
     return (float) ((1 - share) * low + share * high);
   }
 
