@@ -75,3 +75,8 @@ SELECT * FROM t ORDER BY k;
 SELECT quantileTDigestMerge(s) FROM (SELECT number % 3 AS g, quantileTDigestState(toInt8(number)) AS s FROM numbers(30000) GROUP BY g ORDER BY g LIMIT 9);
 -- expect:
 -- -0.29887825
+
+-- case timing_weights_are_unsigned: a weight beyond Int64 counts in full
+SELECT medianTimingWeighted(5, 18446744073709551615), medianTimingWeighted(5, toUInt64(9223372036854775808));
+-- expect:
+-- 5	5

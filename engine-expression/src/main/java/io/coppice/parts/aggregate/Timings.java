@@ -67,7 +67,7 @@ final class Timings extends ObjectStates<Timings.Counts> {
     }
     long value = (long) Math.min(MOST, values[row]);
     long weight = weights == null ? 1 : weights[row];
-    if (weights != null && (weight >= FEW || state.total + weight > FEW)) {
+    if (weights != null && (Long.compareUnsigned(weight, FEW) >= 0 || state.total + weight > FEW)) {
       count(state);
     }
     insert(state, value, weight);
@@ -130,15 +130,20 @@ final class Timings extends ObjectStates<Timings.Counts> {
   }
 
   private static int counted(Counts state, double level) {
-    double wanted = Math.ceil(state.total * level);
+    double wanted = Math.ceil(unsigned(state.total) * level);
     long seen = 0;
     for (int i = 0; i < COUNTERS; i++) {
       seen += state.counters[i];
-      if (state.counters[i] > 0 && seen >= wanted) {
+      if (state.counters[i] != 0 && unsigned(seen) >= wanted) {
         return i < EXACT ? i : EXACT + (i - EXACT) * STEP + jitter(i - EXACT);
       }
     }
     return MOST;
+  }
+
+  /** Weights and their sums are UInt64. */
+  private static double unsigned(long count) {
+    return count >= 0 ? count : count + 0x1p64;
   }
 
   /** ClickHouse moves a rounded value by a hash of its step, so that it does not look exact. */
@@ -162,7 +167,7 @@ final class Timings extends ObjectStates<Timings.Counts> {
     to.u8(3).u64(state.total);
     boolean dense = state.total * 2 > COUNTERS;
     for (int i = 0; i < COUNTERS; i++) {
-      if (dense || state.counters[i] > 0) {
+      if (dense || state.counters[i] != 0) {
         (dense ? to : to.u16(i)).u64(state.counters[i]);
       }
     }
