@@ -334,6 +334,7 @@ class FunctionDeclarationsTest {
 
   /** Mutations once computed fromUnixTimestamp(n, format) and CAST(n AS Date) in UTC. */
   @Test
+  @SuppressWarnings("deprecation") // a released method, which must keep working
   void aMutationComputesEachFunctionInTheSessionsZone() {
     Set<String> all = new TreeSet<>();
     evaluated()
