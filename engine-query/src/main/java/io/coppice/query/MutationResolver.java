@@ -33,10 +33,10 @@ import org.apache.arrow.vector.FieldVector;
 final class MutationResolver {
 
   /** A mutation's text is parsed again at every start, and compiled for every part. */
-  private static final int MOST_BYTES = 4 << 20;
+  private static final int MAX_BYTES = 4 << 20;
 
   /** A znode holds less than 1 MiB. */
-  private static final int MOST_REPLICATED_BYTES = 512 << 10;
+  private static final int MAX_REPLICATED_BYTES = 512 << 10;
 
   private final Context context;
   private final TableName table;
@@ -163,12 +163,12 @@ final class MutationResolver {
 
   private Expression counted(Expression constant) {
     bytes += constant.text().getBytes(StandardCharsets.UTF_8).length + ", ".length();
-    if (bytes > MOST_REPLICATED_BYTES && (bytes > MOST_BYTES || replicated())) {
+    if (bytes > MAX_REPLICATED_BYTES && (bytes > MAX_BYTES || replicated())) {
       throw EngineException.of(
           ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
           "table %s: the results of subqueries are stored in the mutation, and take more than %d bytes; change fewer rows at a time",
           table.text(),
-          replicated() ? MOST_REPLICATED_BYTES : MOST_BYTES);
+          replicated() ? MAX_REPLICATED_BYTES : MAX_BYTES);
     }
     return constant;
   }
