@@ -9,20 +9,22 @@ import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * GROUP BY, ORDER BY, a join, a window and IN over distinct keys that do not fit in 500 MB, beside
  * chDB.
  *
  * <pre>
- * bench/run Spilling [KEYS]
+ * bench/run Spilling [KEYS [QUERY]]
  * </pre>
  *
  * <p>Each query runs once in each engine, and the answers must be equal. Coppice gets only the
  * limit. chDB fails with that limit, so it has none and spills from 150 MB on, which its windows
- * and sets cannot.
+ * and sets cannot. QUERY is the name of the one query to run.
  */
 public final class Spilling {
   private static final String LIMIT = " SETTINGS max_threads = 2, max_memory_usage = 500000000";
@@ -57,21 +59,18 @@ public final class Spilling {
       }
       System.out.println("| | Coppice, s | chDB, s | ratio |\n|---|---|---|---|");
       String groups = "SELECT k, count() AS n, sum(v) AS s FROM t GROUP BY k";
-      measure(
-          "GROUP BY",
-          "SELECT count(), sum(cityHash64(k, n, s)) FROM (" + groups + ")",
-          engine,
-          peer);
-      measure(
-          "ORDER BY", "SELECT k, v FROM t ORDER BY k LIMIT 5 OFFSET " + (keys - 5), engine, peer);
-      measure(
-          "JOIN",
-          "SELECT count(), sum(cityHash64(t.k, v, w)) FROM t JOIN u ON t.k = u.k",
-          engine,
-          peer);
       String sums = "SELECT k, sum(v) OVER (ORDER BY k) AS s FROM t";
-      measure("window", "SELECT sum(cityHash64(k, s)) FROM (" + sums + ")", engine, peer);
-      measure("IN", "SELECT count(), sum(v) FROM t WHERE k IN (SELECT k FROM u)", engine, peer);
+      Map<String, String> queries = new LinkedHashMap<>();
+      queries.put("GROUP BY", "SELECT count(), sum(cityHash64(k, n, s)) FROM (" + groups + ")");
+      queries.put("ORDER BY", "SELECT k, v FROM t ORDER BY k LIMIT 5 OFFSET " + (keys - 5));
+      queries.put("JOIN", "SELECT count(), sum(cityHash64(t.k, v, w)) FROM t JOIN u ON t.k = u.k");
+      queries.put("window", "SELECT sum(cityHash64(k, s)) FROM (" + sums + ")");
+      queries.put("IN", "SELECT count(), sum(v) FROM t WHERE k IN (SELECT k FROM u)");
+      for (Map.Entry<String, String> query : queries.entrySet()) {
+        if (arguments.length < 2 || arguments[1].equals(query.getKey())) {
+          measure(query.getKey(), query.getValue(), engine, peer);
+        }
+      }
     } finally {
       BenchData.deleteRecursively(root);
     }

@@ -113,6 +113,53 @@ public final class KeyLookup {
     return spilled.size();
   }
 
+  /** Forgets the keys in memory, and makes room for so many longs. It keeps its arrays. */
+  public void clear(int longCount) {
+    int wanted = Integer.highestOneBit(Math.max(FIRST_SLOTS, longCount)) * 4;
+    if (numbers.length < wanted) {
+      numbers = Heap.longs(wanted);
+      filter = Heap.longs(wanted / 16);
+    } else {
+      Arrays.fill(numbers, 0);
+      Arrays.fill(filter, 0);
+    }
+    numberCount = 0;
+    hasZero = false;
+    least = Long.MAX_VALUE;
+    most = Long.MIN_VALUE;
+    dense = null;
+    Arrays.fill(slots, 0);
+    bytes.clear();
+    stringCount = 0;
+  }
+
+  /** About the memory that the keys need, without the room that {@link #clear} has kept. */
+  public long usedBytes() {
+    return 24L * (numberCount + stringCount) + bytes.size();
+  }
+
+  /** Adds longs or strings, none of which is NULL. */
+  public void addAll(Values keys) {
+    int rows = keys.size();
+    if (keys instanceof Values.Strings strings) {
+      for (int row = 0; row < rows; row++) {
+        readAhead(keys, row, rows);
+        add(strings.bytes, strings.from(row), strings.to(row));
+      }
+    } else {
+      long[] longs = ((Values.Longs) keys).values();
+      for (int row = 0; row < rows; row++) {
+        readAhead(keys, row, rows);
+        add(longs[row]);
+      }
+    }
+  }
+
+  /** For each of some longs or strings, whether it is there. */
+  public boolean[] containsEach(Values keys) {
+    return Choices.truths(find(keys, PlainType.STRING, false), keys.size());
+  }
+
   /** Adds a long; false if it was there. */
   public boolean add(long key) {
     if (spilled != null) {

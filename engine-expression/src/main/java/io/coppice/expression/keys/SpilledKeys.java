@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The keys of a set that did not fit in memory, as a hash table in a temporary file. One thread
- * adds keys and finishes it; afterwards any thread may look up.
+ * The keys of a set that did not fit in memory, as a hash table in a temporary file. It serves the
+ * expressions that no semi-join can compute, such as lambdas. One thread adds keys and finishes it;
+ * afterwards any thread may look up.
  *
  * <p>Added keys are first written in pieces, by the partition of their hash. Finishing removes the
  * duplicates of one partition at a time, and writes its keys in pages. A lookup reads one page,

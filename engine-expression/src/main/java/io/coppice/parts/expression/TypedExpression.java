@@ -13,6 +13,7 @@ import io.coppice.expression.compile.ShortCircuit;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ResultVectors;
@@ -520,6 +521,10 @@ public abstract sealed class TypedExpression {
       this.arguments = List.copyOf(arguments);
       this.resolved = resolved;
       this.repeatableBody = repeatableBody;
+    }
+
+    Kernel kernel() {
+      return resolved.kernel();
     }
 
     /** What this is of one argument's values as they lie in their vector. */

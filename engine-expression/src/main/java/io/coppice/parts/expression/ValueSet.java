@@ -2,6 +2,7 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.expression.call.ArgumentTest;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Function;
@@ -10,6 +11,7 @@ import io.coppice.expression.compare.SetMembers;
 import io.coppice.expression.compare.SetRanges;
 import io.coppice.expression.convert.Casts;
 import io.coppice.expression.keys.KeyLookup;
+import io.coppice.expression.keys.SpilledIn;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.Kernel;
@@ -26,8 +28,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -56,6 +60,14 @@ public final class ValueSet implements QueryBody {
   private long size;
   private long heldBytes;
   private long spilledBytes;
+
+  /** The rows that went to the overflow, with their duplicates. */
+  private long spilledRows;
+
+  private volatile boolean spilled;
+
+  /** Whether the overflow has rows that {@link #own} lacks. Only a lookup or a count adds them. */
+  private boolean ownIsIncomplete;
 
   /** Null for a set that stays in memory. */
   private Overflow overflow;
@@ -114,7 +126,7 @@ public final class ValueSet implements QueryBody {
 
   /** Whether some members are on disk. */
   public boolean hasSpilled() {
-    return own.hasSpilled();
+    return spilled;
   }
 
   /** The set that an expression stands for, if it stands for one. */
@@ -141,8 +153,15 @@ public final class ValueSet implements QueryBody {
   }
 
   /** The number of members. Those on disk count once the set is finished. */
-  public long size() {
+  public synchronized long size() {
+    complete();
     return size;
+  }
+
+  /** An upper bound of {@link #size} that reads no disk: duplicates on disk count. */
+  @Internal
+  public synchronized long maxSize() {
+    return size + spilledRows;
   }
 
   /** What the set takes on the heap. */
@@ -163,10 +182,12 @@ public final class ValueSet implements QueryBody {
    */
   public synchronized int[] add(List<FieldVector> vectors, int rows) {
     Values values = values(vectors, rows);
-    spillIfLarge(own);
-    if (own.hasSpilled()) {
+    if (spilled || isLarge(own)) {
+      spilled = true;
       overflow.addRows(vectors, rows);
       spilledBytes += ValueSizes.of(values);
+      spilledRows += rows;
+      return new int[0];
     }
     long before = own.heapBytes();
     ByteWriter scratch = new ByteWriter();
@@ -196,23 +217,54 @@ public final class ValueSet implements QueryBody {
   }
 
   /** A hash table grows by doubling, and its strings must stay below 2 GiB. */
-  private void spillIfLarge(KeyLookup lookup) {
-    if (overflow != null
-        && !lookup.hasSpilled()
+  private boolean isLarge(KeyLookup lookup) {
+    return overflow != null
         && (overflow.exceeded(2 * heldBytes)
             || lookup.heapBytes() > MAX_LOOKUP_BYTES
-            || lookup.stringBytes().length >= MAX_STRING_BYTES)) {
-      long before = lookup.heapBytes();
-      lookup.spill(overflow);
-      grown(lookup.heapBytes() - before);
-    }
+            || lookup.stringBytes().length >= MAX_STRING_BYTES);
+  }
+
+  private void spill(KeyLookup lookup) {
+    long before = lookup.heapBytes();
+    lookup.spill(overflow);
+    grown(lookup.heapBytes() - before);
   }
 
   /** Ends adding. Only a set that may spill needs it. */
   public synchronized void finish() {
-    if (own.hasSpilled()) {
+    if (spilled) {
       overflow.finishRows();
+      ownIsIncomplete = true;
+    }
+  }
+
+  /** The lookup of all members, with those on disk. */
+  private synchronized KeyLookup complete() {
+    if (ownIsIncomplete) {
+      spill(own);
+      overflow.readRows((vectors, rows) -> own.addAll(keys(values(vectors, rows))));
       size += finish(own);
+      spilledRows = 0;
+      ownIsIncomplete = false;
+    }
+    return own;
+  }
+
+  /** The keys of the rows that are members. */
+  private Values keys(Values rows) {
+    if (rows.nulls() == null && !(rows instanceof Values.Tuples)) {
+      return SpilledIn.keys(rows, type);
+    }
+    int[] members =
+        IntStream.range(0, rows.size()).filter(row -> !SetMembers.holdsNull(rows, row)).toArray();
+    return SpilledIn.keys(rows.pick(members, members.length), type);
+  }
+
+  /** Gives the rows in memory, and then those on disk. */
+  private void read(Consumer<Values> to) {
+    chunks.forEach(to);
+    if (spilled) {
+      overflow.readRows((vectors, rows) -> to.accept(values(vectors, rows)));
     }
   }
 
@@ -306,13 +358,55 @@ public final class ValueSet implements QueryBody {
     boolean integers = smallIntegers(side, type);
     // The same bits are another number in UInt64 than in a signed type.
     boolean signsDiffer = integers && (side == PlainType.UINT64) != (type == PlainType.UINT64);
-    KeyLookup lookup = integers || side.equals(type) ? own : convertedTo(side, call);
+    boolean converts = !integers && !side.equals(type);
+    DataType result = nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8;
+    if (spilled) {
+      return new Function.Resolved(
+          result, new SpilledIn(side, in, signsDiffer, new SpilledMembers(side, call, converts)));
+    }
+    KeyLookup lookup = converts ? convertedTo(side, call) : own;
     return new Function.Resolved(
-        nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8,
+        result,
         lookup.kernel(side, in, signsDiffer),
-        integers && !signsDiffer && !lookup.hasSpilled()
+        integers && !signsDiffer
             ? Optional.of(new ArgumentTest.Members(0, lookup, !in, !ArrowValues.signed(side)))
             : Optional.empty());
+  }
+
+  /** The test of a compiled {@code IN}, if its set has spilled and a semi-join can compute it. */
+  @Internal
+  public static Optional<SpilledIn> spilledIn(TypedExpression test) {
+    return test instanceof TypedExpression.FunctionResult call
+            && call.kernel() instanceof SpilledIn in
+        ? Optional.of(in)
+        : Optional.empty();
+  }
+
+  private final class SpilledMembers implements SpilledIn.Members {
+    private final DataType side;
+    private final Call call;
+    private final boolean converts;
+
+    SpilledMembers(DataType side, Call call, boolean converts) {
+      this.side = side;
+      this.call = call;
+      this.converts = converts;
+    }
+
+    @Override
+    public long maxCount() {
+      return maxSize();
+    }
+
+    @Override
+    public void readKeys(Consumer<Values> to) {
+      read(rows -> to.accept(converts ? convertedKeys(rows, side, call) : keys(rows)));
+    }
+
+    @Override
+    public KeyLookup lookup() {
+      return converts ? convertedTo(side, call) : complete();
+    }
   }
 
   /** The members as values of another type. */
@@ -322,26 +416,27 @@ public final class ValueSet implements QueryBody {
       return known;
     }
     KeyLookup lookup = new KeyLookup();
-    SetMembers members = SetMembers.ofQuery(call);
-    chunks.forEach(chunk -> convert(chunk, side, members, lookup));
-    if (own.hasSpilled()) {
-      overflow.readRows((vectors, rows) -> convert(values(vectors, rows), side, members, lookup));
-    }
+    read(
+        rows -> {
+          if (!lookup.hasSpilled() && isLarge(lookup)) {
+            spill(lookup);
+          }
+          long before = lookup.heapBytes();
+          lookup.addAll(convertedKeys(rows, side, call));
+          grown(lookup.heapBytes() - before);
+        });
     finish(lookup);
     converted.put(side, lookup);
     return lookup;
   }
 
-  private void convert(Values rows, DataType side, SetMembers members, KeyLookup to) {
-    spillIfLarge(to);
-    ByteWriter scratch = new ByteWriter();
-    long before = to.heapBytes();
+  private Values convertedKeys(Values rows, DataType side, Call call) {
+    SetMembers members = SetMembers.ofQuery(call);
+    List<Object> keys = new ArrayList<>();
     for (int row = 0; row < rows.size(); row++) {
-      for (Object key : members.keys(rows, row, type, side)) {
-        to.add(key, scratch);
-      }
+      keys.addAll(members.keys(rows, row, type, side));
     }
-    grown(to.heapBytes() - before);
+    return SpilledIn.keys(keys, side);
   }
 
   private static boolean smallIntegers(DataType a, DataType b) {

@@ -25,6 +25,7 @@ import io.coppice.query.clause.ElementCount;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
 import io.coppice.query.context.SessionFunctions;
+import io.coppice.query.context.SetOperand;
 import io.coppice.query.context.SizeLimit;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -36,30 +37,20 @@ import io.coppice.query.shard.Trees;
 import io.coppice.query.source.TableSource;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * Runs the subqueries in expressions, each once and before the outer query. The heap that their
  * sets take counts against the memory budget until this is closed.
  */
 public final class Subqueries implements AutoCloseable {
-  /**
-   * A set up to this size becomes a list of constants, which every index can test one by one. A
-   * larger one stays a hash set, and indexes get ranges that cover it.
-   */
+  /** A larger set of IN stays a hash set, however large the table is. */
   private static final int MAX_CONSTANTS = 4096;
-
-  /** A list of this size costs little to analyse, however small the table is. */
-  private static final int FEW_CONSTANTS = 256;
-
-  private static final int MAX_CONSTANT_BYTES = 1 << 20;
 
   private static final Map<String, String> SHARD_SCALARS =
       Map.of("shardNum", "_shard_num", "shardCount", "_shard_count");
@@ -109,7 +100,8 @@ public final class Subqueries implements AutoCloseable {
    */
   Subqueries over(Relation from) {
     if (from instanceof TableSource table) {
-      maxConstants = () -> Math.min(MAX_CONSTANTS, Math.max(FEW_CONSTANTS, table.granuleCount()));
+      maxConstants =
+          () -> Math.min(MAX_CONSTANTS, Math.max(SetOperand.FEW_CONSTANTS, table.granuleCount()));
     }
     return this;
   }
@@ -372,29 +364,18 @@ public final class Subqueries implements AutoCloseable {
                 columns.stream().map(OutputColumn::type).toList(),
                 this::hold)
             .spillingTo(overflow());
-    List<Expression> constants = new ArrayList<>();
-    long maxListed = maxConstants.getAsLong();
-    boolean small = true;
+    SetOperand operand = new SetOperand(members, columns, maxConstants.getAsLong(), besideDates);
     while (!context.read().checksView() && rows.next()) {
-      VectorSchemaRoot batch = rows.batch();
-      int[] fresh = members.add(batch.getFieldVectors(), batch.getRowCount());
+      operand.add(rows.batch().getFieldVectors(), rows.batch().getRowCount());
       SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());
-      small &=
-          !members.hasSpilled()
-              && members.size() <= maxListed
-              && members.heapBytes() <= MAX_CONSTANT_BYTES;
-      if (small && fresh.length > 0) {
-        Arrays.stream(fresh)
-            .mapToObj(QueryConstants.members(columns, batch.getFieldVectors(), besideDates))
-            .forEach(constants::add);
-      }
     }
-    members.finish();
-    SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());
-    Expression set =
-        small ? new FunctionCall("tuple", List.of(), constants, false) : members.expression();
+    Expression set = operand.finish();
+    // Counting the members on disk takes long, so it is done only where they may be too many.
+    if (SizeLimit.SET.hasTooManyRows(context.settings(), members.maxSize())) {
+      SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());
+    }
     sets.add(set);
-    context.read().meter().built(set, members.size(), members.sizeBytes(), members.heapBytes());
+    context.read().meter().built(set, members.maxSize(), members.sizeBytes(), members.heapBytes());
     return set;
   }
 

@@ -55,6 +55,12 @@ public enum SizeLimit {
     return name == null ? 0 : name.in(settings);
   }
 
+  /** Whether the settings allow the step fewer rows. */
+  public boolean hasTooManyRows(Map<String, Literal> settings, long rows) {
+    long most = most(settings, rowsSetting);
+    return most > 0 && rows > most;
+  }
+
   /** Fails if the step has more rows or bytes than the settings allow. */
   public void check(Map<String, Literal> settings, long rows, long bytes) {
     check(settings, rowsSetting, rows, "rows");

@@ -52,6 +52,11 @@ final class JoinExplanation {
     return new PlanStep("Join (JOIN FillRightFirst)", details, sides);
   }
 
+  static PlanStep semiJoin(
+      PlanNode.SemiJoin join, Function<Expression, String> text, PlanStep input) {
+    return PlanStep.over(input, "SemiJoin (Set on disk)", "Condition: " + text.apply(join.test()));
+  }
+
   static PlanStep arrays(
       PlanNode.ArrayJoin arrays, Function<Expression, String> text, PlanStep input) {
     String words = arrays.left() ? "LEFT ARRAY JOIN" : "ARRAY JOIN";

@@ -11,6 +11,7 @@ import io.coppice.parts.column.Gather;
 import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
+import io.coppice.query.context.SetOperand;
 import io.coppice.query.exec.JoinSpec;
 import io.coppice.query.exec.JoinTable;
 import io.coppice.query.exec.OutputColumn;
@@ -19,7 +20,6 @@ import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ProbedRead;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -37,9 +37,6 @@ import org.apache.arrow.vector.FieldVector;
  * has left few keys. Confined to the thread that opens one plan.
  */
 final class JoinFilters {
-  /** Indexes test so many keys one by one. They get ranges that cover a larger set. */
-  private static final int MAX_CONSTANTS = 256;
-
   private static final int MAX_MEMBERS = 65_536;
   private static final long MAX_MEMBER_BYTES = 4 << 20;
 
@@ -161,19 +158,11 @@ final class JoinFilters {
   /** The right side of IN for the first keys of a vector; empty if all are NULL. */
   private Optional<Expression> members(OutputColumn column, FieldVector keys, int rows) {
     ValueSet set = new ValueSet("_join" + ++setCount, List.of(column.type()), bytes -> {});
-    int[] distinct;
+    SetOperand operand = new SetOperand(set, List.of(column), SetOperand.FEW_CONSTANTS, false);
     int[] all = IntStream.range(0, rows).toArray();
     try (FieldVector exact = Gather.take(keys, all, rows, context.allocator())) {
-      distinct = set.add(List.of(exact), rows);
+      operand.add(List.of(exact), rows);
     }
-    if (distinct.length > MAX_CONSTANTS) {
-      return Optional.of(set.expression());
-    }
-    List<Expression> constants =
-        Arrays.stream(distinct)
-            .mapToObj(QueryConstants.members(List.of(column), List.of(keys), false))
-            .toList();
-    return Optional.<Expression>of(new FunctionCall("tuple", List.of(), constants, false))
-        .filter(any -> !constants.isEmpty());
+    return Optional.of(operand.finish()).filter(any -> set.size() > 0);
   }
 }

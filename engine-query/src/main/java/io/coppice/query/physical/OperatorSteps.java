@@ -121,6 +121,9 @@ final class OperatorSteps {
     if (node instanceof PlanNode.ArrayJoin arrays) {
       return JoinExplanation.arrays(arrays, texts::of, input);
     }
+    if (node instanceof PlanNode.SemiJoin join) {
+      return JoinExplanation.semiJoin(join, texts::of, input);
+    }
     if (node instanceof PlanNode.GroupingSets sets) {
       return JoinExplanation.subtotals(sets, texts::of, input);
     }

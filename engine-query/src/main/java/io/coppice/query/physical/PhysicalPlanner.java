@@ -9,6 +9,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.RewrittenStates;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.WindowPlan;
@@ -30,6 +31,7 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.ProjectedScanRows;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.SemiJoinRows;
 import io.coppice.query.exec.SharedRows;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TiesRows;
@@ -286,6 +288,15 @@ public final class PhysicalPlanner {
     if (node instanceof PlanNode.Window window) {
       return new WindowPlan(context, input.types(), window.kept(), window.calls())
           .open(input, window.columns(), window.top());
+    }
+    if (node instanceof PlanNode.SemiJoin join) {
+      TypedExpression test = context.compiler(input.types()).compile(join.test());
+      return new SemiJoinRows(
+          input,
+          join.columns(),
+          ((TypedExpression.FunctionResult) test).arguments().get(0),
+          ValueSet.spilledIn(test).orElseThrow(),
+          context.joinResources());
     }
     if (node instanceof PlanNode.Fill fill) {
       return new FillRows(

@@ -102,7 +102,7 @@ public final class SelectExplanation {
   /** Whether rows are joined, multiplied or extended before the columns are computed. */
   private boolean piped() {
     return nodes.stream()
-        .anyMatch(node -> PipelinePlanner.needs(node) || node instanceof PlanNode.Window);
+        .anyMatch(node -> PipelinePlanner.needs(node) || node instanceof PlanNode.Extension);
   }
 
   /** An expression with its window functions, aggregate functions and keys written out. */
@@ -248,6 +248,9 @@ public final class SelectExplanation {
     }
     if (node instanceof PlanNode.ArrayJoin arrays) {
       return JoinExplanation.arrays(arrays, this::text, input);
+    }
+    if (node instanceof PlanNode.SemiJoin join) {
+      return JoinExplanation.semiJoin(join, one -> text(overInput(one)), input);
     }
     if (node instanceof PlanNode.Window window) {
       return JoinExplanation.window(window, one -> text(overInput(one)), input);

@@ -53,9 +53,11 @@ public final class Optimizer {
           rewrite(
               pruning.of(rewrite(plan, new NeedlessSorts(compilers))), new LayerMerge(compilers));
     }
+    SemiJoins semiJoins = new SemiJoins(compilers);
     List<Rule> rules =
         List.of(
             new FilterPushdown(),
+            across ? semiJoins::ofConditions : node -> node,
             new MetadataAggregation(compilers),
             new UseProjections(),
             new SortLimit(across),
@@ -66,6 +68,7 @@ public final class Optimizer {
                 : node -> node,
             new ReadTopRows(),
             new LimitPushdown(),
+            across ? semiJoins::ofValues : node -> node,
             new ReadSubcolumns(compilers),
             new ReadSizes(compilers));
     for (Rule rule : rules) {

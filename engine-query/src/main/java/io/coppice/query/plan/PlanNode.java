@@ -526,6 +526,30 @@ public sealed interface PlanNode {
   }
 
   /**
+   * Rows in their order, with the value of an IN or NOT IN whose set did not fit in memory. A
+   * filter of that value makes a semi-join or an anti-join of it.
+   *
+   * @param mark the value of the test
+   */
+  record SemiJoin(PlanNode input, List<OutputColumn> kept, OutputColumn mark, Expression test)
+      implements Extension {
+    @Override
+    public List<OutputColumn> made() {
+      return List.of(mark);
+    }
+
+    @Override
+    public List<Expression> expressions() {
+      return List.of(test);
+    }
+
+    @Override
+    public Extension over(PlanNode other, List<OutputColumn> keeping) {
+      return new SemiJoin(other, keeping, mark, test);
+    }
+  }
+
+  /**
    * Each row once for each grouping set, for the aggregation above.
    *
    * @param made each key, with its default value in the sets that lack it; then the set's number

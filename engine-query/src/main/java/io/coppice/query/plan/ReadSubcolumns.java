@@ -204,6 +204,9 @@ final class ReadSubcolumns implements Rule {
       return new PlanNode.ArrayJoin(
           input.node(), kept, node.made(), input.rewritten(node.expressions()), arrays.left());
     }
+    if (node instanceof PlanNode.SemiJoin join) {
+      return new PlanNode.SemiJoin(input.node(), kept, join.mark(), input.rewritten(join.test()));
+    }
     if (node instanceof PlanNode.GroupingSets sets) {
       return new PlanNode.GroupingSets(
           input.node(),

@@ -92,6 +92,12 @@ class ExplainAnalyzeTest {
               "Join",
               "10003 → 10000"),
           sample(
+              PlanNode.SemiJoin.class,
+              "SELECT * FROM (SELECT k FROM d.small WHERE k IN (SELECT k FROM d.big)"
+                  + " SETTINGS max_bytes_before_external_join = 1)",
+              "SemiJoin",
+              "3 → 3"),
+          sample(
               PlanNode.ArrayJoin.class,
               "SELECT sum(x) FROM d.n ARRAY JOIN [k, v] AS x",
               "ArrayJoin",
@@ -177,7 +183,8 @@ class ExplainAnalyzeTest {
         String plan = analyzed(sample.query() + " SETTINGS max_threads = " + threads);
         assertRows(plan, sample.title(), sample.rows());
         assertThat(step(plan, sample.title())).containsPattern("time .* · threads \\d+ · memory ");
-        assertThat(plan).doesNotContain("Not run", "spilled");
+        assertThat(plan).doesNotContain("Not run");
+        assertThat(plan.contains("spilled")).as(plan).isEqualTo(sample.title().equals("SemiJoin"));
       }
     }
   }

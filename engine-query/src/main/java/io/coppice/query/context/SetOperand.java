@@ -1,0 +1,61 @@
+package io.coppice.query.context;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.parts.expression.ValueSet;
+import io.coppice.query.exec.OutputColumn;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * Makes the right side of IN from rows. Few members become a list of constants, which every index
+ * can test one by one. More stay a hash set, and indexes get ranges that cover it. Confined to one
+ * thread.
+ */
+public final class SetOperand {
+  /** A list of this size costs little to analyse, however small the table is. */
+  public static final int FEW_CONSTANTS = 256;
+
+  private static final int MAX_CONSTANT_BYTES = 1 << 20;
+
+  private final ValueSet members;
+  private final List<OutputColumn> columns;
+  private final long maxConstants;
+  private final boolean besideDates;
+  private final List<Expression> constants = new ArrayList<>();
+  private boolean small = true;
+
+  /**
+   * @param members empty, with the types of the columns
+   * @param besideDates whether the left side of IN may hold a date
+   */
+  public SetOperand(
+      ValueSet members, List<OutputColumn> columns, long maxConstants, boolean besideDates) {
+    this.members = members;
+    this.columns = columns;
+    this.maxConstants = maxConstants;
+    this.besideDates = besideDates;
+  }
+
+  /** Adds the rows of vectors, which are borrowed. */
+  public void add(List<FieldVector> vectors, int rows) {
+    int[] fresh = members.add(vectors, rows);
+    small &=
+        !members.hasSpilled()
+            && members.size() <= maxConstants
+            && members.heapBytes() <= MAX_CONSTANT_BYTES;
+    if (small && fresh.length > 0) {
+      Arrays.stream(fresh)
+          .mapToObj(QueryConstants.members(columns, vectors, besideDates))
+          .forEach(constants::add);
+    }
+  }
+
+  /** Ends adding, and gives the list or the set. */
+  public Expression finish() {
+    members.finish();
+    return small ? new FunctionCall("tuple", List.of(), constants, false) : members.expression();
+  }
+}

@@ -1,0 +1,325 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.keys.KeyLookup;
+import io.coppice.expression.keys.SpilledIn;
+import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.ResultVectors;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
+import io.coppice.parts.write.Workers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
+
+/**
+ * Rows with the value of an {@code IN} whose set did not fit in memory. The rows keep their order
+ * and their batches. Confined to one thread.
+ */
+public final class SemiJoinRows implements Rows {
+  /*
+   * The set's keys are split into partitions once. The input is taken in rounds, so that a LIMIT
+   * can end an endless one. A round writes its batches to a file as they come, and splits their keys
+   * with the numbers of their rows. Each pair of partitions is then joined, which sets a bit for each
+   * row that is a member. The batches are read back and given with those bits.
+   */
+
+  /** Each round reads the whole set, so it takes several rows for each member. */
+  private static final int ROUND_ROWS_PER_MEMBER = 4;
+
+  private static final int MIN_ROUND_ROWS = 1 << 16;
+  private static final int MAX_ROUND_ROWS = 1 << 30;
+
+  /** The hash table of a partition of so many members stays in the processor's cache. */
+  private static final int PARTITION_ROWS = 1 << 18;
+
+  /** The rows that wait to be written to so many partitions take little memory. */
+  private static final int FEW_BITS = 8;
+
+  private static final int MAX_BITS = 12;
+
+  /** A hash table may take so much, however low the threshold is. */
+  private static final long MIN_TABLE_BYTES = 4 << 20;
+
+  private static final long MAX_TABLE_BYTES = 512 << 20;
+
+  private final Rows from;
+  private final List<OutputColumn> columns;
+  private final Schema schema;
+  private final TypedExpression left;
+  private final SpilledIn test;
+  private final GroupResources resources;
+  private final BufferAllocator allocator;
+  private final SpillFiles files;
+  private final Reserved reserved;
+
+  /** The key, and the number of its row in the round. */
+  private final List<OutputColumn> numberedKeys;
+
+  private final int partitionBits;
+
+  /** Null until a row may be a member. */
+  private JoinPartitions members;
+
+  private FutureTask<Void> splittingMembers;
+  private volatile boolean closed;
+
+  /** A bit for each row of the round, which is set if its left side is a member. */
+  private long[] found = new long[0];
+
+  /** The rows of the round whose left side is NULL. */
+  private final BitSet nulls = new BitSet();
+
+  /** The batches of the round; null before the first. */
+  private SpillFile held;
+
+  private int batchesGiven;
+  private int rowsGiven;
+  private boolean ended;
+  private Block given;
+  private VectorSchemaRoot batch;
+
+  /**
+   * @param columns some of the input's, and last the value of the test
+   * @param left the left side of the test
+   */
+  public SemiJoinRows(
+      Rows from,
+      List<OutputColumn> columns,
+      TypedExpression left,
+      SpilledIn test,
+      GroupResources resources) {
+    this.from = from;
+    this.columns = columns;
+    this.schema = Batches.schema(columns);
+    this.left = left;
+    this.test = test;
+    this.resources = resources;
+    this.allocator = resources.allocator();
+    this.numberedKeys =
+        List.of(new OutputColumn("key", test.keyType()), new OutputColumn("row", PlainType.INT32));
+    long affordable = resources.threshold().bytes() / JoinPartitions.MIN_PARTITION_BYTES / 2;
+    this.partitionBits =
+        Math.min(
+            Math.min(MAX_BITS, Math.max(FEW_BITS, bitLength(affordable) - 1)),
+            Math.max(2, bitLength(test.members().maxCount() / PARTITION_ROWS)));
+    this.files = resources.files().get();
+    this.reserved = new Reserved(allocator, "IN (SELECT …)");
+  }
+
+  private static int bitLength(long number) {
+    return Long.SIZE - Long.numberOfLeadingZeros(number);
+  }
+
+  @Override
+  public List<OutputColumn> columns() {
+    return columns;
+  }
+
+  @Override
+  public boolean next() throws IOException {
+    releaseGiven();
+    while (held == null || batchesGiven == held.batchCount()) {
+      if (ended) {
+        return false;
+      }
+      joinRound();
+    }
+    SpillFile.Batch read = held.read(batchesGiven++);
+    List<FieldVector> vectors = new ArrayList<>(read.vectors());
+    given = new Block(vectors, read.rows());
+    int last = vectors.size();
+    vectors.add(schema.getFields().get(last).createVector(allocator));
+    ResultVectors.write(
+        marks(read.rows()),
+        columns.get(last).type().withoutLowCardinality(),
+        vectors.get(last),
+        read.rows());
+    rowsGiven += read.rows();
+    batch = Batches.of(schema, vectors, read.rows());
+    return true;
+  }
+
+  private Values marks(int rows) {
+    boolean[] holds = new boolean[rows];
+    long wanted = test.isNegated() ? 0 : 1;
+    for (int i = 0, row = rowsGiven; i < rows; i++, row++) {
+      holds[i] = (found[row >>> 6] >>> row & 1) == wanted;
+    }
+    boolean[] isNull = nulls.isEmpty() ? null : new boolean[rows];
+    for (int i = 0; isNull != null && i < rows; i++) {
+      isNull[i] = nulls.get(rowsGiven + i);
+    }
+    return NullFlags.column(NullFlags.without(holds, isNull), false).withNulls(isNull);
+  }
+
+  private void joinRound() throws IOException {
+    if (held != null) {
+      held.close();
+    }
+    held = files.create();
+    batchesGiven = 0;
+    rowsGiven = 0;
+    nulls.clear();
+    long wanted = ROUND_ROWS_PER_MEMBER * test.members().maxCount();
+    long roundRows = Math.min(MAX_ROUND_ROWS, Math.max(MIN_ROUND_ROWS, wanted));
+    try (JoinPartitions keys = partitions(numberedKeys)) {
+      int rows = 0;
+      while (rows < roundRows && !ended) {
+        resources.read().refuseIfCancelled();
+        ended = !from.next();
+        if (!ended) {
+          split(from.batch(), rows, keys);
+          rows += from.batch().getRowCount();
+        }
+      }
+      held.finish();
+      keys.finish();
+      reserved.growTo((rows + nulls.size()) / Byte.SIZE);
+      found = Heap.longs(rows / Long.SIZE + 1);
+      if (members != null) {
+        Workers.end(splittingMembers);
+        long available = resources.threshold().bytes();
+        Workers workers = resources.workers().atMost(available / (4 * MIN_TABLE_BYTES));
+        long tableBytes =
+            Math.max(MIN_TABLE_BYTES, Math.min(MAX_TABLE_BYTES, available / 4 / workers.threads()));
+        AtomicInteger next = new AtomicInteger();
+        workers.each(workers.threads(), thread -> join(keys, next, tableBytes));
+      }
+    }
+  }
+
+  private JoinPartitions partitions(List<OutputColumn> of) {
+    return new JoinPartitions(of, 0, partitionBits, files, resources);
+  }
+
+  private void split(VectorSchemaRoot rows, int firstRow, JoinPartitions to) {
+    held.write(
+        columns.stream().limit(columns.size() - 1).map(one -> rows.getVector(one.name())).toList(),
+        rows.getRowCount());
+    try (Evaluation evaluation = new Evaluation(rows, allocator)) {
+      Values values = Values.of(evaluation.of(left), left.type());
+      for (int row = 0; values.nulls() != null && row < values.size(); row++) {
+        nulls.set(firstRow + row, values.isNull(row));
+      }
+      int[] candidates = test.candidates(values);
+      if (candidates.length == 0) {
+        return;
+      }
+      if (members == null) {
+        members = partitions(numberedKeys.subList(0, 1));
+        splittingMembers = resources.workers().begin(this::splitMembers);
+      }
+      long[] numbers = Heap.longs(candidates.length);
+      Arrays.setAll(numbers, i -> (long) firstRow + candidates[i]);
+      Values chosen =
+          candidates.length == values.size() ? values : values.pick(candidates, candidates.length);
+      add(List.of(test.keys(chosen), new Values.Longs(numbers)), to);
+    }
+  }
+
+  private Void splitMembers() {
+    test.members()
+        .readKeys(
+            keys -> {
+              resources.read().cancellation().check();
+              if (closed) {
+                throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "IN was stopped");
+              }
+              add(List.of(keys), members);
+            });
+    members.finish();
+    return null;
+  }
+
+  /** Adds the first columns of {@link #numberedKeys}. */
+  private void add(List<Values> values, JoinPartitions to) {
+    int rows = values.get(0).size();
+    try (Block block =
+        new Block(Batches.vectors(numberedKeys.subList(0, values.size()), allocator), rows)) {
+      for (int i = 0; i < values.size(); i++) {
+        ResultVectors.write(
+            values.get(i), numberedKeys.get(i).type(), block.vectors().get(i), rows);
+      }
+      to.add(block, new JoinKeys(block.vectors().subList(0, 1), List.of(false), List.of()));
+    }
+  }
+
+  /** Joins partitions until none is left, all with one hash table. */
+  private void join(JoinPartitions keys, AtomicInteger next, long tableBytes) throws IOException {
+    KeyLookup table = new KeyLookup();
+    long evenShare = test.members().maxCount() / keys.count();
+    int longCount =
+        test.keyType() == PlainType.INT64 ? (int) Math.min(evenShare, tableBytes / 32) : 0;
+    try (Reserved heap = new Reserved(allocator, "IN (SELECT …)")) {
+      for (int partition; (partition = next.getAndIncrement()) < keys.count(); ) {
+        int batches = keys.batchCount(partition) == 0 ? 0 : members.batchCount(partition);
+        try (Rows some = members.open(partition, 0, batches)) {
+          // Members that are too many for the table are taken some at a time.
+          for (boolean more = some.next(); more; probe(table, keys, partition)) {
+            table.clear(longCount);
+            for (; more && table.usedBytes() < tableBytes; more = some.next()) {
+              table.addAll(Values.of(some.batch().getVector(0), test.keyType()));
+              heap.growTo(table.heapBytes());
+            }
+          }
+        }
+      }
+    }
+  }
+
+  private void probe(KeyLookup table, JoinPartitions keys, int partition) throws IOException {
+    try (Rows rows = keys.open(partition, 0, keys.batchCount(partition))) {
+      while (rows.next()) {
+        boolean[] isMember =
+            table.containsEach(Values.of(rows.batch().getVector(0), test.keyType()));
+        long numbers = Vectors.data(rows.batch().getVector(1));
+        int count = rows.batch().getRowCount();
+        synchronized (this) {
+          long[] bits = found;
+          for (int i = 0; i < count; i++) {
+            int row = Memory.getInt(numbers + (long) i * Integer.BYTES);
+            bits[row >>> 6] |= (isMember[i] ? 1L : 0L) << row;
+          }
+        }
+      }
+    }
+  }
+
+  private void releaseGiven() {
+    if (given != null) {
+      given.close();
+      given = null;
+    }
+  }
+
+  @Override
+  public VectorSchemaRoot batch() {
+    return batch;
+  }
+
+  @Override
+  public void close() throws IOException {
+    closed = true;
+    releaseGiven();
+    if (splittingMembers != null) {
+      Workers.settle(splittingMembers);
+    }
+    Closing.all(members == null ? () -> {} : members, files, reserved, from);
+  }
+}
