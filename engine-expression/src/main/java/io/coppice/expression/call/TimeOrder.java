@@ -37,6 +37,20 @@ public final class TimeOrder {
     };
   }
 
+  /** The rule of a function of the day: it holds while clocks are not set back across midnight. */
+  public static MonotonicityRule ofDays(DataType type, Calendar calendar, MonotonicityRule rule) {
+    if (!type.isInstant()) {
+      return rule;
+    }
+    MonotonicityRule days =
+        where(
+            type,
+            (low, high) ->
+                !calendar.setBackAcrossMidnight(
+                    seconds(low, type, calendar), seconds(high, type, calendar)));
+    return (low, high) -> days.on(low, high).monotonic() ? rule.on(low, high) : Monotonicity.NONE;
+  }
+
   private static boolean open(Optional<Values> end) {
     return end.isEmpty() || end.get().isNull(0);
   }

@@ -42,7 +42,7 @@ public final class Casts {
     return new Resolved(
         target,
         (args, rows) -> Conversions.convert(args[0], from, target, call, rows),
-        rule(from.withoutNullable(), target.withoutNullable(), call));
+        order(from.withoutNullable(), target.withoutNullable(), call));
   }
 
   /** The error code of 26.7 for an impossible conversion. */
@@ -77,6 +77,13 @@ public final class Casts {
       }
       throw e;
     }
+  }
+
+  private static MonotonicityRule order(DataType from, DataType to, Call call) {
+    MonotonicityRule rule = rule(from, to, call);
+    return from.isInstant() && to.isDateOrDate32()
+        ? TimeOrder.ofDays(from, TimeConversions.calendar(from, call), rule)
+        : rule;
   }
 
   private static MonotonicityRule rule(DataType from, DataType to, Call call) {

@@ -280,6 +280,19 @@ public final class Calendar {
     return year << 6 | (int) ((thursday - days(year, 1, 1)) / 7 + 1);
   }
 
+  /**
+   * Whether clocks are set back into the day before, as from 00:01 to 23:01, after {@code from} and
+   * not later than {@code to}, in seconds.
+   */
+  public boolean setBackAcrossMidnight(long from, long to) {
+    for (int i = index(from) + 1; i < offsets.length && starts[i] <= to; i++) {
+      if (floorDay(starts[i] + offsets[i]) < floorDay(starts[i] - 1 + offsets[i - 1])) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether clocks are set back after {@code from} and not later than {@code to}, in seconds. */
   public boolean setBack(long from, long to) {
     int at = Arrays.binarySearch(starts, from);

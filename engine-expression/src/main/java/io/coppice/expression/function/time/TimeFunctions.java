@@ -332,7 +332,10 @@ public final class TimeFunctions {
           ofClock || result == PlainType.UINT64
               ? each(call, result, calendar, part)
               : daily(call, result, calendar, part),
-          monotonic ? counting(call.type(0), name, calendar) : within(call, name, calendar));
+          TimeOrder.ofDays(
+              call.type(0),
+              calendar,
+              monotonic ? counting(call.type(0), name, calendar) : within(call, name, calendar)));
     };
   }
 

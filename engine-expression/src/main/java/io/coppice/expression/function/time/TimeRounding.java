@@ -67,7 +67,7 @@ final class TimeRounding {
               wide ? PlainType.DATE32 : PlainType.DATE,
               calendar,
               firstDay(unit, count, wide)),
-          MonotonicityRule.INCREASING);
+          byDays(call, calendar));
     }
     if (type.isDateOrDate32() && unit != Unit.DAY) {
       throw call.illegalType(0);
@@ -86,27 +86,34 @@ final class TimeRounding {
             ? TimeFunctions.daily(call, result, calendar, first)
             : TimeFunctions.each(call, result, calendar, first);
     if (wide) {
-      return new Resolved(result, kernel, MonotonicityRule.INCREASING);
+      return new Resolved(result, kernel, byDays(call, calendar));
     }
     // Seconds are cut to 32 bits: a time before 1970 wraps round to 2106, a later time to 1970.
     return new Resolved(
         result,
         kernel,
-        TimeOrder.where(
+        TimeOrder.ofDays(
             type,
-            (low, high) -> {
-              long start =
-                  ((Values.Longs) kernel.run(new Values[] {Values.Longs.constant(low)}, 1))
-                      .values()[0];
-              boolean even =
-                  unit == Unit.DAY
-                      || unit == Unit.HOUR
-                      || origin == Origin.EPOCH
-                      || 1800 % spans == 0; // a change of clocks moves no border
-              return (even || TimeOrder.sameOffset(low, high, type, calendar))
-                  && TimeOrder.inDateTime(low, high, type, calendar)
-                  && start <= TimeOrder.seconds(low, type, calendar) + 86400;
-            }));
+            calendar,
+            TimeOrder.where(
+                type,
+                (low, high) -> {
+                  long start =
+                      ((Values.Longs) kernel.run(new Values[] {Values.Longs.constant(low)}, 1))
+                          .values()[0];
+                  boolean even =
+                      unit == Unit.DAY
+                          || unit == Unit.HOUR
+                          || origin == Origin.EPOCH
+                          || 1800 % spans == 0; // a change of clocks moves no border
+                  return (even || TimeOrder.sameOffset(low, high, type, calendar))
+                      && TimeOrder.inDateTime(low, high, type, calendar)
+                      && start <= TimeOrder.seconds(low, type, calendar) + 86400;
+                })));
+  }
+
+  private static MonotonicityRule byDays(Call call, Calendar calendar) {
+    return TimeOrder.ofDays(call.type(0), calendar, MonotonicityRule.INCREASING);
   }
 
   /** Where intervals are counted from. Keys must have the values that ClickHouse computes. */
@@ -260,7 +267,7 @@ final class TimeRounding {
                 t ->
                     clampDay(
                         Calendar.monday(Calendar.days(Calendar.isoWeek(c.day(t)) >> 6, 1, 4)))),
-        MonotonicityRule.INCREASING);
+        byDays(call, TimeFunctions.calendar(call, 1)));
   }
 
   static Resolved lastDayOfMonth(Call call) {
@@ -273,7 +280,7 @@ final class TimeRounding {
             PlainType.DATE,
             TimeFunctions.calendar(call, 1),
             c -> t -> clampDay(monthStart(months(c.ymd(t)) + 1) - 1)),
-        MonotonicityRule.INCREASING);
+        byDays(call, TimeFunctions.calendar(call, 1)));
   }
 
   static Resolved startOfWeek(Call call) {
@@ -296,7 +303,7 @@ final class TimeRounding {
             PlainType.DATE,
             TimeFunctions.calendar(call, 2),
             c -> t -> clampDay(Calendar.monday(c.day(t) + sunday) - sunday + day)),
-        MonotonicityRule.INCREASING);
+        byDays(call, TimeFunctions.calendar(call, 2)));
   }
 
   static Resolved startOfSecond(Call call) {
