@@ -276,8 +276,10 @@ public final class WindowPlan {
    *
    * @param columns those that are kept, then one for each function
    * @param top if present, only the first rows of each partition are needed
+   * @param sortedKeys by how many keys of the partition and the order the input is sorted
    */
-  public Rows open(Rows from, List<OutputColumn> columns, Optional<PartitionTopRows.Top> top) {
+  public Rows open(
+      Rows from, List<OutputColumn> columns, Optional<PartitionTopRows.Top> top, int sortedKeys) {
     List<OutputColumn> computed =
         IntStream.range(0, inputs.size())
             .mapToObj(i -> new OutputColumn("input " + i, inputs.get(i).type()))
@@ -288,7 +290,7 @@ public final class WindowPlan {
     }
     List<SortKey> keys = Stream.concat(partition.stream(), order.stream()).toList();
     if (!keys.isEmpty()) {
-      rows = new SortRows(rows, keys, Long.MAX_VALUE, context.sortResources());
+      rows = SortRows.of(rows, keys, sortedKeys, Long.MAX_VALUE, context::sortResources);
     }
     return new WindowRows(
         rows, columns, partition, order, calls, context.blockRows(), context.windowResources());

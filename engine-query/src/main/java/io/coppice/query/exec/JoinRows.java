@@ -156,7 +156,7 @@ public final class JoinRows implements Rows {
       table.find(new JoinKeys(keys, spec.nullSafe(), closest), leftRows, candidates, workers);
       if (!closest.isEmpty()) {
         OutputColumn column = new OutputColumn("", spec.closest().get().left().type());
-        RowKeys ordered = new RowKeys(List.of(column), List.of(table.closestOrder(0)), closest);
+        RowKeys ordered = new RowKeys(List.of(column), List.of(JoinTable.closestOrder(0)), closest);
         for (int i = 0; i < leftRows; i++) {
           candidates[i] =
               candidates[i] < 0 ? JoinIndex.NONE : table.closest(candidates[i], ordered, i);

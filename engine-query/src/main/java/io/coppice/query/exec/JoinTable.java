@@ -4,6 +4,8 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
@@ -207,21 +209,47 @@ public final class JoinTable implements AutoCloseable {
     }
   }
 
-  /** The order in which the closest partner is the first that fulfils the inequality. */
-  SortKey closestOrder(int column) {
-    return new SortKey(column, spec.closest().orElseThrow().below(), false);
+  /** The order of the inequality's column within a chain. */
+  static SortKey closestOrder(int column) {
+    return new SortKey(column, false, false);
   }
 
-  /** Makes each chain a range of rows, in the order of the inequality. */
+  /**
+   * Makes each chain a range of rows, in ascending order of the inequality. Rows that come in that
+   * order, as from a table with such a key, are only checked.
+   */
   private void sort(RowBuffer all) {
+    List<OutputColumn> columns = new ArrayList<>(spec.stored());
     List<SortKey> order = new ArrayList<>();
-    spec.keys().forEach(key -> order.add(new SortKey(key.right(), false, false)));
-    order.add(closestOrder(spec.closest().orElseThrow().right()));
     try (Block rows = all.take()) {
-      int[] sorted =
-          RowSorter.permutation(new RowKeys(spec.stored(), order, rows.vectors()), rows.rows());
-      all.append(rows, sorted, rows.rows());
+      List<FieldVector> vectors = new ArrayList<>(rows.vectors());
+      for (JoinSpec.Key key : spec.keys()) {
+        order.add(new SortKey(columns.size(), false, false));
+        columns.add(new OutputColumn("", asBits(columns.get(key.right()).type())));
+        vectors.add(vectors.get(key.right()));
+      }
+      order.add(closestOrder(spec.closest().orElseThrow().right()));
+      all.append(
+          rows,
+          RowSorter.permutation(new RowKeys(columns, order, vectors), rows.rows()),
+          rows.rows());
     }
+  }
+
+  /** Floats are sorted as integers, because 0 and -0 are different keys. */
+  private static DataType asBits(DataType type) {
+    if (type instanceof DataType.TupleType tuple) {
+      return new DataType.TupleType(
+          tuple.elements().stream()
+              .map(one -> new DataType.Element(Optional.empty(), asBits(one.type())))
+              .toList());
+    }
+    if (!type.bare().isFloat()) {
+      return type;
+    }
+    return type.withoutLowCardinality().nullable()
+        ? new DataType.NullableType(PlainType.INT64)
+        : PlainType.INT64;
   }
 
   /** How many rows there are, which is the number of the row of default values. */
@@ -270,18 +298,20 @@ public final class JoinTable implements AutoCloseable {
 
   /** The row of a chain that is closest to a left row, or {@link JoinIndex#NONE}. */
   int closest(int head, RowKeys left, int row) {
-    int least = spec.closest().orElseThrow().strict() ? 1 : 0;
-    int low = head;
-    int high = ends[head];
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (ordered.compare(0, middle, left, row) >= least) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
+    JoinSpec.Closest by = spec.closest().orElseThrow();
+    int above =
+        ordered.firstAtLeast(by.strict() == by.below() ? 0 : 1, head, ends[head], left, row);
+    if (!by.below()) {
+      return above == ends[head] ? JoinIndex.NONE : above;
     }
-    return low == ends[head] ? JoinIndex.NONE : low;
+    if (above == head) {
+      return JoinIndex.NONE;
+    }
+    // Of equal rows the first counts.
+    int last = above - 1;
+    return last > head && ordered.compare(0, last - 1, ordered, last) == 0
+        ? ordered.firstAtLeast(0, head, last, ordered, last)
+        : last;
   }
 
   @Override

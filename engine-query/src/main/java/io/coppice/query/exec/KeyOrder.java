@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.LeafTypes;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.TableDefinition;
 import java.util.HashSet;
 import java.util.List;
@@ -76,15 +77,25 @@ public record KeyOrder(int elements, boolean reversed) {
     } else if (call.name().equals("equals") && call.arguments().size() == 2) {
       Expression left = call.arguments().get(0).bare();
       Expression right = call.arguments().get(1).bare();
-      if (left instanceof Identifier && constant(right, compiler)) {
+      if (left instanceof Identifier && fixes(right, left, compiler)) {
         to.add(ColumnNames.of(left));
-      } else if (right instanceof Identifier && constant(left, compiler)) {
+      } else if (right instanceof Identifier && fixes(left, right, compiler)) {
         to.add(ColumnNames.of(right));
       }
     }
   }
 
-  private static boolean constant(Expression expression, ExpressionCompiler compiler) {
-    return compiler.compile(expression).columns().isEmpty();
+  /**
+   * Whether one value of a column at most equals an expression. Several strings equal a
+   * FixedString, and several decimals equal a float.
+   */
+  private static boolean fixes(Expression value, Expression column, ExpressionCompiler compiler) {
+    TypedExpression constant = compiler.compile(value);
+    DataType type = compiler.typeOf(column).bare();
+    return constant.constantValue().isPresent()
+        && (!constant.type().contains(DataType::isFixedString) || type.isFixedString())
+        && (!constant.type().contains(DataType::isFloat)
+            || type.isFloat()
+            || type.isNativeInteger());
   }
 }

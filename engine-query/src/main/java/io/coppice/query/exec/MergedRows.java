@@ -10,6 +10,8 @@ import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
@@ -30,7 +32,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 public final class MergedRows implements Rows {
   /*
    * Of the parts the one with the least next row gives rows until another has a lesser one; how many that are
-   * is found by doubling and halving, so that parts whose keys lie apart are copied whole.
+   * is found by doubling and halving, so that parts whose keys lie apart are copied whole. Where their keys are mixed,
+   * a range of each part is copied instead, and the batch is sorted: that takes a fifth of the time of merging single rows.
    *
    * Where parts are in order of less than the query asks for, rows of one value of that are gathered and sorted.
    * Parts that are read from their ends give equal rows backwards, and of equal rows the last part's first: what
@@ -39,6 +42,9 @@ public final class MergedRows implements Rows {
 
   private static final int MAX_GATHERED = 16_384;
   private static final int MAX_SORTED_HERE = 65_536;
+
+  /** A part that gives fewer rows in a row is mixed with others. */
+  private static final int MIN_RUN_ROWS = 32;
 
   private final PartStreams parts;
   private final List<OutputColumn> columns;
@@ -53,6 +59,10 @@ public final class MergedRows implements Rows {
   private final PriorityQueue<Cursor> queue = new PriorityQueue<>(this::compare);
   private List<FieldVector> held;
   private int rows;
+
+  /** Whether the held rows have ranges of several parts that are not merged. */
+  private boolean mixed;
+
   private VectorSchemaRoot batch;
 
   /** The sorted rows of a {@link LargeGroup}, while they are given. */
@@ -94,6 +104,11 @@ public final class MergedRows implements Rows {
     /** Rows left in the batch. */
     int left() {
       return order.reversed() ? row + 1 : stream.batch().getRowCount() - row;
+    }
+
+    /** The last of so many rows, or of the batch. */
+    int last(int count) {
+      return at(Math.min(count, left()) - 1);
     }
 
     /** The row that comes after so many others. */
@@ -231,17 +246,58 @@ public final class MergedRows implements Rows {
         queue.add(least);
         return !complete;
       }
+      if (!full
+          && run < MIN_RUN_ROWS
+          && gathered > MIN_RUN_ROWS * queue.size()
+          && !queue.isEmpty()) {
+        queue.add(least);
+        takeRanges(Math.max(MIN_RUN_ROWS, gathered / queue.size()));
+        continue;
+      }
       // Once there are enough, only rows equal to the last are still taken.
       int taken = sorting && full ? equal(least, run) : Math.min(run, Math.max(1, gathered - rows));
       take(least, taken);
-      if (taken < least.left()) {
-        least.row = least.at(taken);
-        queue.add(least);
-      } else if (least.load()) {
-        queue.add(least);
-      }
+      advance(least, taken);
     }
     return false;
+  }
+
+  /** Passes over rows of a part, and queues it unless it has ended. */
+  private void advance(Cursor cursor, int count) throws IOException {
+    if (count < cursor.left()) {
+      cursor.row = cursor.at(count);
+      queue.add(cursor);
+    } else if (cursor.load()) {
+      queue.add(cursor);
+    }
+  }
+
+  /**
+   * Looks at so many rows of each part, and takes all up to the least of their last ones. Equal
+   * rows come in the order of a merge, and the greatest row comes last.
+   */
+  private void takeRanges(int window) throws IOException {
+    List<Cursor> cursors = new ArrayList<>(queue);
+    cursors.sort(Comparator.comparingInt(cursor -> order.reversed() ? -cursor.part : cursor.part));
+    queue.clear();
+    Cursor bound =
+        Collections.min(cursors, (a, b) -> compare(a, a.last(window), b, b.last(window)));
+    int boundRow = bound.last(window);
+    int boundCount = Math.min(window, bound.left()) - 1;
+    for (Cursor cursor : cursors) {
+      Holds before = after -> compare(cursor, cursor.at(after), bound, boundRow) < 0;
+      if (cursor == bound) {
+        take(cursor, boundCount);
+      } else {
+        int count = before.after(0) ? prefix(Math.min(window, cursor.left()), before) : 0;
+        take(cursor, count);
+        advance(cursor, count);
+      }
+    }
+    bound.row = boundRow;
+    take(bound, 1);
+    advance(bound, 1);
+    mixed = true;
   }
 
   /** Rows of a part's batch that come before those of all other parts. */
@@ -340,7 +396,7 @@ public final class MergedRows implements Rows {
       int last = rows - 1;
       reorder(IntStream.rangeClosed(0, last).map(row -> last - row).toArray());
     }
-    if (sorting) {
+    if (sorting || mixed) {
       try (Reserved heap = new Reserved(allocator, "ORDER BY")) {
         heap.growTo((long) rows * RowSorter.ROW_BYTES);
         reorder(RowSorter.permutation(new RowKeys(columns, keys, held), rows));
@@ -366,6 +422,7 @@ public final class MergedRows implements Rows {
 
   private void clear() {
     rows = 0;
+    mixed = false;
     Vectors.close(held);
     held = Batches.vectors(columns, allocator);
   }

@@ -36,6 +36,24 @@ final class RowKeys {
     return 0;
   }
 
+  /**
+   * The first of the sorted rows [from, to) that is not before a row of another batch, if {@code
+   * sign} is 0, or that is behind it, if it is 1; {@code to} if there is none.
+   */
+  int firstAtLeast(int sign, int from, int to, RowKeys other, int otherRow) {
+    int low = from;
+    int high = to;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (compare(0, middle, other, otherRow) >= sign) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
   /** The first word of a row, or the greatest word if the first key has none. */
   long firstWord(int row) {
     return keys.length > 0 && keys[0].hasWords(0) ? keys[0].word(0, row) : Long.MAX_VALUE;

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -74,6 +75,32 @@ public final class SortRows implements Rows {
     this.resources = resources;
     this.allocator = resources.allocator().newChildAllocator("ORDER BY", 0, Long.MAX_VALUE);
     this.output = new RowBuffer(columns, allocator);
+  }
+
+  /** A sort of rows that are sorted by so many of its keys already. */
+  public static Rows of(
+      Rows from, List<SortKey> keys, int sortedKeys, long limit, Supplier<Resources> resources) {
+    return sortedKeys == 0
+        ? new SortRows(from, keys, limit, resources.get())
+        : new PresortedRows(from, keys, sortedKeys, limit, resources);
+  }
+
+  /**
+   * Merges chains that are sorted, and takes them over. Of equal rows, those of an earlier chain
+   * come first.
+   */
+  public static Rows merging(List<Rows> sorted, List<SortKey> keys, Resources resources) {
+    SortRows rows = new SortRows(sorted.get(0), keys, Long.MAX_VALUE, resources);
+    rows.from = null;
+    rows.sizes = SortSizes.of(resources.threshold().bytes(), rows.jobs().width(), Long.MAX_VALUE);
+    sorted.forEach(chain -> rows.runs.add(new SortedRun(chain, rows.allocator)));
+    rows.merge = rows.merge(rows.runs);
+    return rows;
+  }
+
+  /** The size at which a batch ends although it has few rows. */
+  static long maxBatchBytes(BufferAllocator allocator) {
+    return Math.max(1 << 20, Math.min(1 << 30, allocator.getHeadroom() / 8));
   }
 
   @Override
@@ -216,7 +243,7 @@ public final class SortRows implements Rows {
   /** Batches end at the same rows however the runs were cut, because inserts make parts of them. */
   private Block nextMerged() throws IOException {
     long mostRows = Math.min(resources.batchRows(), limit - rowsGiven);
-    long mostBytes = Math.max(1 << 20, Math.min(1 << 30, allocator.getHeadroom() / 8));
+    long mostBytes = maxBatchBytes(allocator);
     while (output.rows() < mostRows && output.sizeBytes() < mostBytes) {
       if (merged == null) {
         merged = merge.next();

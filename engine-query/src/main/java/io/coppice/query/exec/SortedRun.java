@@ -1,18 +1,36 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.apache.arrow.memory.BufferAllocator;
 
 /**
- * Rows in order, as blocks in memory or in a temporary file. It is filled, then read once. One
- * thread at a time uses it.
+ * Rows in order, as blocks in memory or in a temporary file. It is filled, then read once. A sorted
+ * chain is a run too. One thread at a time uses it.
  */
 final class SortedRun implements AutoCloseable {
   private final Deque<Block> blocks = new ArrayDeque<>();
   private SpillFile file;
   private int blocksRead;
   private long largestBlockBytes;
+
+  /** Null unless the rows are those of a chain. */
+  private final Rows chain;
+
+  private final RowBuffer copy;
+
+  SortedRun() {
+    this.chain = null;
+    this.copy = null;
+  }
+
+  /** The rows of a chain, which is taken over. */
+  SortedRun(Rows chain, BufferAllocator allocator) {
+    this.chain = chain;
+    this.copy = new RowBuffer(chain.columns(), allocator);
+  }
 
   /** Appends a block, which is taken over. */
   void add(Block block) {
@@ -44,6 +62,13 @@ final class SortedRun implements AutoCloseable {
 
   /** The next block, which the caller closes; null at the end. */
   Block next() throws IOException {
+    while (chain != null && chain.next()) {
+      int rows = chain.batch().getRowCount();
+      if (rows > 0) {
+        copy.append(new Block(chain.batch().getFieldVectors(), rows), 0, rows);
+        return copy.take();
+      }
+    }
     if (file == null || blocksRead == file.batchCount()) {
       return blocks.poll();
     }
@@ -57,6 +82,9 @@ final class SortedRun implements AutoCloseable {
     blocks.clear();
     if (file != null) {
       file.close();
+    }
+    if (chain != null) {
+      Closing.all(copy, chain);
     }
   }
 }

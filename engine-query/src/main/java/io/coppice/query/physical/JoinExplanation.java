@@ -4,6 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Window;
 import io.coppice.language.statement.Join;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.SortKey;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
@@ -15,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The steps that EXPLAIN prints for joins, subtotals and windows. Stateless. */
+/** The steps that EXPLAIN prints for joins, unions, subtotals and windows. Stateless. */
 final class JoinExplanation {
   private JoinExplanation() {}
 
@@ -88,26 +89,54 @@ final class JoinExplanation {
     String window =
         new Window(Optional.empty(), first.partitionBy(), first.orderBy(), Optional.empty())
             .definition(text);
-    List<String> keys = new ArrayList<>();
-    first.partitionBy().forEach(key -> keys.add(text.apply(key) + " ASC"));
-    first
-        .orderBy()
-        .forEach(
-            by -> keys.add(text.apply(by.expression()) + (by.descending() ? " DESC" : " ASC")));
+    List<String> keys = keys(node, text);
+    List<String> details = new ArrayList<>(sortDescription(keys, node.sortedKeys()));
+    node.top().ifPresent(top -> details.add("Top rows of each partition: " + top.count()));
     PlanStep sorted =
-        keys.isEmpty()
+        keys.size() == node.sortedKeys()
             ? input
-            : PlanStep.over(
-                input,
-                "Sorting (Sorting for window '" + window + "')",
-                "Sort description: " + String.join(", ", keys),
-                "Top rows of each partition: "
-                    + node.top().map(top -> String.valueOf(top.count())).orElse(""));
+            : new PlanStep(
+                "Sorting (Sorting for window '" + window + "')", details, List.of(input));
     return PlanStep.over(
         sorted,
         "Window (Window step for window '" + window + "')",
         "Window: (" + window + ")",
         "Functions: " + list(node.expressions(), text));
+  }
+
+  /** The keys by which a window sorts, with their directions. */
+  static List<String> keys(PlanNode.Window node, Function<Expression, String> text) {
+    Window window = node.calls().get(0).window();
+    return Stream.concat(
+            window.partitionBy().stream().map(key -> text.apply(key) + " ASC"),
+            window.orderBy().stream()
+                .map(by -> text.apply(by.expression()) + (by.descending() ? " DESC" : " ASC")))
+        .toList();
+  }
+
+  /** The lines of a sort whose input is sorted by so many of its keys. */
+  static List<String> sortDescription(List<String> keys, int sortedKeys) {
+    return sortedKeys == 0
+        ? List.of("Sort description: " + String.join(", ", keys))
+        : List.of(
+            "Prefix sort description: " + String.join(", ", keys.subList(0, sortedKeys)),
+            "Result sort description: " + String.join(", ", keys));
+  }
+
+  /** Keys that are columns of a node, with their directions. */
+  static List<String> keys(List<SortKey> keys, PlanNode node) {
+    return keys.stream()
+        .map(key -> node.columns().get(key.column()).name() + (key.descending() ? " DESC" : " ASC"))
+        .toList();
+  }
+
+  static PlanStep union(PlanNode.Union union, List<PlanStep> operands) {
+    return new PlanStep(
+        "Union",
+        union.order().isEmpty()
+            ? List.of()
+            : List.of("Merge sorted streams: " + String.join(", ", keys(union.order(), union))),
+        operands);
   }
 
   private static String list(List<Expression> expressions, Function<Expression, String> text) {

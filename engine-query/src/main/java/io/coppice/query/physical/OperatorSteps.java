@@ -69,9 +69,9 @@ final class OperatorSteps {
       return JoinExplanation.join(
           join, JoinCondition.of(join, context::compiler), texts::of, inputs);
     }
-    return node instanceof PlanNode.Unary unary
-        ? over(unary, inputs.get(0), texts)
-        : new PlanStep(node.getClass().getSimpleName(), List.of(), inputs);
+    return node instanceof PlanNode.Union union
+        ? JoinExplanation.union(union, inputs)
+        : over((PlanNode.Unary) node, inputs.get(0), texts);
   }
 
   private static PlanStep over(PlanNode.Unary node, PlanStep input, PlanTexts texts) {
@@ -98,8 +98,10 @@ final class OperatorSteps {
       return PlanStep.over(input, "Expression (Project names)");
     }
     if (node instanceof PlanNode.Sort sort) {
-      List<String> details = new ArrayList<>();
-      details.add("Sort description: " + order(sort.keys(), i -> name(node, i)));
+      List<String> details =
+          new ArrayList<>(
+              JoinExplanation.sortDescription(
+                  JoinExplanation.keys(sort.keys(), node), sort.sortedKeys()));
       addLimit(sort.limit(), details);
       return new PlanStep("Sorting", details, List.of(input));
     }
@@ -126,6 +128,13 @@ final class OperatorSteps {
     }
     if (node instanceof PlanNode.GroupingSets sets) {
       return JoinExplanation.subtotals(sets, texts::of, input);
+    }
+    if (node instanceof PlanNode.Window window && window.sortedKeys() > 0) {
+      List<String> details = new ArrayList<>(List.of("Functions: " + expressions));
+      details.addAll(
+          JoinExplanation.sortDescription(
+              JoinExplanation.keys(window, texts::of), window.sortedKeys()));
+      return new PlanStep("Window", details, List.of(input));
     }
     if (node instanceof PlanNode.Fill) {
       return PlanStep.over(input, "Filling");

@@ -176,9 +176,10 @@ public final class PhysicalPlanner {
       return totalled(totalled);
     }
     if (node instanceof PlanNode.Read read) {
+      Optional<Expression> condition = filters.applied(read).condition();
       return read.order().isPresent()
-          ? read.source().openOrdered(read.names(), read.condition(), read.order().get())
-          : read.source().open(read.names(), filters.applied(read).condition());
+          ? read.source().openOrdered(read.names(), condition, read.order().get())
+          : read.source().open(read.names(), condition);
     }
     if (node instanceof PlanNode.Opaque opaque) {
       return opaque.source().openAll();
@@ -268,8 +269,10 @@ public final class PhysicalPlanner {
       return limited(SizeLimit.DISTINCT, new DistinctRows(input, keys, context.groupResources()));
     }
     if (node instanceof PlanNode.Sort sort) {
-      Rows held = sort.limit() == Long.MAX_VALUE ? limited(SizeLimit.SORT, input) : input;
-      return new SortRows(held, sort.keys(), sort.limit(), context.sortResources());
+      boolean sortsAll = sort.limit() == Long.MAX_VALUE && sort.sortedKeys() < sort.keys().size();
+      Rows held = sortsAll ? limited(SizeLimit.SORT, input) : input;
+      return SortRows.of(
+          held, sort.keys(), sort.sortedKeys(), sort.limit(), context::sortResources);
     }
     if (node instanceof PlanNode.LimitBy by) {
       return new LimitByRows(input, numbers(by.by()), by.limit(), by.offset(), context.allocator());
@@ -287,7 +290,7 @@ public final class PhysicalPlanner {
     }
     if (node instanceof PlanNode.Window window) {
       return new WindowPlan(context, input.types(), window.kept(), window.calls())
-          .open(input, window.columns(), window.top());
+          .open(input, window.columns(), window.top(), window.sortedKeys());
     }
     if (node instanceof PlanNode.SemiJoin join) {
       TypedExpression test = context.compiler(input.types()).compile(join.test());
@@ -445,7 +448,11 @@ public final class PhysicalPlanner {
       for (PlanNode input : union.inputs()) {
         parts.add(over(rows(input), rows -> converted(rows, union.columns())));
       }
-      return new NamedRows(new UnionRows(parts), union.columns());
+      Rows all =
+          union.order().isEmpty() || parts.size() == 1
+              ? new UnionRows(parts)
+              : SortRows.merging(parts, union.order(), context.sortResources());
+      return new NamedRows(all, union.columns());
     } catch (IOException | RuntimeException | Error e) {
       Closing.all(parts);
       throw e;

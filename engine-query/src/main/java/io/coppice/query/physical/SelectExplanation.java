@@ -8,6 +8,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.KeyOrder;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.explain.PlanTexts;
@@ -204,7 +205,7 @@ public final class SelectExplanation {
               .step(indexes, byPartition(), piped() ? from.names().size() : itemCount);
       return from.order()
           .filter(order -> find(PlanNode.Aggregate.class).isEmpty())
-          .map(order -> sorting(order, step))
+          .map(order -> sorting(order, order.keyOrder().map(KeyOrder::elements).orElse(0), step))
           .orElse(step);
     }
     if (input instanceof PlanNode.Exchange exchange) {
@@ -215,10 +216,12 @@ public final class SelectExplanation {
       return JoinExplanation.join(
           join, JoinCondition.of(join, context::compiler), this::text, steps);
     }
-    return steps.size() == 1
-        ? steps.get(0)
-        : new PlanStep(
-            input instanceof PlanNode.Union ? "Union" : "ReadFromRows", List.of(), steps);
+    if (steps.size() == 1) {
+      return steps.get(0);
+    }
+    return input instanceof PlanNode.Union union
+        ? JoinExplanation.union(union, steps)
+        : new PlanStep("ReadFromRows", List.of(), steps);
   }
 
   /** The line of the shards, and that of their query. */
@@ -271,7 +274,10 @@ public final class SelectExplanation {
     }
     if (node instanceof PlanNode.Sort sort) {
       PlanStep step =
-          sorting(new ReadOrder(outputs, sort.keys(), sort.limit(), Optional.empty()), input);
+          sorting(
+              new ReadOrder(outputs, sort.keys(), sort.limit(), Optional.empty()),
+              sort.sortedKeys(),
+              input);
       return sort.input() instanceof PlanNode.Distinct ? distinct(step) : step;
     }
     if (node instanceof PlanNode.Fill) {
@@ -315,21 +321,18 @@ public final class SelectExplanation {
         .toList();
   }
 
-  private PlanStep sorting(ReadOrder order, PlanStep input) {
-    List<String> elements = elements(order);
-    List<String> details = new ArrayList<>();
-    if (order.keyOrder().isPresent()) {
-      List<String> prefix = elements.subList(0, order.keyOrder().get().elements());
-      details.add("Prefix sort description: " + String.join(", ", prefix));
-      details.add("Result sort description: " + String.join(", ", elements));
-    } else {
-      details.add("Sort description: " + String.join(", ", elements));
-    }
+  private PlanStep sorting(ReadOrder order, int sortedKeys, PlanStep input) {
+    List<String> details =
+        new ArrayList<>(JoinExplanation.sortDescription(elements(order), sortedKeys));
     // 26.7 prints no limit between its two steps of DISTINCT.
     if (order.limit() < Long.MAX_VALUE && find(PlanNode.Distinct.class).isEmpty()) {
       details.add("Limit " + order.limit());
     }
-    return new PlanStep("Sorting (Sorting for ORDER BY)", details, List.of(input));
+    boolean forWindow = order.keyOrder().isPresent() && find(PlanNode.Window.class).isPresent();
+    return new PlanStep(
+        "Sorting (Sorting for " + (forWindow ? "window" : "ORDER BY") + ")",
+        details,
+        List.of(input));
   }
 
   private boolean byPartition() {

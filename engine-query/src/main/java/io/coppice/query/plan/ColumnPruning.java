@@ -106,7 +106,7 @@ record ColumnPruning(boolean acrossQueries) {
       }
     }
     PlanNode input = pruned(window.input(), with(kept, List.copyOf(calls)));
-    return calls.isEmpty() ? input : new PlanNode.Window(input, kept, made, calls, window.top());
+    return calls.isEmpty() ? input : new PlanNode.Window(input, kept, made, calls, window.top(), 0);
   }
 
   private PlanNode pruned(PlanNode.Join join, Set<String> names) {

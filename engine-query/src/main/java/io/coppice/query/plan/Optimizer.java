@@ -75,6 +75,9 @@ public final class Optimizer {
       plan = rewrite(plan, rule);
     }
     plan = pruning.of(plan);
+    if (across) {
+      plan = rewrite(plan, new SortedInputs(new SortedBy(compilers)));
+    }
     rewrite(plan, UseProjections.required(plan));
     return plan;
   }

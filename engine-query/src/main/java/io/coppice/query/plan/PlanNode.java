@@ -359,11 +359,16 @@ public sealed interface PlanNode {
    * Rows in an order; equal rows stay in theirs.
    *
    * @param limit how many rows are wanted, {@link Long#MAX_VALUE} for all
+   * @param sortedKeys by how many of the keys the input is sorted already
    */
-  record Sort(PlanNode input, List<SortKey> keys, long limit) implements Unary {
+  record Sort(PlanNode input, List<SortKey> keys, long limit, int sortedKeys) implements Unary {
+    public Sort(PlanNode input, List<SortKey> keys, long limit) {
+      this(input, keys, limit, 0);
+    }
+
     @Override
     public PlanNode withInputs(UnaryOperator<PlanNode> change) {
-      return new Sort(change.apply(input), keys, limit);
+      return new Sort(change.apply(input), keys, limit, sortedKeys);
     }
   }
 
@@ -410,11 +415,20 @@ public sealed interface PlanNode {
     }
   }
 
-  /** The rows of one input after another, with the names and types of {@code columns}. */
-  record Union(List<PlanNode> inputs, List<OutputColumn> columns) implements PlanNode {
+  /**
+   * The rows of one input after another, with the names and types of {@code columns}.
+   *
+   * @param order if not empty, the inputs are sorted by it, and their rows are merged
+   */
+  record Union(List<PlanNode> inputs, List<OutputColumn> columns, List<SortKey> order)
+      implements PlanNode {
+    public Union(List<PlanNode> inputs, List<OutputColumn> columns) {
+      this(inputs, columns, List.of());
+    }
+
     @Override
     public PlanNode withInputs(UnaryOperator<PlanNode> change) {
-      return new Union(inputs.stream().map(change).toList(), columns);
+      return new Union(inputs.stream().map(change).toList(), columns, order);
     }
   }
 
@@ -576,24 +590,26 @@ public sealed interface PlanNode {
    * @param made the value of each call
    * @param calls which differ in their frames at most
    * @param top if present, the later rows of each partition may be missing
+   * @param sortedKeys by how many keys of the partition and the order the input is sorted already
    */
   record Window(
       PlanNode input,
       List<OutputColumn> kept,
       List<OutputColumn> made,
       List<Expression.Over> calls,
-      Optional<PartitionTopRows.Top> top)
+      Optional<PartitionTopRows.Top> top,
+      int sortedKeys)
       implements Extension {
     public Window(
         PlanNode input,
         List<OutputColumn> kept,
         List<OutputColumn> made,
         List<Expression.Over> calls) {
-      this(input, kept, made, calls, Optional.empty());
+      this(input, kept, made, calls, Optional.empty(), 0);
     }
 
     Window keeping(PartitionTopRows.Top rows) {
-      return new Window(input, kept, made, calls, Optional.of(rows));
+      return new Window(input, kept, made, calls, Optional.of(rows), 0);
     }
 
     @Override
@@ -603,7 +619,7 @@ public sealed interface PlanNode {
 
     @Override
     public Extension over(PlanNode other, List<OutputColumn> keeping) {
-      return new Window(other, keeping, made, calls, top);
+      return new Window(other, keeping, made, calls, top, sortedKeys);
     }
   }
 

@@ -28,7 +28,8 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
   /** The reads of large tables that give a key of a join's left side. */
   public static List<ProbedRead> of(PlanNode node, Expression key) {
     if (node instanceof PlanNode.Read read) {
-      return read.order().isEmpty() && isLarge(read.source())
+      return read.order().stream().allMatch(order -> order.limit() == Long.MAX_VALUE)
+              && isLarge(read.source())
           ? List.of(new ProbedRead(read, key))
           : List.of();
     }

@@ -58,6 +58,9 @@ public final class TableSource implements Source {
   /** Parts beyond which rows are sorted: each that is merged is open, with buffers of its own. */
   private static final int MAX_MERGED = 128;
 
+  /** About what a column of an open part takes, with its buffers and a batch. */
+  private static final long OPEN_COLUMN_BYTES = 1 << 20;
+
   private final Context context;
   private final StoredTable table;
   private final List<ColumnDefinition> columns;
@@ -268,9 +271,14 @@ public final class TableSource implements Source {
     boolean few = filter.isEmpty() && wanted < Scan.DEFAULT_BATCH_ROWS;
     Scan scan = filter.map(scan(names)::where).orElseGet(() -> scan(names));
     checkLimits(names, scan);
+    // A sort can spill, and a merge cannot.
+    long affordable =
+        context.allocator().getHeadroom() / 2 / OPEN_COLUMN_BYTES / Math.max(1, names.size());
+    int maxParts =
+        wanted < Long.MAX_VALUE ? MAX_MERGED : (int) Math.max(1, Math.min(MAX_MERGED, affordable));
     Optional<PartStreams> parts =
         scan.batchRows(few ? (int) Math.max(1, wanted) : Scan.DEFAULT_BATCH_ROWS)
-            .openParts(order.reversed(), MAX_MERGED, context.allocator());
+            .openParts(order.reversed(), maxParts, context.allocator());
     if (parts.isEmpty()) {
       return Optional.empty();
     }
