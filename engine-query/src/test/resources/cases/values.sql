@@ -463,3 +463,26 @@ SELECT toInt8(toDecimal64(999, 0));
 -- -128	255
 -- error 407
 -- error 407
+
+-- case enum_from_its_number_as_text: a text that is no name may be the number of an element
+SELECT CAST('1' AS Enum8('a' = 1)), CAST(materialize('1') AS Enum8('a' = 1, '1' = 2)), CAST('-1' AS Enum16('a' = -1)), CAST('+01' AS Enum8('a' = 1));
+SELECT CAST(toFixedString('1', 1) AS Enum8('a' = 1)), CAST('1' AS Nullable(Enum8('a' = 1))), CAST(['1'] AS Array(Enum8('a' = 1))), CAST('[''1'']' AS Array(Enum8('a' = 1)));
+SELECT CAST('2' AS Enum8('a' = 1));
+SELECT CAST(' 1' AS Enum8('a' = 1));
+SELECT CAST('257' AS Enum8('a' = 1));
+SELECT CAST('' AS Enum8('a' = 0));
+CREATE TABLE t (e Enum8('b' = 1, 'a' = 2)) ENGINE = MergeTree ORDER BY e SETTINGS index_granularity = 1;
+INSERT INTO t SELECT toString(number % 2 + 1) FROM numbers(5);
+SELECT countIf(e = '1'), countIf(e > '1'), countIf(e IN ('2')), countIf(e = '3') FROM t;
+SELECT count() FROM t WHERE e = '1';
+SELECT count() FROM t WHERE e NOT IN ('1');
+-- expect:
+-- a	1	a	a
+-- a	a	['a']	['a']
+-- error 691
+-- error 691
+-- error 691
+-- error 691
+-- 3	2	2	0
+-- 3
+-- 2

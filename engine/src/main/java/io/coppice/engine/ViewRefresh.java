@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.Backoff;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.StorageContext;
@@ -16,6 +17,7 @@ import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.Refresh;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -364,11 +366,12 @@ public final class ViewRefresh {
         && !cancelled
         && !schedule().append()
         && (setting("refresh_retries") < 0 || retry < setting("refresh_retries"))) {
-      nextMillis =
-          millis()
-              + Math.min(
-                  setting("refresh_retry_initial_backoff_ms") << Math.min(retry++, 30),
-                  setting("refresh_retry_max_backoff_ms"));
+      Backoff backoff =
+          new Backoff(
+              Duration.ofMillis(setting("refresh_retry_initial_backoff_ms")),
+              Duration.ofMillis(setting("refresh_retry_max_backoff_ms")));
+      retry++;
+      nextMillis = millis() + backoff.after((int) Math.min(retry, Integer.MAX_VALUE)).toMillis();
     } else {
       retry = 0;
       nextMillis = next(schedule(), millis());

@@ -17,6 +17,7 @@ import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.convert.VariantValues;
 import io.coppice.expression.keys.KeyLookup;
+import io.coppice.expression.parse.EnumNames;
 import io.coppice.expression.regex.ByteMatcher;
 import io.coppice.expression.scalar.Sign;
 import io.coppice.expression.scalar.Types;
@@ -28,7 +29,6 @@ import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.Overflow;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.EnumType;
@@ -40,11 +40,11 @@ import io.coppice.parts.expression.CommonType;
 import io.coppice.parts.expression.Values;
 import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /** {@code = != < <= > >=} over all types that can be compared, and {@code IN} with constants. */
 public final class ComparisonFunctions {
@@ -341,9 +341,8 @@ public final class ComparisonFunctions {
       if (other instanceof EnumType names
           && text.isPresent()
           && text.get() instanceof Values.Strings strings
-          && names.entries().stream()
-              .noneMatch(e -> Arrays.equals(ByteText.bytes(e.name()), strings.get(0)))) {
-        // No element of that name: the names are compared.
+          && !new EnumNames(names).isNameOrNumber(strings.get(0))) {
+        // The text stands for no element, so the names are compared.
         return PlainType.STRING;
       }
       boolean column =

@@ -12,12 +12,12 @@ import io.coppice.expression.convert.TimeConversions;
 import io.coppice.expression.convert.VariantConversions;
 import io.coppice.expression.convert.VariantValues;
 import io.coppice.expression.keys.KeyLookup;
+import io.coppice.expression.parse.EnumNames;
 import io.coppice.expression.parse.NumberReaders;
 import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Sign;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.ValueSizes;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.EnumType;
 import io.coppice.language.type.PlainType;
@@ -231,9 +231,7 @@ public final class SetMembers {
   }
 
   private Optional<Values> equalToText(Values.Strings text, DataType from, DataType to) {
-    if (to instanceof EnumType names
-        && names.entries().stream()
-            .noneMatch(e -> Arrays.equals(ByteText.bytes(e.name()), text.get(0)))) {
+    if (to instanceof EnumType names && !new EnumNames(names).isNameOrNumber(text.get(0))) {
       return Optional.empty();
     }
     if (to.isFixedString() || (from != PlainType.STRING && to == PlainType.STRING)) {

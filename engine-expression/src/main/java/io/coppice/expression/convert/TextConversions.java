@@ -122,7 +122,8 @@ final class TextConversions {
 
   private static Values elements(TextRows in) {
     EnumNames names = new EnumNames((EnumType) in.type);
-    StringMemo<Integer> known = new StringMemo<>(name -> names.valueOf(name, 0, name.length));
+    StringMemo<Integer> known =
+        new StringMemo<>(name -> names.valueOfNameOrNumber(name, 0, name.length));
     return Loops.rows(
         in.texts.size(),
         in.texts.constant(),
