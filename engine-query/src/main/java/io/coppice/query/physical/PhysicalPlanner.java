@@ -105,7 +105,7 @@ public final class PhysicalPlanner {
 
   /**
    * The row of totals of a node. It is computed on as the other rows are, but nothing filters it.
-   * An aggregation or a join ends it.
+   * An aggregation ends it. A join puts those of its sides together, whatever their keys are.
    */
   private Optional<Rows> totals(PlanNode node) throws IOException {
     for (Map.Entry<PlanNode, Totals> known : totals) {
@@ -124,12 +124,20 @@ public final class PhysicalPlanner {
         }
       }
     }
-    if (!(node instanceof PlanNode.Unary unary)
-        || node instanceof PlanNode.Aggregate
-        || PipelinePlanner.needs(node)) {
+    if (node instanceof PlanNode.Join join) {
+      Optional<Rows> left = totals(join.left());
+      Map<String, Expression> values = TotalsRow.values(left);
+      Optional<Rows> right = totals(join.right());
+      values.putAll(TotalsRow.values(right));
+      return left.or(() -> right).map(any -> TotalsRow.of(join.columns(), values, context));
+    }
+    if (!(node instanceof PlanNode.Unary unary) || node instanceof PlanNode.Aggregate) {
       return Optional.empty();
     }
     Optional<Rows> row = totals(unary.input());
+    if (row.isPresent() && PipelinePlanner.needs(node)) {
+      return firstRow(unary, row.get());
+    }
     boolean computes =
         node instanceof PlanNode.Project
             || node instanceof PlanNode.Trim
@@ -137,6 +145,19 @@ public final class PhysicalPlanner {
     return row.isPresent() && computes
         ? Optional.of(over(row.get(), one -> operator(unary, one)))
         : row;
+  }
+
+  /** The first row that a node of a pipeline makes of an input, which is taken over. */
+  private Optional<Rows> firstRow(PlanNode.Unary node, Rows input) throws IOException {
+    Source source = new RowsSource(context, input, Optional.empty());
+    try (Pipeline pipeline = new Pipeline(context, PlanNode.Read.of(source, ""), source)) {
+      pipelines.extend(node, pipeline);
+      Map<String, Expression> values =
+          TotalsRow.values(Optional.of(pipeline.open(List.of(), Optional.empty())));
+      return values.isEmpty() && !node.columns().isEmpty()
+          ? Optional.empty()
+          : Optional.of(TotalsRow.of(node.columns(), values, context));
+    }
   }
 
   private Rows totalled(PlanNode.Totals node) throws IOException {
