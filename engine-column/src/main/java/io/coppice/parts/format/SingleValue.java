@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -51,6 +52,15 @@ public abstract class SingleValue {
 
   /** Reads a value from {@code in} into row {@code row}. Rows are read in ascending order. */
   public abstract void read(ByteReader in, int row);
+
+  /**
+   * Reads the first rows at once, if the vector has their bytes as they are. Returns their number,
+   * which may be 0.
+   */
+  @Internal
+  public int copyRows(ByteReader in, int maxRows) {
+    return 0;
+  }
 
   /** Appends the value of row {@code row} to {@code out}. */
   public abstract void write(ByteWriter out, int row);
@@ -220,6 +230,18 @@ public abstract class SingleValue {
       long address = vector.getDataBuffer().memoryAddress() + (long) row * vectorWidth;
       Memory.copy(buffer, 0, address, vectorWidth);
       BitVectorHelper.setBit(vector.getValidityBuffer(), row);
+    }
+
+    @Override
+    public int copyRows(ByteReader in, int maxRows) {
+      int rows = width == vectorWidth ? Math.min(maxRows, in.remaining() / width) : 0;
+      if (rows > 0) {
+        vector.allocateNew(rows);
+        Memory.copy(
+            in.bytes(rows * width), 0, vector.getDataBuffer().memoryAddress(), rows * width);
+        vector.getValidityBuffer().setOne(0L, (rows + 7L) / 8);
+      }
+      return rows;
     }
 
     @Override

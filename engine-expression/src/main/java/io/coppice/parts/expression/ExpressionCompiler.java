@@ -92,7 +92,7 @@ public final class ExpressionCompiler {
     this.observer = observer;
     this.guarded = guarded;
     this.constants = constants;
-    this.schema = guarded ? schema : new LinkedHashMap<>(schema);
+    this.schema = schema;
     this.defaultZone = defaultZone;
     this.deterministicOnly = deterministicOnly;
     this.surroundings = surroundings;
@@ -100,7 +100,7 @@ public final class ExpressionCompiler {
 
   /** For columns by name; times without a zone are in UTC. */
   public static ExpressionCompiler of(Map<String, DataType> schema) {
-    return new ExpressionCompiler(schema, "UTC", false, Surroundings.system());
+    return new ExpressionCompiler(new LinkedHashMap<>(schema), "UTC", false, Surroundings.system());
   }
 
   /** As this one, with times that have no zone of their own in {@code zone}. */

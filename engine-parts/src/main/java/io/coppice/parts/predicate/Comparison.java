@@ -30,6 +30,18 @@ public enum Comparison {
     return FunctionCall.operator(function, left, right);
   }
 
+  /** Whether it holds for two values, given the sign of their difference. */
+  boolean holdsFor(int sign) {
+    return switch (this) {
+      case LESS -> sign < 0;
+      case LESS_OR_EQUAL -> sign <= 0;
+      case GREATER -> sign > 0;
+      case GREATER_OR_EQUAL -> sign >= 0;
+      case EQUAL -> sign == 0;
+      case NOT_EQUAL -> sign != 0;
+    };
+  }
+
   /** The operator for swapped operands. */
   public Comparison flipped() {
     return switch (this) {

@@ -82,6 +82,9 @@ public final class FilterCompiler {
 
   /** Whether two constants are known to compare so. */
   public boolean holds(Expression left, Comparison comparison, Expression right) {
+    if (left instanceof Literal.IntegerLiteral a && right instanceof Literal.IntegerLiteral b) {
+      return comparison.holdsFor(a.value().compareTo(b.value()));
+    }
     return truth(comparison.call(left, right)).orElse(false);
   }
 
@@ -118,6 +121,17 @@ public final class FilterCompiler {
   public record Converted(Optional<Expression> value, boolean never) {}
 
   public Converted converted(Expression constant, DataType type) {
+    if (constant instanceof Literal.IntegerLiteral number
+        && type instanceof PlainType
+        && isNumber(type)
+        && type.isNativeInteger()) {
+      boolean fits =
+          type.isSignedInteger()
+              ? number.value().bitLength() < Byte.SIZE * type.widthBytes()
+              : number.value().signum() >= 0
+                  && number.value().bitLength() <= Byte.SIZE * type.widthBytes();
+      return new Converted(fits ? Optional.of(cast(constant, type)) : Optional.empty(), !fits);
+    }
     DataType own = type(constant).orElse(type);
     if (own.isFixedString() && type == PlainType.STRING) {
       // It equals all strings that differ in zero bytes at the end.

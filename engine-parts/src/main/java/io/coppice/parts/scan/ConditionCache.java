@@ -28,7 +28,7 @@ public final class ConditionCache {
   /** The text has all besides the part that the answer depends on. */
   private record Key(Object part, String condition) {}
 
-  private final Cache<Key, Granules> entries;
+  private final Cache<Key, EmptyGranules> entries;
 
   /** A cache of at most so many bytes of heap. */
   public ConditionCache(long limitBytes) {
@@ -36,7 +36,7 @@ public final class ConditionCache {
         Caffeine.newBuilder()
             .maximumWeight(limitBytes)
             .weigher(
-                (Key key, Granules granules) ->
+                (Key key, EmptyGranules granules) ->
                     256 + 2 * key.condition().length() + granules.count / 4)
             .executor(Runnable::run)
             .build();
@@ -89,24 +89,45 @@ public final class ConditionCache {
               && !part.masked()
               && columns.stream().allMatch(column -> column.isStoredIn(part));
       return stored
-          ? Optional.of(
-              entries.get(
-                  new Key(part.identity(), condition), key -> new Granules(part.granuleCount())))
+          ? Optional.of(new Granules(new Key(part.identity(), condition), part.granuleCount()))
           : Optional.empty();
     }
   }
 
-  /** The granules of one part in which no row passes. */
-  static final class Granules {
-    private final BitSet empty = new BitSet();
+  /** The entry of one part. It is made when a granule is found in which no row passes. */
+  final class Granules {
+    private final Key key;
     private final int count;
 
-    private Granules(int count) {
+    private Granules(Key key, int count) {
+      this.key = key;
       this.count = count;
     }
 
-    /** The ranges without those granules. */
-    synchronized List<GranuleRange> worthReading(List<GranuleRange> ranges) {
+    /** The ranges without the granules in which no row passes. */
+    List<GranuleRange> worthReading(List<GranuleRange> ranges) {
+      EmptyGranules known = ranges.isEmpty() ? null : entries.getIfPresent(key);
+      return known == null ? ranges : known.without(ranges);
+    }
+
+    /** Notes that of the granules read, only those that survive have a row that passes. */
+    void note(List<GranuleRange> read, List<GranuleRange> surviving) {
+      if (GranuleRange.count(surviving) < GranuleRange.count(read)) {
+        entries.get(key, any -> new EmptyGranules(count)).note(read, surviving);
+      }
+    }
+  }
+
+  /** The granules of one part in which no row passes. */
+  private static final class EmptyGranules {
+    private final BitSet empty = new BitSet();
+    private final int count;
+
+    private EmptyGranules(int count) {
+      this.count = count;
+    }
+
+    synchronized List<GranuleRange> without(List<GranuleRange> ranges) {
       List<GranuleRange> left = new ArrayList<>();
       for (GranuleRange range : ranges) {
         for (int from = empty.nextClearBit(range.from()); from < range.to(); ) {
@@ -119,7 +140,6 @@ public final class ConditionCache {
       return left;
     }
 
-    /** Notes that of the granules read, only those that survive have a row that passes. */
     synchronized void note(List<GranuleRange> read, List<GranuleRange> surviving) {
       read.forEach(range -> empty.set(range.from(), range.to()));
       surviving.forEach(range -> empty.clear(range.from(), range.to()));

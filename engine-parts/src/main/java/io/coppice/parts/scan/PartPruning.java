@@ -11,7 +11,6 @@ import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.dynamic.Subcolumn;
 import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.PartitionColumns;
 import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.format.MinMaxFile;
@@ -25,7 +24,6 @@ import io.coppice.parts.predicate.Predicate;
 import io.coppice.parts.predicate.PredicateBinder;
 import io.coppice.parts.skip.SkipIndex;
 import io.coppice.parts.table.ArrowMapping;
-import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
@@ -67,8 +65,7 @@ final class PartPruning implements Pruning {
   private final Map<String, DataType> types;
   private final BufferAllocator allocator;
   private final MarkCache cache;
-  private final ExpressionCompiler compiler;
-  private final Map<String, DataType> stored = new LinkedHashMap<>();
+  private final TableKeySpaces spaces;
   private final KeySpace partitionSpace;
   private final KeySpace minMaxSpace;
   private final KeySpace primarySpace;
@@ -175,24 +172,18 @@ final class PartPruning implements Pruning {
     this.asking = asking;
     this.allocator = allocator;
 
-    for (ColumnDefinition column : table.storedColumns()) {
-      stored.put(column.name(), column.type());
-    }
-    this.compiler = ExpressionCompiler.of(stored);
-    this.partitionSpace =
-        FormerIntervals.hidden(space(table.partitionKey(), KeySpace.Ends.VALUE), stored);
-    List<Expression> names =
-        PartitionColumns.of(table).keySet().stream().<Expression>map(Identifier::of).toList();
-    this.minMaxSpace = space(names, KeySpace.Ends.EXTREMES);
-    this.primarySpace =
-        FormerIntervals.hiddenFromFirst(space(table.primaryKey(), KeySpace.Ends.NEIGHBOURS), stored)
-            .descending(table.descending().subList(0, table.primaryKeySize()));
-    Expression expanded = named(SubcolumnCalls.resolved(Aliases.expand(table, filter), stored));
+    this.spaces = TableKeySpaces.of(table);
+    this.partitionSpace = spaces.partition();
+    this.minMaxSpace = spaces.minMax();
+    this.primarySpace = spaces.primary();
+    Expression expanded =
+        TableKeySpaces.named(
+            SubcolumnCalls.resolved(Aliases.expand(table, filter), spaces.stored()), table);
     this.types = withSubcolumns(types, expanded);
     // For keys, because rand() is another in the filter.
     PredicateBinder binder = new PredicateBinder(ExpressionCompiler.of(this.types).forKeys());
     Predicate bound = binder.bind(expanded);
-    Predicate written = asking.texts() ? binder.bind(named(filter)) : bound;
+    Predicate written = asking.texts() ? binder.bind(TableKeySpaces.named(filter, table)) : bound;
     this.filter = new Asked(FilterSimplifier.simplify(bound, binder), written, binder);
     this.opposite =
         Optional.of(bound)
@@ -202,10 +193,6 @@ final class PartPruning implements Pruning {
             .map(all -> FilterSimplifier.simplify(new Predicate.Not(all), binder))
             .map(failing -> new KeyCondition(failing, primarySpace, binder))
             .filter(KeyCondition::byRanges);
-  }
-
-  private Expression named(Expression expression) {
-    return SubcolumnCalls.asNames(expression, name -> table.column(name).isPresent());
   }
 
   /** The columns, and the subcolumns that a condition names as if they were columns too. */
@@ -231,7 +218,7 @@ final class PartPruning implements Pruning {
   private Stream<DataType> askedOf(Expression condition) {
     Set<String> names = dependencies.inputs(condition);
     return table.primaryKey().stream()
-        .map(compiler::compile)
+        .map(spaces.compiler()::compile)
         .filter(key -> key.columns().stream().anyMatch(names::contains))
         .map(TypedExpression::type);
   }
@@ -271,13 +258,6 @@ final class PartPruning implements Pruning {
         : Optional.empty();
   }
 
-  private KeySpace space(List<Expression> expressions, KeySpace.Ends ends) {
-    return KeySpace.of(
-        expressions.stream().map(key -> named(SubcolumnCalls.resolved(key, stored))).toList(),
-        expressions.stream().map(compiler::compile).map(TypedExpression::type).toList(),
-        ends);
-  }
-
   private Optional<IndexUse> use(
       CreateTable.Index declared, Predicate condition, Predicate written, PredicateBinder binder) {
     SkipIndex.Kind kind = SkipIndex.Kind.of(declared.type().name());
@@ -288,9 +268,10 @@ final class PartPruning implements Pruning {
     SkipIndex index;
     try {
       space =
-          space(
+          spaces.ofIndex(
               declared.expression().keyElements(),
-              kind == SkipIndex.Kind.MINMAX ? KeySpace.Ends.EXTREMES : KeySpace.Ends.VALUE);
+              kind == SkipIndex.Kind.MINMAX ? KeySpace.Ends.EXTREMES : KeySpace.Ends.VALUE,
+              table);
       index = SkipIndex.of(declared, space.types());
     } catch (EngineException e) {
       LOG.log(System.Logger.Level.DEBUG, "an index that no part can have is not asked", e);
@@ -650,7 +631,7 @@ final class PartPruning implements Pruning {
       for (int i = 0; i < values.size(); i++) {
         readers.add(SingleValue.of(primarySpace.types().get(i), values.get(i)));
       }
-      int row = 0;
+      int row = readers.size() == 1 ? readers.get(0).copyRows(in, granules + 1) : 0;
       for (; row <= granules && !in.atEnd(); row++) {
         for (SingleValue reader : readers) {
           reader.read(in, row);
