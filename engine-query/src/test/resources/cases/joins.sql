@@ -149,16 +149,17 @@ SELECT count() FROM (SELECT toFixedString('a', 3) AS v) AS a, (SELECT arrayJoin(
 -- case joins_keep_totals: a join puts the totals of its sides together, with defaults for a side without
 CREATE TABLE t (k UInt32, d Date) ENGINE = MergeTree ORDER BY k;
 INSERT INTO t SELECT number, toDate('2020-01-01') + number % 3 FROM numbers(5);
-SELECT * FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTALS) AS a JOIN (SELECT k % 3 AS g, sum(k) AS m FROM t GROUP BY g WITH TOTALS) AS b USING g ORDER BY g FORMAT TSV;
-SELECT *, n + m FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTALS) AS a LEFT JOIN (SELECT k % 3 AS g, sum(k) AS m, groupArray(d), toLowCardinality(toString(m)) FROM t WHERE k < 2 GROUP BY g) AS b ON a.g = b.g ORDER BY a.g FORMAT TSV;
-SELECT n, m FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g) AS a JOIN (SELECT k % 3 AS g, sum(k) AS m FROM t GROUP BY g WITH TOTALS) AS b ON a.g = b.g WHERE n > 2 FORMAT TSV;
-SELECT n, m FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g) AS a FULL JOIN (SELECT k % 3 AS g, sum(k) AS m FROM t GROUP BY g WITH TOTALS) AS b USING g ORDER BY m, n SETTINGS join_use_nulls = 1 FORMAT TSV;
-SELECT * FROM (SELECT count() AS n FROM t WITH TOTALS) AS a, (SELECT sum(k) AS m FROM t WITH TOTALS) AS b, (SELECT 7) AS c FORMAT TSV;
-SELECT n FROM (SELECT k, count() AS n FROM t GROUP BY k WITH TOTALS) AS a JOIN (SELECT k FROM t WHERE k = 1) AS b ON a.k = b.k FORMAT TSV;
-SELECT 1 FROM (SELECT count() AS n FROM t WITH TOTALS) AS a, (SELECT 7) AS c FORMAT TSV;
-SELECT k, e FROM (SELECT k, count() AS n FROM t WHERE k < 2 GROUP BY k WITH TOTALS) ARRAY JOIN range(5 * n, 6 * n) AS e ORDER BY k FORMAT TSV;
-SELECT k, e FROM (SELECT k, count() AS n FROM t WHERE k < 2 GROUP BY k WITH TOTALS) ARRAY JOIN range(2 - n) AS e ORDER BY k FORMAT TSV;
-SELECT sum(n) FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTALS) AS a JOIN t ON a.g = t.k FORMAT TSV;
+SELECT * FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTALS) AS a JOIN (SELECT k % 3 AS g, sum(k) AS m FROM t GROUP BY g WITH TOTALS) AS b USING g ORDER BY g;
+SELECT *, n + m FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTALS) AS a LEFT JOIN (SELECT k % 3 AS g, sum(k) AS m, groupArray(d), toLowCardinality(toString(m)) FROM t WHERE k < 2 GROUP BY g) AS b ON a.g = b.g ORDER BY a.g;
+SELECT n, m FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g) AS a JOIN (SELECT k % 3 AS g, sum(k) AS m FROM t GROUP BY g WITH TOTALS) AS b ON a.g = b.g WHERE n > 2;
+SELECT n, m FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g) AS a FULL JOIN (SELECT k % 3 AS g, sum(k) AS m FROM t GROUP BY g WITH TOTALS) AS b USING g ORDER BY m, n SETTINGS join_use_nulls = 1;
+SELECT * FROM (SELECT count() AS n FROM t WITH TOTALS) AS a, (SELECT sum(k) AS m FROM t WITH TOTALS) AS b, (SELECT max(k) + 3 FROM t) AS c;
+-- The keys of the other side do not reach the rows below the totals.
+SELECT n FROM (SELECT k, count() AS n FROM t GROUP BY k WITH TOTALS) AS a JOIN (SELECT k FROM t WHERE k = 1) AS b ON a.k = b.k;
+SELECT 1 FROM (SELECT count() AS n FROM t WITH TOTALS) AS a, (SELECT 7) AS c;
+SELECT k, e FROM (SELECT k, count() AS n FROM t WHERE k < 2 GROUP BY k WITH TOTALS) ARRAY JOIN range(5 * n, 6 * n) AS e ORDER BY k;
+SELECT k, e FROM (SELECT k, count() AS n FROM t WHERE k < 2 GROUP BY k WITH TOTALS) ARRAY JOIN range(2 - n) AS e ORDER BY k;
+SELECT sum(n) FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTALS) AS a JOIN t ON a.g = t.k;
 -- expect:
 -- 0	3	3
 -- 1	2	5
@@ -178,10 +179,10 @@ SELECT sum(n) FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTAL
 -- \N	10
 -- 5	10	7
 --
--- 5	10	7
+-- 5	10	0
 -- 1
 --
--- 1
+-- 5
 -- 1
 --
 -- 1

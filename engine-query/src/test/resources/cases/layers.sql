@@ -38,6 +38,8 @@ SELECT c FROM (SELECT k, count() AS c FROM t GROUP BY k WITH TOTALS) WHERE k = 1
 -- 4
 -- 2
 -- 1
+--
+-- 6
 
 -- case layers_draw_once: a random column has one value for the condition and for the result
 SELECT count() > 0, min(r) >= 2147483648, countIf(r != again) FROM (SELECT r, r AS again FROM (SELECT rand() AS r FROM numbers(200)) WHERE r >= 2147483648);
@@ -176,3 +178,80 @@ SELECT 6 UNION ALL (SELECT 7 UNION ALL WITH 8 AS b SELECT b SETTINGS offset = 1)
 -- 13
 -- 7
 -- 8
+
+-- case layers_constants_stay_constants: a constant of a subquery can stand where a function needs one
+CREATE TABLE t (k UInt32, d Date) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t SELECT number, toDate('2020-01-01') + number % 3 FROM numbers(5);
+SELECT k FROM (SELECT k, d, '2020-01-01' AS c FROM t) WHERE d = c ORDER BY k;
+SELECT k FROM (SELECT k, 2 AS c FROM t) WHERE k IN (c, 4) ORDER BY k;
+WITH w AS (SELECT k, [1, 2] AS c FROM t) SELECT k FROM w WHERE k IN c ORDER BY k;
+SELECT countIf(d = e) FROM (SELECT d, concat(c, '-02') AS e FROM (SELECT d, '2020-01' AS c FROM t GROUP BY d ORDER BY d LIMIT 2));
+SELECT countIf(d = c) FROM (SELECT d, '2020-01-01' AS c FROM t UNION ALL SELECT d, '2020-01-01' FROM t);
+SELECT sum(r) FROM (SELECT *, row_number() OVER (ORDER BY k) AS r FROM (SELECT k, d, '2020-01-01' AS c FROM t)) WHERE d = c;
+SELECT countIf(arrayExists(x -> x = c, [d])) FROM (SELECT d, (SELECT '2020-01-03') AS c FROM t);
+SELECT c + 1, count() FROM (SELECT k, 2 AS c FROM t) GROUP BY c WITH ROLLUP ORDER BY 1;
+SELECT countIf(d = c) FROM (SELECT d, '2020-01-01' AS c FROM t UNION ALL SELECT d, '2020-01-02' FROM t);
+SELECT countIf(d = c) FROM (SELECT d, materialize('2020-01-01') AS c FROM t);
+SELECT countIf(d = c) FROM (SELECT d, toString(d) AS c, '2020-01-01' AS e FROM t);
+SELECT b.k FROM t AS b LEFT JOIN (SELECT k, '2020-01-01' AS c FROM t WHERE k < 2) AS a ON a.k = b.k WHERE b.d = c;
+-- expect:
+-- 0
+-- 3
+-- 2
+-- 4
+-- 1
+-- 2
+-- 1
+-- 4
+-- 5
+-- 1
+-- 1	5
+-- 3	5
+-- error 386
+-- error 386
+-- error 386
+-- error 386
+
+-- case layers_groups_shared_with_subqueries: an aggregation of WITH reads its table once for FROM, scalar subqueries and IN
+CREATE TABLE t (k UInt32, v UInt32) ENGINE = MergeTree ORDER BY k SETTINGS index_granularity = 100;
+INSERT INTO t SELECT intDiv(number, 2), number FROM numbers(40000);
+SET max_rows_to_read = 60000;
+WITH g AS (SELECT k, sum(v) AS s, toString(max(v)) AS m FROM t GROUP BY k) SELECT k, m FROM g WHERE s = (SELECT max(s) FROM g);
+WITH g AS (SELECT k, sum(v) AS s, max(v) AS m FROM t GROUP BY k) SELECT (SELECT min(s) FROM g), (SELECT max(m) FROM g), EXISTS (SELECT 1 FROM g WHERE s = 2);
+WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k) SELECT count() FROM g WHERE s IN (SELECT s + 4 FROM g) SETTINGS max_bytes_before_external_group_by = 100000;
+WITH g AS (SELECT sum(v) AS s FROM t GROUP BY k), h AS (SELECT s + 1 AS n FROM g) SELECT countIf(n IN h) FROM (SELECT n FROM h WHERE n > (SELECT avg(n) FROM h));
+WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k), (SELECT max(s) FROM g) AS most SELECT k FROM g WHERE s = most UNION ALL SELECT k FROM g WHERE s >= most;
+-- A condition on the key costs less than all groups.
+WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k) SELECT (SELECT s FROM g WHERE k = 5), s FROM g WHERE k = 6 SETTINGS max_rows_to_read = 1000;
+-- An aggregate that the subquery does not use may fail for rows that no other use sees.
+WITH g AS (SELECT k, count() AS n, sum(intDiv(12, k)) AS s FROM t GROUP BY k) SELECT s, (SELECT max(n) FROM g) FROM g WHERE k = 3 SETTINGS max_rows_to_read = 0;
+WITH g AS (SELECT k, sum(rand()) AS s FROM t GROUP BY k) SELECT countIf(s IN (SELECT s FROM g)) < 100 FROM g SETTINGS max_rows_to_read = 0;
+WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k) SELECT k FROM g WHERE s = (SELECT max(s) FROM g) SETTINGS query_plan_enable_optimizations = 0;
+-- expect:
+-- 19999	39999
+-- 1	39999	0
+-- 19999
+-- 10000
+-- 19999
+-- 19999
+-- 21	25
+-- 8	2
+-- 1
+-- error 158
+
+-- case layers_equal_scalars_run_once: equal scalar subqueries of a statement have one value, unless their names mean other things
+SELECT a = (SELECT rand64()) FROM (SELECT (SELECT rand64()) AS a);
+SELECT uniqExact(a) FROM (SELECT (SELECT rand64()) AS a UNION ALL SELECT (SELECT rand64()));
+WITH c AS (SELECT (SELECT rand64()) AS r) SELECT a.r = b.r FROM c AS a, c AS b;
+WITH c AS (SELECT max(rand64()) AS r FROM numbers(3)) SELECT r = (SELECT r FROM c), (SELECT r FROM c) = (SELECT r + 0 FROM c) FROM c;
+SELECT * FROM (WITH 1 AS x SELECT (SELECT x) AS a) AS p, (WITH 2 AS x SELECT (SELECT x) AS b) AS q;
+SELECT * FROM (SELECT 1 AS x, (SELECT x + 1) AS a) AS p, (SELECT 2 AS x, (SELECT x + 1) AS b) AS q;
+SELECT * FROM (WITH c AS (SELECT 1) SELECT (SELECT * FROM c) AS a) AS p, (WITH c AS (SELECT 2) SELECT (SELECT * FROM c) AS b) AS q;
+-- expect:
+-- 1
+-- 1
+-- 1
+-- 0	0
+-- 1	2
+-- 1	2	2	3
+-- 1	2

@@ -132,6 +132,7 @@ class SqlCasesTest {
           while (result.next()) {
             writer.write(result.batch());
           }
+          result.totals().ifPresent(writer::totals);
           writer.finish(new BatchWriter.Statistics(0, 0, 0, result.rowsBeforeLimit()));
         }
       }

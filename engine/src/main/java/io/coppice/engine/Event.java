@@ -59,9 +59,9 @@ public enum Event {
       "CoppiceRepeatedProducerRows",
       "Rows of producers that were left out, because their table had them."),
   /** SELECTs that found their plan in the cache. */
-  PLAN_CACHE_HITS("CoppicePlanCacheHits", "SELECTs that found their plan in the cache."),
+  PLAN_CACHE_HITS("CoppicePlanCacheHits", "Queries that found their plan in the cache."),
   /** SELECTs that looked for it in vain. */
-  PLAN_CACHE_MISSES("CoppicePlanCacheMisses", "SELECTs that did not find their plan in the cache.");
+  PLAN_CACHE_MISSES("CoppicePlanCacheMisses", "Queries that did not find their plan in the cache.");
 
   private final String text;
   private final String description;

@@ -142,10 +142,7 @@ public final class QueryKeys {
           true,
           "A scan skips the granules in which its condition has found no row before.");
   public static final SettingKey<Boolean> COPPICE_USE_PLAN_CACHE =
-      KEYS.flag(
-              "coppice_use_plan_cache",
-              true,
-              "A repeated SELECT reuses the analysis of its clauses after WHERE.")
+      KEYS.flag("coppice_use_plan_cache", true, "A repeated SELECT reuses its plan.")
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> OPTIMIZE_USE_PROJECTIONS =
       KEYS.flag("optimize_use_projections", true, "Queries may read projections.")

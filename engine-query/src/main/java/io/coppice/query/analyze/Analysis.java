@@ -2,9 +2,13 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
+import io.coppice.query.context.Context;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.RepeatedGroups;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,11 +21,63 @@ public final class Analysis implements AutoCloseable {
   private final List<AutoCloseable> owned = new ArrayList<>();
   private final List<Subqueries> subqueries = new ArrayList<>();
 
+  private final SharedResults shared;
+
+  /** Whether it belongs to a subquery in an expression. */
+  private final boolean inner;
+
+  /** The plans of the queries of WITH that it reads, and that others read too. */
+  private final List<PlanNode> repeated = new ArrayList<>();
+
+  private Optional<TableLookups> lookups = Optional.empty();
+
   /**
    * @param explaining whether the plan will only be printed
    */
   public Analysis(boolean explaining) {
     this.explaining = explaining;
+    this.shared = new SharedResults();
+    this.inner = false;
+  }
+
+  private Analysis(SharedResults shared) {
+    this.explaining = false;
+    this.shared = shared;
+    this.inner = true;
+  }
+
+  /** The analysis of a subquery in an expression of this query. It is closed before this one. */
+  Analysis ofSubquery() {
+    return new Analysis(shared);
+  }
+
+  SharedResults shared() {
+    return shared;
+  }
+
+  /** Notes the plan of a query of WITH. */
+  void reads(String name, PlanNode plan) {
+    if (inner && RepeatedGroups.mayOccurIn(plan) && shared.isRepeated(name)) {
+      repeated.add(plan);
+    }
+  }
+
+  /** The queries of WITH whose groups later plans may read, the outermost first. */
+  List<PlanNode> repeated() {
+    List<PlanNode> all = new ArrayList<>(repeated);
+    Collections.reverse(all);
+    return all;
+  }
+
+  /** Begins to note what the plan of a statement depends on. */
+  TableLookups recordLookups(Context statement) {
+    lookups = Optional.of(new TableLookups(statement));
+    return lookups.get();
+  }
+
+  /** Present if the plan may be kept. */
+  Optional<TableLookups> lookups() {
+    return lookups;
   }
 
   boolean explaining() {
@@ -43,6 +99,7 @@ public final class Analysis implements AutoCloseable {
   Subqueries own(Subqueries some) {
     owned.add(some);
     subqueries.add(some);
+    some.ownedBy(this);
     return some;
   }
 
@@ -53,6 +110,6 @@ public final class Analysis implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    Closing.all(owned);
+    Closing.all(() -> Closing.all(owned), inner ? () -> {} : shared);
   }
 }

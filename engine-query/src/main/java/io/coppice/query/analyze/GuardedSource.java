@@ -35,6 +35,15 @@ final class GuardedSource implements Source {
     this.guard = guard;
   }
 
+  /** The source without the guard. */
+  Source inner() {
+    return inner;
+  }
+
+  boolean grantsAllColumns() {
+    return guard.allColumns();
+  }
+
   @Override
   public List<OutputColumn> visible() {
     return inner.visible();

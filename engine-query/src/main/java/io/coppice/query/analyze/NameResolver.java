@@ -18,6 +18,7 @@ import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.Regex;
 import io.coppice.parts.expression.SubcolumnCalls;
@@ -25,7 +26,6 @@ import io.coppice.parts.expression.VariantTypes;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
-import io.coppice.query.clause.ElementCount;
 import io.coppice.query.clause.JoinedRelation;
 import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.clause.WindowAnalyzer;
@@ -46,7 +46,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -62,6 +61,7 @@ public final class NameResolver {
 
   private final Relation source;
   private final Subqueries subqueries;
+  private final ConstantColumns constantColumns;
   private final Map<String, Expression> aliases = new HashMap<>();
 
   /** The expressions of {@code * REPLACE}. They hide their columns, except from each other. */
@@ -78,18 +78,10 @@ public final class NameResolver {
   private OuterNames outer = OuterNames.NONE;
   private Optional<Correlations> correlations = Optional.empty();
 
-  /** The functions called since {@link #recording} began. */
-  private final Set<String> functions = new HashSet<>();
-
-  /** As {@link Resolution#usesContext}, since {@link #recording} began. */
-  private boolean usesContext;
-
-  /** The names that AS, WITH and {@code * REPLACE} give. */
-  record Aliases(Map<String, Expression> named, Map<String, Aliased> replaced) {}
-
   public NameResolver(Relation source, Subqueries subqueries) {
     this.source = source;
     this.subqueries = subqueries;
+    this.constantColumns = ConstantColumns.of(source);
   }
 
   /** Says what the names mean that this SELECT lacks, and makes its own known to its subqueries. */
@@ -103,27 +95,6 @@ public final class NameResolver {
           }
           return value;
         });
-  }
-
-  /** The aliases collected so far. */
-  Aliases aliases() {
-    return new Aliases(Map.copyOf(aliases), Map.copyOf(replaced));
-  }
-
-  /** Runs a step that resolves expressions, and notes what they need. */
-  <T> Resolution<T> recording(Supplier<T> step) {
-    functions.clear();
-    usesContext = false;
-    ElementCount.Total before = subqueries.elements().total();
-    T value = step.get();
-    return new Resolution<>(
-        value, Set.copyOf(functions), usesContext, subqueries.elements().total().since(before));
-  }
-
-  /** Takes the result of an earlier statement. It counts against the limits as a new one does. */
-  <T> Resolution<T> reusing(Resolution<T> earlier) {
-    subqueries.elements().add(earlier.elements());
-    return earlier;
   }
 
   /** Leaves unknown names as they are. The engine resolves them when it computes the expression. */
@@ -181,7 +152,7 @@ public final class NameResolver {
   }
 
   private Expression subquery(Subquery subquery) {
-    usesContext = true;
+    subqueries.dependOnStatement();
     Optional<Expression> known = correlations.flatMap(all -> all.known(subquery));
     if (known.isPresent()) {
       return known.get();
@@ -386,10 +357,13 @@ public final class NameResolver {
       return resolve(wrapped.get());
     }
     if (expression instanceof FunctionCall call) {
-      functions.add(call.name());
       Optional<Expression> ofSession = subqueries.ofSession(call);
-      usesContext |= ofSession.isPresent();
-      return ofSession.orElseGet(() -> call(call));
+      if (ofSession.isPresent()
+          || !ExpressionCompiler.deterministic(call.name())
+          || Functions.has(call.name(), Trait.LOOKUP)) {
+        subqueries.dependOnStatement();
+      }
+      return ofSession.orElseGet(() -> withNeededConstants(call(call)));
     }
     if (expression instanceof Subquery subquery) {
       return subquery(subquery);
@@ -406,6 +380,18 @@ public final class NameResolver {
         ErrorCode.NOT_IMPLEMENTED,
         "%s stands for several columns, which is supported only as an item of SELECT",
         expression.text());
+  }
+
+  /**
+   * Gives a call the constants of the subquery in FROM if it fails with their columns. Other calls
+   * keep the columns, because a constant can change the type of a result.
+   */
+  private Expression withNeededConstants(Expression call) {
+    if (!constantColumns.occurIn(call) || subqueries.typeOf(call, source.types()).isPresent()) {
+      return call;
+    }
+    Expression written = constantColumns.writtenOut(call);
+    return subqueries.typeOf(written, source.types()).isPresent() ? written : call;
   }
 
   /** An aggregate function skips NULL, but no tuple that holds it. */
@@ -537,7 +523,7 @@ public final class NameResolver {
   /** The set after IN, if it is a query or a table. */
   private Optional<Expression> set(Expression right, Expression left) {
     if (right.bare() instanceof Subquery subquery && !subquery.exists()) {
-      usesContext = true;
+      subqueries.dependOnStatement();
       try {
         return Optional.of(subqueries.set(subquery, subqueries.mayHoldDates(left, source.types())));
       } catch (OuterNames.Correlated e) {
@@ -549,7 +535,7 @@ public final class NameResolver {
         && identifier.parts().size() <= 2
         && !aliases.containsKey(identifier.name())
         && !source.types().containsKey(identifier.name())) {
-      usesContext = true;
+      subqueries.dependOnStatement();
       List<String> parts = identifier.parts();
       return subqueries.set(
           parts.size() == 1 ? TableName.of(parts.get(0)) : TableName.of(parts.get(0), parts.get(1)),
@@ -677,7 +663,7 @@ public final class NameResolver {
     }
     Optional<Expression> around = nested(parts);
     if (around.isEmpty()) {
-      usesContext = true;
+      subqueries.dependOnStatement();
       around = outer.resolve(identifier);
     }
     if (around.isPresent()) {

@@ -5,64 +5,86 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.bytes.Heap;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Event;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
-import io.coppice.language.statement.Select;
-import io.coppice.language.type.DataType;
-import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.StoredObjects;
-import io.coppice.query.clause.SelectClauses;
+import io.coppice.language.statement.CreateFunction;
+import io.coppice.language.statement.Query;
 import io.coppice.query.context.Context;
-import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.plan.Relation;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.Source;
+import java.io.IOException;
 import java.time.ZoneId;
-import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The {@link SelectPlan}s of one engine's recent queries.
- *
- * <p>A plan follows from its key alone, so nothing is ever invalidated. Each statement finds its
- * tables anew, with their grants and policies, and the key has the columns that it has found.
- * Thread-safe.
- */
+/** The optimized plans of one engine's recent queries. Thread-safe. */
 final class PlanCache {
-
+  /*
+   * Nothing announces a change to this cache. The key has the query's shape and the session's settings, and each
+   * use repeats the lookups of the tables and views, which check the grants and apply the row policies. A plan is
+   * used only if they find what they found before, and the SQL functions are the same.
+   *
+   * A plan is made for real values, and at first serves only those. When the shape comes with other values, it
+   * is planned again. If the two plans differ in nothing but these values, they become parameters of the plan.
+   * A value that a rule has used, as the 3 of row_number() OVER (…) <= 3, makes the plans differ in more.
+   */
   private static final long MAX_BYTES = Math.min(16L << 20, Heap.budgetBytes() / 64);
   private static final long MAX_ENTRY_BYTES = MAX_BYTES / 8;
-  private static final int NODE_BYTES = 192;
+  private static final int ENTRY_BYTES = 4096;
+
+  /** The size of a syntax tree for each character of its text. */
+  private static final int CHAR_BYTES = 40;
 
   private static final Cache<Engine, PlanCache> OF_ENGINES =
       Caffeine.newBuilder().weakKeys().executor(Runnable::run).build();
 
+  private record Key(
+      Query.Body shape, String database, Map<String, Literal> settings, ZoneId zone) {}
+
   /**
-   * Everything that a {@link SelectPlan} is computed from.
-   *
-   * @param written the clauses after WHERE, without the numbers of LIMIT and the directions
-   * @param aliases of all clauses, and the values of WITH
+   * @param values for which the plan was made
+   * @param parameters the indexes of the values that may be replaced; never changed
    */
-  record Key(
-      Clauses written,
-      NameResolver.Aliases aliases,
-      List<OutputColumn> visible,
-      Map<String, DataType> types,
-      List<List<String>> qualifiers,
-      Map<String, Literal> settings,
-      ZoneId zone) {}
+  private record Entry(
+      DetachedPlan plan,
+      List<Literal> values,
+      BitSet parameters,
+      List<TableLookups.Lookup> lookups,
+      List<CreateFunction> functions,
+      int sizeBytes) {
+    /** The indexes of the values that differ from those of the plan, or are parameters. */
+    BitSet parametersFor(List<Literal> others) {
+      BitSet all = (BitSet) parameters.clone();
+      for (int i = 0; i < values.size(); i++) {
+        if (!values.get(i).equals(others.get(i))) {
+          all.set(i);
+        }
+      }
+      return all;
+    }
 
-  private record Clauses(
-      SelectClauses expressions,
-      boolean orderByAll,
-      List<Expression> groupBy,
-      boolean groupByAll,
-      boolean withTotals,
-      Optional<Select.Subtotals> subtotals,
-      List<Select.NamedWindow> windows) {}
+    DetachedPlan planFor(List<Literal> others) {
+      Map<Literal, Literal> replacements = new HashMap<>();
+      for (int i = 0; i < values.size(); i++) {
+        if (!values.get(i).equals(others.get(i))) {
+          replacements.put(values.get(i), others.get(i));
+        }
+      }
+      return plan.withValues(replacements);
+    }
 
-  private record Entry(SelectPlan plan, int sizeBytes) {}
+    /** This entry with more parameters if it gives the plan of a newer one; else the newer one. */
+    Entry with(Entry newer) {
+      return lookups.equals(newer.lookups)
+              && functions.equals(newer.functions)
+              && planFor(newer.values).equals(newer.plan)
+          ? new Entry(plan, values, parametersFor(newer.values), lookups, functions, sizeBytes)
+          : newer;
+    }
+  }
 
   private final Cache<Key, Entry> plans =
       Caffeine.newBuilder()
@@ -73,102 +95,63 @@ final class PlanCache {
 
   private PlanCache() {}
 
-  private static PlanCache of(Context context) {
-    return OF_ENGINES.get(context.engine(), any -> new PlanCache());
+  /**
+   * The optimized plan of a statement's query. Counts a hit or a miss.
+   *
+   * @param planner analyses and optimizes the query if no kept plan serves
+   */
+  static PlanNode plan(
+      Context context, Query.Body query, Analysis analysis, QueryPlanner.Analyzer planner)
+      throws IOException {
+    // Looking up an input opens it.
+    return QueryKeys.COPPICE_USE_PLAN_CACHE.in(context.settings()) && context.inputs().isEmpty()
+        ? OF_ENGINES
+            .get(context.engine(), any -> new PlanCache())
+            .keptOrNew(context, query, analysis, planner)
+        : planner.analyze(analysis);
   }
 
-  /** The key of a SELECT over a relation; empty if its plan is not to be kept. */
-  static Optional<Key> key(Context context, Select select, Relation from, NameResolver names) {
-    if (!select.joins().isEmpty()
-        || select.sample().isPresent()
-        || !QueryKeys.COPPICE_USE_PLAN_CACHE.in(context.settings())) {
-      return Optional.empty();
-    }
-    Clauses written =
-        new Clauses(
-            new SelectClauses(
-                select.items(),
-                select.orderBy().stream().map(Select.OrderElement::expression).toList(),
-                select.having(),
-                select.limitBy().map(Select.LimitBy::by).orElse(List.of()),
-                select.qualify()),
-            select.orderByAll(),
-            select.groupBy(),
-            select.groupByAll(),
-            select.withTotals(),
-            select.subtotals(),
-            select.windows());
-    return Optional.of(
+  private PlanNode keptOrNew(
+      Context context, Query.Body query, Analysis analysis, QueryPlanner.Analyzer planner)
+      throws IOException {
+    QueryShape shape = QueryShape.of(query);
+    Key key =
         new Key(
-            written,
-            names.aliases(),
-            from.visible(),
-            from.types(),
-            from.qualifiers(),
-            context.settings(),
-            context.surroundings().zone()));
-  }
-
-  /** The kept plan of a key. Counts a hit or a miss. */
-  static Optional<SelectPlan> find(Context context, Key key) {
-    Optional<SelectPlan> found =
-        Optional.ofNullable(of(context).plans.getIfPresent(key))
-            .map(Entry::plan)
-            .filter(plan -> callsOnlyBuiltIns(context, plan));
-    context
-        .engine()
-        .statistics()
-        .count(found.isPresent() ? Event.PLAN_CACHE_HITS : Event.PLAN_CACHE_MISSES, 1);
-    return found;
-  }
-
-  /** Keeps a plan, unless it is large or depends on more than its key. */
-  static void keep(Context context, Key key, SelectPlan plan) {
-    if (plan.items().usesContext()
-        || plan.clauses().usesContext()
-        || !plan.functions().allMatch(ExpressionCompiler::deterministic)
-        || !callsOnlyBuiltIns(context, plan)) {
-      return;
-    }
-    long sizeBytes = sizeBytes(key, plan);
-    if (sizeBytes <= MAX_ENTRY_BYTES) {
-      of(context).plans.put(key, new Entry(plan, (int) sizeBytes));
-    }
-  }
-
-  /** Checked at each use, because CREATE FUNCTION can give a name another meaning. */
-  private static boolean callsOnlyBuiltIns(Context context, SelectPlan plan) {
-    StoredObjects objects = context.surroundings().objects().orElseThrow();
-    return plan.functions().allMatch(name -> objects.function(name).isEmpty());
-  }
-
-  private static long sizeBytes(Key key, SelectPlan plan) {
-    List<Expression> all = new ArrayList<>(key.written().expressions().all());
-    all.addAll(key.written().groupBy());
-    key.written().windows().forEach(named -> all.addAll(named.window().expressions()));
-    all.addAll(key.aliases().named().values());
-    all.addAll(key.aliases().replaced().values());
-    all.addAll(key.settings().values());
-    all.addAll(plan.clauses().value().clauses().all());
-    plan.clauses().value().keys().ifPresent(all::addAll);
-    long columns = key.types().size() + key.visible().size() + plan.steps().columnCount();
-    return (16 + columns) * NODE_BYTES + sizeBytes(all);
-  }
-
-  /** A subquery counts as too large, because it may stand for a set that its statement holds. */
-  private static long sizeBytes(List<? extends Expression> expressions) {
-    long bytes = 0;
-    for (Expression one : expressions) {
-      if (one instanceof Expression.Subquery || bytes > MAX_ENTRY_BYTES) {
-        return MAX_ENTRY_BYTES + 1;
+            shape.body(), context.database(), context.settings(), context.surroundings().zone());
+    List<CreateFunction> functions = context.engine().objects().functions();
+    Entry kept = plans.getIfPresent(key);
+    if (kept != null && kept.parametersFor(shape.values()).equals(kept.parameters())) {
+      Optional<List<Source>> sources =
+          kept.functions().equals(functions)
+              ? TableLookups.repeat(kept.lookups(), context, analysis)
+              : Optional.empty();
+      if (sources.isPresent()) {
+        context.read().cancellation().check();
+        context.engine().statistics().count(Event.PLAN_CACHE_HITS, 1);
+        return kept.planFor(shape.values()).attached(sources.get(), context);
       }
-      bytes += NODE_BYTES + sizeBytes(one.children());
-      if (one instanceof Literal.StringLiteral string) {
-        bytes += 4L * string.value().length(); // the name of a column may repeat it
-      } else if (one instanceof Expression.FunctionCall call) {
-        bytes += sizeBytes(call.parameters());
+      plans.invalidate(key);
+    }
+    context.engine().statistics().count(Event.PLAN_CACHE_MISSES, 1);
+    TableLookups lookups = analysis.recordLookups(context);
+    PlanNode plan = planner.analyze(analysis);
+    Optional<List<TableLookups.Lookup>> all = lookups.all();
+    Optional<DetachedPlan> detached = all.flatMap(any -> DetachedPlan.of(plan, lookups));
+    if (detached.isPresent() && functions.equals(context.engine().objects().functions())) {
+      long sizeBytes =
+          ENTRY_BYTES + detached.get().sizeBytes() + (long) CHAR_BYTES * query.text(0).length();
+      if (sizeBytes <= MAX_ENTRY_BYTES) {
+        Entry entry =
+            new Entry(
+                detached.get(),
+                shape.values(),
+                new BitSet(),
+                all.get(),
+                functions,
+                (int) sizeBytes);
+        plans.put(key, kept == null ? entry : kept.with(entry));
       }
     }
-    return bytes;
+    return plan;
   }
 }

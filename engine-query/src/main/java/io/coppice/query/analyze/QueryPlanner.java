@@ -149,7 +149,11 @@ public final class QueryPlanner {
 
   /** The rows of a statement's query, within the settings {@code limit} and {@code offset}. */
   public Rows planResult(Query.Body body) throws IOException {
-    return open(analysis -> limited(analyze(body, analysis), context.settings()));
+    Analyzer planner =
+        analysis -> optimized(limited(analyze(body, analysis), context.settings()), analysis);
+    return open(
+        new Analysis(false),
+        nested ? planner : analysis -> PlanCache.plan(context, body, analysis, planner));
   }
 
   private static PlanNode limited(PlanNode plan, Map<String, Literal> settings) {
@@ -163,6 +167,32 @@ public final class QueryPlanner {
   /** The rows of a query; the caller closes them. */
   public Rows plan(Query.Body body) throws IOException {
     return open(analysis -> analyze(body, analysis));
+  }
+
+  /** The rows of a subquery in an expression of another query; the caller closes them. */
+  Rows planSubquery(Query.Body body, Analysis around) throws IOException {
+    return open(
+        around.ofSubquery(),
+        analysis -> {
+          PlanNode plan = optimized(body, analysis);
+          if (QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(context.settings())) {
+            keepGroups(plan, analysis);
+          }
+          return plan;
+        });
+  }
+
+  /** Computes the groups that a subquery has in common with other uses of its queries of WITH. */
+  private void keepGroups(PlanNode plan, Analysis analysis) throws IOException {
+    for (PlanNode repeated : analysis.repeated()) {
+      try {
+        analysis.shared().groups().add(optimized(repeated, analysis), plan, context);
+      } catch (EngineException e) {
+        // An aggregate that the subquery does not use may have failed, so it computes its own.
+        Heap.rethrowIfFull(e);
+        context.read().cancellation().check();
+      }
+    }
   }
 
   /** The rows of a SELECT over other rows, which are taken over; its FROM does not count. */
@@ -192,10 +222,18 @@ public final class QueryPlanner {
 
   /** The rows of a plan, which is optimized first; the caller closes them. */
   Rows open(Analyzer analyzer) throws IOException {
-    Analysis analysis = new Analysis(false);
+    return open(new Analysis(false), analysis -> optimized(analyzer.analyze(analysis), analysis));
+  }
+
+  /**
+   * @param analysis taken over
+   * @param planner gives an optimized plan
+   */
+  private Rows open(Analysis analysis, Analyzer planner) throws IOException {
     try {
-      PlanNode plan = optimized(analyzer.analyze(analysis), analysis);
-      return new RowsWithResource(new PhysicalPlanner(context).open(plan), analysis);
+      PlanNode plan = planner.analyze(analysis);
+      return new RowsWithResource(
+          new PhysicalPlanner(context, analysis.shared().groups()).open(plan), analysis);
     } catch (IOException | RuntimeException | Error e) {
       analysis.close();
       throw e;
@@ -218,7 +256,11 @@ public final class QueryPlanner {
     Heap.taking(PLAN_BYTES);
     context.read().cancellation().check();
     if (!(body instanceof Select select)) {
+      analysis.shared().addScope(body);
       return union((Query.Union) body, analysis);
+    }
+    if (!select.with().isEmpty()) {
+      analysis.shared().addScope(body);
     }
     if (!nested || select.settings().isEmpty()) {
       return new SelectAnalyzer(context, with(select.with()), select, analysis).analyze();
@@ -278,15 +320,31 @@ public final class QueryPlanner {
 
   /** The relation that a FROM names. The analysis owns whatever is opened for it. */
   Relation relation(Select.Source from, Analysis analysis) throws IOException {
+    if (from instanceof Select.Source.Subquery subquery) {
+      return new PlanNode.Subquery(
+          renamed(analyze(subquery.body(), analysis), subquery.columns()),
+          subquery.alias().stream().map(List::of).toList());
+    }
+    if (from instanceof Select.Source.Table named) {
+      Optional<WithQueries.Found> query = queries.find(named.name());
+      if (query.isPresent()) {
+        PlanNode plan =
+            new QueryPlanner(context, query.get().visible(), steps, outer, values, own, true)
+                .named(query.get().query(), analysis);
+        analysis.reads(named.name().table(), plan);
+        return new PlanNode.Subquery(
+            plan, List.of(List.of(named.alias().orElse(named.name().table()))));
+      }
+    }
+    Relation found = lookUp(from, analysis);
+    analysis.lookups().ifPresent(lookups -> lookups.found(context, from, found));
+    return found;
+  }
+
+  /** The relation of a table or a table function. */
+  private Relation lookUp(Select.Source from, Analysis analysis) throws IOException {
     if (from instanceof Select.Source.Table named) {
       TableName name = named.name();
-      Optional<WithQueries.Found> query = queries.find(name);
-      if (query.isPresent()) {
-        return new PlanNode.Subquery(
-            new QueryPlanner(context, query.get().visible(), steps, outer, values, own, true)
-                .named(query.get().query(), analysis),
-            List.of(List.of(named.alias().orElse(name.table()))));
-      }
       if (name.database().isEmpty() && steps.containsKey(name.table())) {
         Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
         return analysis.own(new RowsSource(context, steps.get(name.table()).get(), alias));
@@ -318,11 +376,6 @@ public final class QueryPlanner {
       Storage storage = context.engine().storage(full);
       Relation whole = stored(full, storage, named.alias(), analysis);
       return ReadGuard.around(context, full, storage.columns(), whole, analysis);
-    }
-    if (from instanceof Select.Source.Subquery subquery) {
-      return new PlanNode.Subquery(
-          renamed(analyze(subquery.body(), analysis), subquery.columns()),
-          subquery.alias().stream().map(List::of).toList());
     }
     Select.Source.Function function = (Select.Source.Function) from;
     TableFunctionRules.check(context, function.call().name());

@@ -49,7 +49,7 @@ import java.util.stream.Stream;
  * Resolves the names of one SELECT and makes its logical plan, in the order that SQL defines:
  * joins, rows that pass WHERE, their groups and HAVING, windows and QUALIFY, the columns asked for
  * and those that only the order needs, DISTINCT, ORDER BY, LIMIT BY, LIMIT. It optimizes nothing.
- * {@link PlanCache} may have the analysis of the clauses after WHERE. Used once.
+ * Used once.
  */
 final class SelectAnalyzer {
   private final Context context;
@@ -208,21 +208,18 @@ final class SelectAnalyzer {
     begin(from, analysis.own(new Subqueries(context, planner).over(from)));
     Optional<Expression> sampled = sampled(from, select.sample(), names);
     collectAliases();
-    Optional<PlanCache.Key> key =
-        givenNames.isPresent() ? Optional.empty() : PlanCache.key(context, select, from, names);
-    Optional<SelectPlan> kept = key.flatMap(one -> PlanCache.find(context, one));
+    analysis.lookups().ifPresent(lookups -> lookups.analysed(subqueries));
     Correlations correlations = new Correlations(context, planner, analysis, scope);
     PlanNode rows;
-    Resolution<SelectPlan.Items> named;
+    List<Expression> items;
     if (scope instanceof JoinedRelation) {
       rows = joined(filter(first(from), sampled, PlanNode.Filter.Clause.WHERE));
       sampled = Optional.empty();
       names.correlate(Optional.of(correlations));
-      named = names.recording(this::namedItems);
+      items = items();
     } else {
       names.correlate(Optional.of(correlations));
-      named =
-          kept.isPresent() ? names.reusing(kept.get().items()) : names.recording(this::namedItems);
+      items = items();
       names.correlate(Optional.empty());
       rows = first(from);
       names.correlate(Optional.of(correlations));
@@ -230,12 +227,18 @@ final class SelectAnalyzer {
     Optional<Expression> where =
         PlanNode.Filter.both(
             PlanNode.Filter.both(sampled, randomPrewhere), condition(select.where(), "WHERE"));
-    Resolution<SelectPlan.Grouped> resolved =
-        kept.isPresent()
-            ? names.reusing(kept.get().clauses())
-            : names.recording(() -> clauses(named.value().resolved()));
-    SelectClauses clauses = resolved.value().clauses();
-    List<Expression> keys = resolved.value().keys().orElse(List.of());
+    SelectClauses clauses =
+        new SelectClauses(
+            items,
+            order(items),
+            select.having().map(names::resolve),
+            limitBy(items),
+            select.qualify().map(names::resolve));
+    boolean grouped =
+        !select.groupBy().isEmpty()
+            || select.groupByAll()
+            || clauses.all().stream().anyMatch(AggregatePlan::in);
+    List<Expression> keys = grouped ? keys(items) : List.of();
     names.correlate(Optional.empty());
     if (!correlations.isEmpty()) {
       // The conditions that need no subquery leave fewer rows to join.
@@ -270,14 +273,7 @@ final class SelectAnalyzer {
     }
     SelectSteps steps = new SelectSteps(context, select, rows, clauses);
     steps.where(where, keys);
-    PlanNode passing = steps.plan();
-    Optional<SelectPlan.Steps> reused =
-        kept.map(SelectPlan::steps)
-            .filter(one -> correlations.isEmpty() && one.input().equals(passing.columns()));
-    if (reused.isPresent()) {
-      return result(reused.get().over(passing), reused.get().clauses(), named.value().names());
-    }
-    if (resolved.value().keys().isPresent()) {
+    if (grouped) {
       steps.group(keys);
     } else {
       refuse(
@@ -285,31 +281,7 @@ final class SelectAnalyzer {
           "WITH TOTALS, ROLLUP or CUBE without aggregation");
     }
     PlanNode computed = steps.finish();
-    PlanNode plan = result(computed, steps.clauses(), named.value().names());
-    if (key.isPresent() && correlations.isEmpty()) {
-      SelectPlan.Steps above = SelectPlan.Steps.above(passing, computed, steps.clauses());
-      PlanCache.keep(context, key.get(), new SelectPlan(named, resolved, above));
-    }
-    return plan;
-  }
-
-  private SelectPlan.Items namedItems() {
-    return new SelectPlan.Items(items(), itemNames());
-  }
-
-  private SelectPlan.Grouped clauses(List<Expression> items) {
-    SelectClauses clauses =
-        new SelectClauses(
-            items,
-            order(items),
-            select.having().map(names::resolve),
-            limitBy(items),
-            select.qualify().map(names::resolve));
-    boolean grouped =
-        !select.groupBy().isEmpty()
-            || select.groupByAll()
-            || clauses.all().stream().anyMatch(AggregatePlan::in);
-    return new SelectPlan.Grouped(clauses, grouped ? Optional.of(keys(items)) : Optional.empty());
+    return result(computed, steps.clauses(), itemNames());
   }
 
   /** Adds the steps from the items to LIMIT. */
@@ -407,7 +379,9 @@ final class SelectAnalyzer {
       rows = PlanNode.Read.of(new ShardTableSource(context, shards, all), name);
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
     } else if (finalRead || from.isFinalBySetting()) {
-      rows = PlanNode.Read.of(from.merged(prewhere), name);
+      Source merged = from.merged(prewhere);
+      analysis.lookups().ifPresent(lookups -> lookups.merged(from, prewhere, merged));
+      rows = PlanNode.Read.of(merged, name);
     } else {
       rows = from instanceof Source source ? PlanNode.Read.of(source, name) : (PlanNode) from;
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);

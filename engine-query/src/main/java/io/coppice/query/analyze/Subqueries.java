@@ -68,6 +68,8 @@ public final class Subqueries implements AutoCloseable {
   private final ObjectCalls objects;
   private final Reserved reserved;
   private long heldBytes;
+  private Optional<Analysis> owner = Optional.empty();
+  private boolean dependsOnStatement;
   private LongSupplier maxConstants = () -> MAX_CONSTANTS;
 
   /** The expressions that stay as written, because the query is rewritten and planned again. */
@@ -106,6 +108,25 @@ public final class Subqueries implements AutoCloseable {
     return this;
   }
 
+  /** Lets its queries share results with the rest of the statement. */
+  void ownedBy(Analysis analysis) {
+    owner = Optional.of(analysis);
+  }
+
+  /** Notes that an expression needs a subquery, the session, the clock or a dictionary. */
+  void dependOnStatement() {
+    dependsOnStatement = true;
+  }
+
+  /** Whether another statement might resolve the same expressions otherwise. */
+  boolean dependsOnStatement() {
+    return dependsOnStatement;
+  }
+
+  private Rows rows(QueryPlanner inner, Query.Body body) throws IOException {
+    return owner.isPresent() ? inner.planSubquery(body, owner.get()) : inner.plan(body);
+  }
+
   /** Says what its queries make of the names of the query around them. */
   void inside(OuterNames names) {
     planner = planner.inside(names);
@@ -130,7 +151,32 @@ public final class Subqueries implements AutoCloseable {
     return once(
         subquery,
         meter -> meter.subquery(subquery, "Scalar subquery"),
-        () -> scalar((Query.Body) subquery.body(), subquery));
+        () -> sharedScalar(subquery));
+  }
+
+  /** Equal scalar subqueries of a statement have one value, unless they use names from outside. */
+  private Expression sharedScalar(Subquery subquery) throws IOException {
+    Query.Body body = (Query.Body) subquery.body();
+    if (owner.isEmpty() || planner.isRecursive()) {
+      return scalar(planner, body, subquery);
+    }
+    Map<Expression, Expression> known = owner.get().shared().scalars(context);
+    Expression key = new Subquery(planner.selfContained(body), false);
+    Expression value = known.get(key);
+    if (value == null) {
+      List<Expression> fromOutside = new ArrayList<>();
+      OuterNames outer = planner.outer();
+      OuterNames noting =
+          name -> {
+            fromOutside.add(name);
+            return outer.resolve(name);
+          };
+      value = scalar(planner.inside(noting), body, subquery);
+      if (fromOutside.isEmpty()) {
+        known.put(key, value);
+      }
+    }
+    return value;
   }
 
   /** The engine checks a new view with all rights, and that runs these subqueries. */
@@ -150,9 +196,10 @@ public final class Subqueries implements AutoCloseable {
     }
   }
 
-  private Expression scalar(Query.Body body, Subquery subquery) throws IOException {
+  private Expression scalar(QueryPlanner inner, Query.Body body, Subquery subquery)
+      throws IOException {
     requireRunnableInCheck(body);
-    try (Rows rows = MeasuredRows.of(planner.plan(body), context.read().meter())) {
+    try (Rows rows = MeasuredRows.of(rows(inner, body), context.read().meter())) {
       List<OutputColumn> columns = rows.columns();
       DataType type = columns.size() == 1 ? nullable(columns.get(0).type()) : tupleOf(columns);
       Expression value = null;
@@ -285,7 +332,7 @@ public final class Subqueries implements AutoCloseable {
         () -> {
           Query.Body body = (Query.Body) subquery.body();
           requireRunnableInCheck(body);
-          try (Rows rows = MeasuredRows.of(planner.plan(body), context.read().meter())) {
+          try (Rows rows = MeasuredRows.of(rows(planner, body), context.read().meter())) {
             return Literal.IntegerLiteral.of(rows.next() ? 1 : 0);
           }
         });
@@ -305,7 +352,7 @@ public final class Subqueries implements AutoCloseable {
         key,
         meter -> meter.set(key),
         () -> {
-          try (Rows rows = planner.plan((Query.Body) subquery.body())) {
+          try (Rows rows = rows(planner, (Query.Body) subquery.body())) {
             return set(rows, besideDates);
           }
         });

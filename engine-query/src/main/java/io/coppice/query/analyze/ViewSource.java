@@ -36,6 +36,16 @@ final class ViewSource extends QuerySource {
     }
   }
 
+  /** The context in which the view's query is planned. */
+  Context inside() {
+    return query.context();
+  }
+
+  /** The view's query, without the settings that {@link #inside} has. */
+  Query.Body body() {
+    return query.body();
+  }
+
   @Override
   public Optional<TextIndex> textIndex(Expression subject) {
     try (Analysis analysis = new Analysis(true)) {

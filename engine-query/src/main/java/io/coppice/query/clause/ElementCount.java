@@ -23,15 +23,6 @@ public final class ElementCount {
   private long written;
   private long expanded;
 
-  /** A number of elements, as written and with the aliases expanded. */
-  public record Total(long written, long expanded) {
-
-    /** The elements that were counted after an earlier total. */
-    public Total since(Total earlier) {
-      return new Total(written - earlier.written, expanded - earlier.expanded);
-    }
-  }
-
   public ElementCount(Map<String, Literal> settings) {
     maxWritten = LimitKeys.MAX_AST_ELEMENTS.in(settings);
     maxExpanded = LimitKeys.MAX_EXPANDED_AST_ELEMENTS.in(settings);
@@ -47,22 +38,8 @@ public final class ElementCount {
     Heap.taking(ELEMENT_BYTES);
     Cancellation.spend(ELEMENT_BYTES);
     int elements = elements(expression);
-    add(new Total(inAlias ? 0 : elements, elements));
-  }
-
-  /** The elements so far. */
-  public Total total() {
-    return new Total(written, expanded);
-  }
-
-  /**
-   * Counts the elements of expressions that were resolved earlier.
-   *
-   * @throws EngineException TOO_BIG_AST
-   */
-  public void add(Total more) {
-    written += more.written();
-    expanded += more.expanded();
+    written += inAlias ? 0 : elements;
+    expanded += elements;
     check(written, maxWritten, LimitKeys.MAX_AST_ELEMENTS);
     check(expanded, maxExpanded, LimitKeys.MAX_EXPANDED_AST_ELEMENTS);
   }

@@ -28,7 +28,7 @@ public final class SharedRows implements AutoCloseable {
 
   /**
    * @param from taken over
-   * @param readers how often {@link #open} is called, unless the statement fails
+   * @param readers how often {@link #open} is called at most
    */
   public SharedRows(Rows from, int readers, GroupResources resources) {
     this.from = from;
@@ -42,7 +42,8 @@ public final class SharedRows implements AutoCloseable {
     return new Reader(wanted);
   }
 
-  private void fill() throws IOException {
+  /** Computes the rows now, before any reader asks for them. */
+  public void fill() throws IOException {
     long heldBytes = 0;
     try (Rows input = from) {
       from = null;

@@ -71,7 +71,17 @@ public final class PhysicalPlanner {
 
   private final Map<PlanNode, SharedRows> shared = new IdentityHashMap<>();
 
+  private final KeptGroups earlier;
+
   public PhysicalPlanner(Context context) {
+    this(context, new KeptGroups());
+  }
+
+  /**
+   * @param earlier groups that need not be computed again; borrowed
+   */
+  public PhysicalPlanner(Context context, KeptGroups earlier) {
+    this.earlier = earlier;
     this.context = context;
     this.meters = new PlanMeters(context);
     this.filters = new JoinFilters(context);
@@ -209,6 +219,10 @@ public final class PhysicalPlanner {
       return exchange.shards().open(exchange.select(), exchange.columns());
     }
     if (node instanceof PlanNode.Aggregate groups) {
+      Optional<Rows> kept = earlier.open(groups);
+      if (kept.isPresent()) {
+        return kept.get();
+      }
       return origins.containsKey(groups) ? repeated(groups) : groups(groups);
     }
     if (node instanceof PlanNode.Union union) {

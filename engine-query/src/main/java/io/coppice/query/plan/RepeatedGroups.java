@@ -3,10 +3,13 @@ package io.coppice.query.plan;
 import io.coppice.language.expression.Expression;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -47,7 +50,27 @@ public final class RepeatedGroups {
     return origins;
   }
 
-  private static void collect(PlanNode node, List<PlanNode.Aggregate> to) {
+  /** The outermost aggregations of a query that give the rows of one in another plan. */
+  public static List<PlanNode.Aggregate> readBy(PlanNode reader, PlanNode query) {
+    List<PlanNode.Aggregate> uses = new ArrayList<>();
+    collect(reader, uses);
+    List<PlanNode.Aggregate> read = new ArrayList<>();
+    collect(query, read);
+    read.removeIf(groups -> uses.stream().noneMatch(use -> covers(groups, use)));
+    Set<PlanNode> inner = Collections.newSetFromMap(new IdentityHashMap<>());
+    read.forEach(groups -> collect(groups.input(), inner));
+    read.removeIf(inner::contains);
+    return read;
+  }
+
+  /** Whether a plan has an aggregation whose groups can be shared. */
+  public static boolean mayOccurIn(PlanNode plan) {
+    List<PlanNode.Aggregate> all = new ArrayList<>();
+    collect(plan, all);
+    return !all.isEmpty();
+  }
+
+  private static void collect(PlanNode node, Collection<? super PlanNode.Aggregate> to) {
     if (node instanceof PlanNode.Totals totals) {
       totals.input().inputs().forEach(input -> collect(input, to)); // it needs the groups' states
       return;
@@ -65,7 +88,7 @@ public final class RepeatedGroups {
   }
 
   /** Whether a node gives the rows of another, with all its columns under the same names. */
-  private static boolean covers(PlanNode wide, PlanNode narrow) {
+  public static boolean covers(PlanNode wide, PlanNode narrow) {
     return wide.getClass() == narrow.getClass()
         && wide.inputs().size() == narrow.inputs().size()
         && wide.expressions().stream().allMatch(Expressions::deterministic)

@@ -77,6 +77,18 @@ class PlanCachePropertyTest {
           "SELECT k, ? AS outer_value, (SELECT outer_value) FROM %s",
           "SELECT sum(v), count() FROM (SELECT * FROM %s WHERE k != ?) WHERE k < 7",
           "SELECT k FROM %s WHERE k = ? UNION ALL SELECT max(k) FROM u",
+          "SELECT x.k, u.v FROM %s AS x JOIN u ON x.k = u.k WHERE x.k > ? AND u.v != ?",
+          "SELECT x.k, u.s FROM %s AS x LEFT JOIN u ON x.v = u.k WHERE u.k = ?",
+          "SELECT x.k, u.k FROM %s AS x, u WHERE x.k = ? AND u.k = 3 OR x.k = 3 AND u.k = ?",
+          "WITH a AS (SELECT * FROM %s WHERE k >= ?) SELECT a.k, b.v FROM a JOIN a AS b USING k",
+          "SELECT * FROM (SELECT k, count() AS n FROM %s GROUP BY k) WHERE k <= ? AND n >= ?",
+          "SELECT k FROM (SELECT k, rank() OVER (ORDER BY k) AS n FROM %s) WHERE n <= ?",
+          "SELECT k FROM (SELECT k, 2 AS c FROM %s) WHERE k IN (c, 5) OR c = ?",
+          "SELECT k, v FROM %s FINAL PREWHERE k != ? WHERE k BETWEEN ? AND 5",
+          "SELECT count(), min(k), max(length(s)) FROM %s WHERE k IN (?, ?)",
+          "SELECT k FROM %s WHERE k > ? ORDER BY k DESC LIMIT 2",
+          "SELECT k FROM %s WHERE k %% ? = ?",
+          "SELECT count() FROM %s",
           "SELECT k + k + k FROM %s WHERE k IN (?, 1) OR k IN ?");
 
   private static final List<String> TABLES = List.of("t", "t", "t", "u", "w", "other.t");
@@ -140,7 +152,19 @@ class PlanCachePropertyTest {
           "REVOKE SELECT(v) ON %s FROM ann",
           "CREATE ROW POLICY OR REPLACE p ON %s USING k < 4 TO ann",
           "CREATE ROW POLICY OR REPLACE p ON %s USING k > 2 TO ann",
-          "DROP ROW POLICY p ON %s");
+          "CREATE ROW POLICY OR REPLACE p ON %s USING k < length(currentUser()) TO reader",
+          "DROP ROW POLICY p ON %s",
+          "GRANT reader TO ann",
+          "REVOKE reader FROM ann",
+          "GRANT SELECT ON %s TO reader",
+          "REVOKE SELECT ON *.* FROM reader",
+          "ALTER SETTINGS PROFILE default SETTINGS join_use_nulls = 1",
+          "ALTER SETTINGS PROFILE default SETTINGS NONE",
+          "CREATE OR REPLACE VIEW w SQL SECURITY NONE AS SELECT * FROM t WHERE k != 3",
+          "CREATE OR REPLACE VIEW w AS SELECT t.k AS k, u.v AS v, t.s AS s FROM t LEFT JOIN u ON t.v = u.k",
+          "ALTER TABLE %s ADD PROJECTION by_k (SELECT k, count() GROUP BY k)",
+          "ALTER TABLE %s DROP PROJECTION by_k",
+          "DELETE FROM %s WHERE k = 2");
 
   private static final List<String> SESSION_CHANGES =
       List.of(
@@ -155,6 +179,11 @@ class PlanCachePropertyTest {
           "SET group_by_use_nulls = 1",
           "SET aggregate_functions_null_for_empty = 1",
           "SET max_block_size = 1000",
+          "SET join_use_nulls = 1",
+          "SET final = 1",
+          "SET query_plan_enable_optimizations = 0",
+          "SET ROLE NONE",
+          "SET ROLE ALL",
           "SET max_ast_elements = 13",
           "SET max_ast_elements = 50000",
           "CREATE TEMPORARY TABLE t AS SELECT 3 AS k, -1 AS v, 'temporary' AS s",
@@ -187,7 +216,9 @@ class PlanCachePropertyTest {
               twins(new Session(engine), new Session(engine)),
               twins(Session.of(engine, "ann", "secret"), Session.of(engine, "ann", "secret")));
       List<String> queries =
-          Stream.generate(() -> any(random, QUERIES)).limit(QUERIES_IN_HISTORY).toList();
+          Stream.generate(() -> any(random, QUERIES).formatted(any(random, TABLES)))
+              .limit(QUERIES_IN_HISTORY)
+              .toList();
       List<String> history = new ArrayList<>();
       for (int step = 0; step < STEPS; step++) {
         Twins twins = any(random, all);
@@ -204,10 +235,9 @@ class PlanCachePropertyTest {
           assertThat(answer(() -> twins.cached().execute(change)))
               .isEqualTo(answer(() -> twins.plain().execute(change)));
         } else {
-          String query = any(random, queries).formatted(any(random, TABLES));
+          String query = any(random, queries);
           Prepared prepared = twins.prepared().computeIfAbsent(query, twins.cached()::prepare);
-          Object[] values =
-              prepared.parameters().stream().map(one -> any(random, VALUES)).toArray();
+          Object[] values = prepared.parameters().stream().map(one -> value(random)).toArray();
           // No cache has a text with a new comment.
           Prepared anew = twins.plain().prepare(query + " -- " + seed + " " + step);
           boolean asText = values.length == 0 && random.nextBoolean();
@@ -229,6 +259,11 @@ class PlanCachePropertyTest {
     }
   }
 
+  /** Most values are small integers, which share plans and often equal a query's literals. */
+  private static Object value(Random random) {
+    return random.nextInt(4) == 0 ? any(random, VALUES) : random.nextInt(7);
+  }
+
   private static void create(Session admin) throws IOException {
     admin.update("CREATE DATABASE other");
     int rows = 8;
@@ -244,6 +279,10 @@ class PlanCachePropertyTest {
     admin.update("CREATE VIEW w AS SELECT * FROM t WHERE k != 1");
     admin.update("CREATE FUNCTION f AS (x) -> x * 2");
     admin.update("CREATE USER ann IDENTIFIED WITH plaintext_password BY 'secret'");
+    admin.update("CREATE ROLE reader");
+    admin.update("GRANT SELECT ON *.* TO reader");
+    admin.update("GRANT reader TO ann");
+    admin.update("CREATE SETTINGS PROFILE IF NOT EXISTS default");
     admin.update("GRANT SELECT, CREATE TEMPORARY TABLE, TABLE ENGINE ON *.* TO ann");
   }
 

@@ -50,46 +50,133 @@ class PlanCacheTest {
     return hits() - before;
   }
 
-  @Test
-  void onePlanServesAllValuesInWhereAndLimit() throws IOException {
-    String query = "SELECT sum(v) FROM t WHERE k = ? GROUP BY k LIMIT ?";
-    assertThat(session.query(Long.class, query, 1, 1)).containsExactly(2L);
-    assertThat(session.query(Long.class, query, 700, 5)).containsExactly(1400L);
-    assertThat(session.query(Long.class, query, "7", 1)).containsExactly(14L);
-    assertThat(session.query(Long.class, query, null, 1)).isEmpty();
-    assertThat(session.query(Long.class, query, 1, 0)).isEmpty();
-    assertThat(sql("SELECT value FROM system.events WHERE event = 'CoppicePlanCacheHits'"))
-        .isEqualTo("4");
+  private List<Long> numbers(String query, Object... values) throws IOException {
+    return session.query(Long.class, query, values);
+  }
+
+  private void assertRefused(String query, ErrorCode code) {
+    assertThatThrownBy(() -> sql(query))
+        .isInstanceOfSatisfying(EngineException.class, e -> assertThat(e.code()).isEqualTo(code));
   }
 
   @Test
-  void aPlanLastsUntilAColumnOrASettingChanges() throws IOException {
-    String query = "SELECT max(v) FROM t WHERE k < toUInt32(now())";
+  void afterTwoValuesOnePlanServesAll() throws IOException {
+    String query = "SELECT sum(v) FROM t WHERE k = ? GROUP BY k";
+    assertThat(numbers(query, 1)).containsExactly(2L);
+    assertThat(numbers(query, 700)).containsExactly(1400L);
+    assertThat(hits()).isZero();
+    assertThat(numbers(query, 7)).containsExactly(14L);
+    assertThat(numbers(query, -1)).isEmpty();
+    assertThat(sql("SELECT sum(v) FROM t WHERE k = 9 GROUP BY k")).isEqualTo("18");
+    assertThat(sql("SELECT value FROM system.events WHERE event = 'CoppicePlanCacheHits'"))
+        .isEqualTo("3");
+  }
+
+  @Test
+  void plansWithJoinsLayersViewsAndFinalAreKept() throws IOException {
+    sql("CREATE TABLE r (k UInt32, v UInt32) ENGINE = ReplacingMergeTree ORDER BY k");
+    sql("INSERT INTO r SELECT * FROM t");
+    sql("CREATE VIEW inner_view AS SELECT k, v + 0 AS v FROM t WHERE k != 5");
+    sql("CREATE VIEW outer_view AS SELECT * FROM inner_view");
+    sql("CREATE FUNCTION f AS (x) -> x + 0");
+    for (String query :
+        List.of(
+            "SELECT f(v) FROM t WHERE k = {key:Int64}",
+            "SELECT v FROM t PREWHERE k IN (?, 5000) ORDER BY k LIMIT 3",
+            "SELECT v FROM r FINAL WHERE k = ?",
+            "SELECT v FROM outer_view WHERE ? = k",
+            "SELECT r.v FROM t JOIN r ON t.k = r.k WHERE t.k = ?",
+            "WITH a AS (SELECT * FROM t WHERE k = ?) SELECT max(r.v) FROM a LEFT JOIN r USING k",
+            "SELECT DISTINCT v FROM (SELECT * FROM t UNION ALL SELECT * FROM r) WHERE k = ?",
+            "SELECT s FROM (SELECT k, sum(v) OVER (PARTITION BY k) AS s FROM t) WHERE k = ?")) {
+      long before = hits();
+      for (long key = 10; key < 15; key++) {
+        assertThat(numbers(query, key)).as(query).containsExactly(2 * key);
+      }
+      assertThat(hits() - before).as(query).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void aValueThatARuleHasUsedIsNoParameter() throws IOException {
+    String query =
+        "SELECT count() FROM (SELECT row_number() OVER (PARTITION BY k % 2 ORDER BY v) AS n FROM t)"
+            + " WHERE n <= ?";
+    for (long rows = 1; rows < 6; rows++) {
+      assertThat(numbers(query, rows)).containsExactly(2 * rows);
+    }
+    assertThat(hits()).isZero();
+    assertThat(numbers(query, 5)).containsExactly(10L);
+    assertThat(hits()).isOne();
+  }
+
+  @Test
+  void aValueIsNotTakenForAnEqualLiteralOfAView() throws IOException {
+    sql("CREATE VIEW w AS SELECT * FROM t WHERE k > 5");
+    for (long key = 5; key < 10; key++) {
+      assertThat(numbers("SELECT count() FROM w WHERE k <= ?", key)).containsExactly(key - 5);
+    }
+    assertThat(hits()).isEqualTo(2);
+  }
+
+  @Test
+  void aPlanLastsUntilADefinitionOrASettingChanges() throws IOException {
+    sql("CREATE FUNCTION f AS (x) -> x");
+    sql("CREATE VIEW w AS SELECT * FROM t");
+    String query = "SELECT max(f(v)) FROM w WHERE k < 600";
     long misses = engine.statistics().count(Event.PLAN_CACHE_MISSES);
     assertThat(hitsOf(query)).isZero();
     assertThat(engine.statistics().count(Event.PLAN_CACHE_MISSES)).isEqualTo(misses + 1);
     sql("INSERT INTO t VALUES (5, 5000)");
     assertThat(hitsOf(query)).isOne();
     assertThat(sql(query)).isEqualTo("5000");
-    sql("ALTER TABLE t MODIFY COLUMN v String");
-    assertThat(hitsOf(query)).isZero();
-    assertThat(sql(query)).isEqualTo("998");
-    sql("SET session_timezone = 'Asia/Tokyo'");
-    assertThat(hitsOf(query)).isZero();
-    assertThat(hitsOf(query)).isOne();
+    for (String change :
+        List.of(
+            "ALTER TABLE t ADD INDEX i v TYPE minmax",
+            "CREATE OR REPLACE VIEW w AS SELECT * FROM t WHERE k > 5",
+            "CREATE OR REPLACE FUNCTION f AS (x) -> x + 1",
+            "INSERT INTO t SELECT number + 1000, 0 FROM numbers(2000)",
+            "SET session_timezone = 'Asia/Tokyo'")) {
+      sql(change);
+      assertThat(hitsOf(query)).as(change).isZero();
+      assertThat(hitsOf(query)).as(change).isOne();
+    }
+    assertThat(sql(query)).isEqualTo("1199");
     sql("SET coppice_use_plan_cache = 0");
     assertThat(hitsOf(query) + hitsOf(query)).isZero();
   }
 
   @Test
-  void itemsThatNeedMoreThanTheColumnsAreNotKept() throws IOException {
-    sql("CREATE FUNCTION f AS (x) -> x + 1");
+  void aKeptPlanRunsWithTheGrantsAndPoliciesOfItsStatement() throws IOException {
+    Session admin = session;
+    sql("CREATE USER ann IDENTIFIED WITH plaintext_password BY 'secret'");
+    sql("CREATE ROLE reader");
+    sql("GRANT SELECT ON t TO reader");
+    sql("GRANT reader TO ann");
+    String query = "SELECT max(v) FROM t WHERE k < 100";
+    sql(query);
+    session = Session.of(engine, "ann", "secret");
+    assertThat(hitsOf(query)).isOne();
+    admin.update("CREATE ROW POLICY p ON t USING k < 10 TO reader");
+    assertThat(sql(query)).isEqualTo("18");
+    admin.update("CREATE ROW POLICY OR REPLACE p ON t USING k < length(currentUser()) TO reader");
+    assertThat(hitsOf(query)).isOne();
+    assertThat(sql(query)).isEqualTo("4");
+    admin.update("REVOKE SELECT(v) ON t FROM reader");
+    assertRefused(query, ErrorCode.ACCESS_DENIED);
+    admin.update("GRANT SELECT ON t TO reader");
+    assertThat(sql(query)).isEqualTo("4");
+    sql("SET ROLE NONE");
+    assertRefused(query, ErrorCode.ACCESS_DENIED);
+  }
+
+  @Test
+  void expressionsThatNeedMoreThanTheColumnsAreNotKept() throws IOException {
     for (String item :
         List.of(
             "now()",
             "rand()",
             "currentUser()",
-            "f(k)",
             "(SELECT rand())",
             "k IN (SELECT rand())",
             "arrayJoin([1, 2])")) {
@@ -99,12 +186,10 @@ class PlanCacheTest {
   }
 
   @Test
-  void aKeptPlanCountsAgainstTheLimitOnElements() throws IOException {
+  void aKeptPlanDoesNotPassALowerLimitOnElements() throws IOException {
+    String query = "SELECT k + v FROM t WHERE k = 1 AND v = 2";
+    assertThat(hitsOf(query) + hitsOf(query)).isOne();
     sql("SET max_ast_elements = 10");
-    assertThat(sql("SELECT k + v FROM t WHERE k = 1")).isEqualTo("3");
-    assertThatThrownBy(() -> sql("SELECT k + v FROM t WHERE k = 1 AND v = 2"))
-        .isInstanceOfSatisfying(
-            EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_BIG_AST));
-    assertThat(hits()).isOne();
+    assertRefused(query, ErrorCode.TOO_BIG_AST);
   }
 }

@@ -49,6 +49,13 @@ class LayersPropertyTest {
           "VIEW",
           "VIEW SQL SECURITY NONE");
 
+  /** Reads the groups of the query {@code @} in FROM and in several subqueries. */
+  private static final String SHARING =
+      "WITH hashes AS (SELECT cityHash64(toString(tuple(*))) AS h FROM (@)),"
+          + " g AS (SELECT h % 5 AS p, count() AS n, max(h) AS m FROM hashes GROUP BY p)"
+          + " SELECT *, (SELECT sum(n) FROM g), p IN (SELECT m % 3 FROM g WHERE p != 1)"
+          + " FROM g WHERE m >= (SELECT min(m) FROM g WHERE n > 0)";
+
   private Engine engine;
   private Session session;
   private long end;
@@ -101,6 +108,14 @@ class LayersPropertyTest {
         assertThat(rows("SELECT count() FROM (" + query + ")"))
             .containsExactly(String.valueOf(expected.size()));
         assertThat(rows("EXPLAIN " + query)).isNotEmpty();
+        if (seed % 4 == 0) {
+          step = "with a kept plan";
+          assertThat(rows(query)).isEqualTo(expected);
+          step = "with shared groups";
+          String sharing = SHARING.replace("@", query);
+          assertThat(rows(sharing))
+              .isEqualTo(rows(sharing + " SETTINGS query_plan_enable_optimizations = 0"));
+        }
         for (String view : layers.views) {
           session.update("DROP VIEW " + view.split(" ", -1)[2] + " SYNC");
         }
