@@ -146,6 +146,8 @@ public final class KeyLookup {
         readAhead(keys, row, rows);
         add(strings.bytes, strings.from(row), strings.to(row));
       }
+    } else if (spilled == null && numberCount + (long) rows <= numbers.length / 2) {
+      addWithoutGrowing(((Values.Longs) keys).values(), rows);
     } else {
       long[] longs = ((Values.Longs) keys).values();
       for (int row = 0; row < rows; row++) {
@@ -155,9 +157,73 @@ public final class KeyLookup {
     }
   }
 
+  private void addWithoutGrowing(long[] keys, int count) {
+    int[] first = new int[AHEAD];
+    int added = 0;
+    for (int from = 0; from < count; from += AHEAD) {
+      int size = touch(keys, from, count, first);
+      for (int i = 0; i < size; i++) {
+        long key = keys[from + i];
+        int slot = slotFrom(first[i], key);
+        added += (int) (isNotZero(key) & ~isNotZero(numbers[slot]));
+        numbers[slot] = key;
+        mark(key);
+      }
+    }
+    for (int i = 0; i < count; i++) {
+      hasZero |= keys[i] == 0;
+      least = Math.min(least, keys[i]);
+      most = Math.max(most, keys[i]);
+    }
+    numberCount += added;
+    dense = null;
+  }
+
+  /** Finds the first slots of the next keys and reads them ahead; returns how many. */
+  private int touch(long[] keys, int from, int to, int[] first) {
+    long[] table = numbers;
+    int size = Math.min(first.length, to - from);
+    long sum = 0;
+    for (int i = 0; i < size; i++) {
+      first[i] = hash(keys[from + i]) & (table.length - 1);
+      sum += table[first[i]];
+    }
+    touched = sum;
+    return size;
+  }
+
+  /** As {@link #slotOf}, for keys of which many are there: only a collision takes a branch. */
+  private int slotFrom(int first, long key) {
+    long[] table = numbers;
+    int slot = first;
+    while ((isNotZero(table[slot]) & isNotZero(table[slot] ^ key)) != 0) {
+      slot = (slot + 1) & (table.length - 1);
+    }
+    return slot;
+  }
+
+  private static long isNotZero(long value) {
+    return (value | -value) >>> 63;
+  }
+
   /** For each of some longs or strings, whether it is there. */
   public boolean[] containsEach(Values keys) {
-    return Choices.truths(find(keys, PlainType.STRING, false), keys.size());
+    if (spilled != null || !(keys instanceof Values.Longs given)) {
+      return Choices.truths(find(keys, PlainType.STRING, false), keys.size());
+    }
+    long[] longs = given.values();
+    long zero = hasZero ? 1 : 0;
+    int[] first = new int[AHEAD];
+    boolean[] found = new boolean[keys.size()];
+    for (int from = 0; from < found.length; from += AHEAD) {
+      int size = touch(longs, from, found.length, first);
+      for (int i = 0; i < size; i++) {
+        long key = longs[from + i];
+        found[from + i] =
+            (isNotZero(numbers[slotFrom(first[i], key)]) | zero & ~isNotZero(key)) != 0;
+      }
+    }
+    return found;
   }
 
   /** Adds a long; false if it was there. */

@@ -25,7 +25,7 @@ public final class SpilledIn implements Kernel {
     /** How many there are, duplicates perhaps included. */
     long maxCount();
 
-    /** Gives their keys batch by batch. A key may come more than once. */
+    /** Lends their keys batch by batch. A key may come more than once. */
     void readKeys(Consumer<Values> to);
 
     /** Their keys in a hash table on disk, which the first call writes. */
@@ -89,11 +89,11 @@ public final class SpilledIn implements Kernel {
 
   /** The rows of the left side that may be members. */
   public int[] candidates(Values left) {
-    long[] signed = onlyPositive ? ((Values.Longs) left).values() : null;
+    Values.Longs signed = onlyPositive ? (Values.Longs) left : null;
     int[] rows = Heap.ints(left.size());
     int count = 0;
     for (int row = 0; row < rows.length; row++) {
-      if (!left.isNull(row) && (signed == null || signed[row] >= 0)) {
+      if (!left.isNull(row) && (signed == null || signed.get(row) >= 0)) {
         rows[count++] = row;
       }
     }

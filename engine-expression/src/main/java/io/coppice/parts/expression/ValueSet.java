@@ -25,6 +25,7 @@ import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +33,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.ValueVector;
 
 /**
  * The distinct rows of a query, as a typed hash set for {@code IN}. In an expression it stands
@@ -181,14 +184,14 @@ public final class ValueSet implements QueryBody {
    * @return the rows that were new members; none once the set has spilled
    */
   public synchronized int[] add(List<FieldVector> vectors, int rows) {
-    Values values = values(vectors, rows);
     if (spilled || isLarge(own)) {
       spilled = true;
       overflow.addRows(vectors, rows);
-      spilledBytes += ValueSizes.of(values);
+      spilledBytes += ValueSizes.of(lent(vectors, rows));
       spilledRows += rows;
       return new int[0];
     }
+    Values values = values(vectors, rows, null);
     long before = own.heapBytes();
     ByteWriter scratch = new ByteWriter();
     int[] fresh = Heap.ints(rows);
@@ -208,10 +211,16 @@ public final class ValueSet implements QueryBody {
     return count == rows ? fresh : Arrays.copyOf(fresh, count);
   }
 
-  private Values values(List<FieldVector> vectors, int rows) {
+  /** Rows whose numbers are not copied. They are valid as long as the vectors are unchanged. */
+  private Values lent(List<FieldVector> vectors, int rows) {
+    return values(vectors, rows, new IdentityHashMap<>());
+  }
+
+  private Values values(List<FieldVector> vectors, int rows, Map<ValueVector, ArrowBuf> borrowed) {
     List<Values> read = new ArrayList<>();
     for (int i = 0; i < columns.size(); i++) {
-      read.add(Values.of(vectors.get(i), columns.get(i)));
+      FieldVector vector = vectors.get(i);
+      read.add(ArrowValues.read(vector, columns.get(i), vector.getValueCount(), borrowed));
     }
     return read.size() == 1 ? read.get(0) : new Values.Tuples(rows, read, false, null);
   }
@@ -242,7 +251,7 @@ public final class ValueSet implements QueryBody {
   private synchronized KeyLookup complete() {
     if (ownIsIncomplete) {
       spill(own);
-      overflow.readRows((vectors, rows) -> own.addAll(keys(values(vectors, rows))));
+      overflow.readRows((vectors, rows) -> own.addAll(keys(lent(vectors, rows))));
       size += finish(own);
       spilledRows = 0;
       ownIsIncomplete = false;
@@ -264,7 +273,7 @@ public final class ValueSet implements QueryBody {
   private void read(Consumer<Values> to) {
     chunks.forEach(to);
     if (spilled) {
-      overflow.readRows((vectors, rows) -> to.accept(values(vectors, rows)));
+      overflow.readRows((vectors, rows) -> to.accept(lent(vectors, rows)));
     }
   }
 

@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.keys.SpilledIn;
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ResultVectors;
 import io.coppice.language.type.PlainType;
@@ -17,13 +18,14 @@ import io.coppice.parts.expression.Values;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.IntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -46,7 +48,7 @@ public final class SemiJoinRows implements Rows {
   private static final int MAX_ROUND_ROWS = 1 << 30;
 
   /** The hash table of a partition of so many members stays in the processor's cache. */
-  private static final int PARTITION_ROWS = 1 << 18;
+  private static final int PARTITION_ROWS = 1 << 17;
 
   /** The rows that wait to be written to so many partitions take little memory. */
   private static final int FEW_BITS = 8;
@@ -213,7 +215,9 @@ public final class SemiJoinRows implements Rows {
         columns.stream().limit(columns.size() - 1).map(one -> rows.getVector(one.name())).toList(),
         rows.getRowCount());
     try (Evaluation evaluation = new Evaluation(rows, allocator)) {
-      Values values = Values.of(evaluation.of(left), left.type());
+      Values values =
+          ArrowValues.read(
+              evaluation.of(left), left.type(), rows.getRowCount(), new IdentityHashMap<>());
       for (int row = 0; values.nulls() != null && row < values.size(); row++) {
         nulls.set(firstRow + row, values.isNull(row));
       }
@@ -225,11 +229,21 @@ public final class SemiJoinRows implements Rows {
         members = partitions(numberedKeys.subList(0, 1));
         splittingMembers = resources.workers().begin(this::splitMembers);
       }
-      long[] numbers = Heap.longs(candidates.length);
-      Arrays.setAll(numbers, i -> (long) firstRow + candidates[i]);
-      Values chosen =
-          candidates.length == values.size() ? values : values.pick(candidates, candidates.length);
-      add(List.of(test.keys(chosen), new Values.Longs(numbers)), to);
+      int count = candidates.length;
+      try (Block keys =
+          block(
+              test.keys(count == values.size() ? values : values.pick(candidates, count)),
+              numberedKeys)) {
+        IntVector numbers = (IntVector) keys.vectors().get(1);
+        numbers.allocateNew(count);
+        long address = Vectors.data(numbers);
+        for (int i = 0; i < count; i++) {
+          Memory.putInt(address + (long) i * Integer.BYTES, firstRow + candidates[i]);
+        }
+        numbers.getValidityBuffer().setOne(0L, (count + 7L) / Byte.SIZE);
+        numbers.setValueCount(count);
+        add(keys, to);
+      }
     }
   }
 
@@ -241,23 +255,28 @@ public final class SemiJoinRows implements Rows {
               if (closed) {
                 throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "IN was stopped");
               }
-              add(List.of(keys), members);
+              try (Block block = block(keys, numberedKeys.subList(0, 1))) {
+                add(block, members);
+              }
             });
     members.finish();
     return null;
   }
 
-  /** Adds the first columns of {@link #numberedKeys}. */
-  private void add(List<Values> values, JoinPartitions to) {
-    int rows = values.get(0).size();
-    try (Block block =
-        new Block(Batches.vectors(numberedKeys.subList(0, values.size()), allocator), rows)) {
-      for (int i = 0; i < values.size(); i++) {
-        ResultVectors.write(
-            values.get(i), numberedKeys.get(i).type(), block.vectors().get(i), rows);
-      }
-      to.add(block, new JoinKeys(block.vectors().subList(0, 1), List.of(false), List.of()));
+  /** A block whose first column has some keys, and whose others are empty. */
+  private Block block(Values keys, List<OutputColumn> of) {
+    Block block = new Block(Batches.vectors(of, allocator), keys.size());
+    try {
+      ResultVectors.write(keys, test.keyType(), block.vectors().get(0), block.rows());
+      return block;
+    } catch (RuntimeException | Error e) {
+      block.close();
+      throw e;
     }
+  }
+
+  private static void add(Block keys, JoinPartitions to) {
+    to.add(keys, new JoinKeys(keys.vectors().subList(0, 1), List.of(false), List.of()));
   }
 
   /** Joins partitions until none is left, all with one hash table. */
