@@ -255,3 +255,55 @@ SELECT * FROM (WITH c AS (SELECT 1) SELECT (SELECT * FROM c) AS a) AS p, (WITH c
 -- 1	2
 -- 1	2	2	3
 -- 1	2
+
+-- case merge_members_are_nodes: conditions, top-N, the keys of a join and counts reach the tables of a Merge table
+CREATE TABLE log_a (k UInt32, s String) ENGINE = MergeTree ORDER BY k SETTINGS index_granularity = 4;
+CREATE TABLE log_b (k UInt16) ENGINE = MergeTree ORDER BY k SETTINGS index_granularity = 4;
+INSERT INTO log_a SELECT number, toString(number) FROM numbers(100);
+INSERT INTO log_b SELECT number FROM numbers(100);
+CREATE TABLE logs AS log_a ENGINE = Merge(currentDatabase(), '^log_');
+SELECT _table, s FROM (SELECT _table, * FROM logs) WHERE k = 7 ORDER BY 1 SETTINGS force_primary_key = 1;
+SELECT count() FROM logs JOIN (SELECT toUInt32(9) AS id) AS r ON k = id SETTINGS max_rows_to_read = 20;
+SELECT count() FROM (EXPLAIN SELECT s FROM logs ORDER BY k LIMIT 3) WHERE explain LIKE '%Read type: InOrder%' OR explain LIKE '%Lazily read%';
+SELECT k, _table FROM logs ORDER BY k DESC, _table LIMIT 3;
+SELECT count() FROM (EXPLAIN SELECT count() FROM logs WHERE _table = 'log_b') WHERE explain LIKE '%trivial count%';
+SELECT count() FROM (SELECT _table AS name FROM logs) WHERE match(name, 'b$') SETTINGS max_rows_to_read = 100;
+SELECT count(), max(k) FROM logs WHERE _table = 'none';
+SELECT count() FROM (SELECT k, _table AS name FROM logs WHERE s = '1') WHERE name = 'none';
+SELECT count() FROM logs WHERE s != '' AND toUInt8(s) < 10;
+SELECT count() FROM logs WHERE k > 100 AND toUInt8(_table) = 1;
+-- expect:
+-- log_a	7
+-- log_b	
+-- 2
+-- 2
+-- 99	log_a
+-- 99	log_b
+-- 98	log_a
+-- 1
+-- 100
+-- 0	0
+-- 0
+-- 10
+-- 0
+
+-- case search_in_each_operand: a search has the index of each table, with and without the rules
+CREATE TABLE doc_a (k UInt8, m Map(String, String), INDEX i m['t'] TYPE text(tokenizer = splitByNonAlpha, preprocessor = lower(m['t']))) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE doc_b (k UInt8, m Map(String, String)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO doc_a VALUES (1, {'t': 'a Needle'}), (2, {'t': 'hay'});
+INSERT INTO doc_b VALUES (3, {'t': 'a Needle'}), (4, {'t': 'NEEDLE'});
+CREATE VIEW docs AS SELECT * FROM doc_a UNION ALL SELECT * FROM doc_b;
+SELECT arraySort(groupArray(k)) FROM docs WHERE k > 0 AND hasToken(m['t'], 'NEEDLE');
+SELECT arraySort(groupArray(k)) FROM merge('^doc_') WHERE rand() >= 0 AND hasToken(m['t'], 'NEEDLE');
+SELECT arraySort(groupArray(k)) FROM (SELECT * FROM docs LIMIT 9) WHERE hasToken(m['t'], 'NEEDLE');
+SET query_plan_enable_optimizations = 0;
+SELECT arraySort(groupArray(k)) FROM docs WHERE k > 0 AND hasToken(m['t'], 'NEEDLE');
+SELECT arraySort(groupArray(k)) FROM merge('^doc_') WHERE rand() >= 0 AND hasToken(m['t'], 'NEEDLE');
+SELECT arraySort(groupArray(k)) FROM (SELECT * FROM docs LIMIT 9) WHERE hasToken(m['t'], 'NEEDLE');
+-- expect:
+-- [1,4]
+-- [1,4]
+-- [4]
+-- [1,4]
+-- [1,4]
+-- [4]

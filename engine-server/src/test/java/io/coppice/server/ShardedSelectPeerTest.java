@@ -158,6 +158,9 @@ class ShardedSelectPeerTest {
     queries.add("SELECT sumCount(n), sumCount(dec), sumCountIf(n, b), sumCount(i128) FROM t");
     queries.add(
         "SELECT NULL, [], [NULL], (1, NULL), id FROM t WHERE dt < now() ORDER BY id LIMIT 2");
+    queries.add(
+        "SELECT k, SUM(id), sum(id), countIf(arrayExists(k -> k > 1, arr)) FROM (SELECT * FROM t) GROUP BY k ORDER BY k");
+    queries.add("SELECT NULL, id + 1 AS n FROM (SELECT * FROM t) ORDER BY n DESC LIMIT 2");
     assertThat(differencesAsInitiator(queries)).isEmpty();
   }
 
@@ -177,6 +180,8 @@ class ShardedSelectPeerTest {
   @Test
   void coppiceMergesItsOwnShardWithOneOfTheClassicEngine() throws IOException {
     List<String> queries = new ArrayList<>(OLD_QUERIES);
+    OLD_QUERIES.forEach(sql -> queries.add(sql.replace("FROM old", "FROM (SELECT * FROM old)")));
+    queries.add("SELECT k, SUM(id), sum(id) FROM old GROUP BY k HAVING k > 1 ORDER BY k");
     queries.add(
         "SELECT k, sum(n), quantileExact(0.9)(f), argMax(s, id) FROM old GROUP BY k ORDER BY k");
     assertThat(differencesAsInitiator(queries)).isEmpty();

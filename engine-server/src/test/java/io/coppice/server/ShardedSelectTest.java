@@ -391,6 +391,27 @@ class ShardedSelectTest {
   }
 
   @Test
+  void groupsAndLimitsAroundASubqueryAreComputedOnTheShards() throws IOException {
+    for (String query :
+        List.of(
+            "SELECT n % 2 AS odd, sum(n), uniqExact(s) FROM (SELECT id + 1 AS n, s FROM t) GROUP BY odd ORDER BY odd",
+            "WITH w AS (SELECT * FROM t) SELECT id, lower(s) FROM w ORDER BY id DESC LIMIT 2",
+            "SELECT DISTINCT id % 2 AS odd FROM (SELECT * FROM t) ORDER BY odd",
+            "SELECT count() FROM (SELECT id, arr FROM t) WHERE arrayExists(id -> id > 1, arr)")) {
+      assertThat(differences(List.of(query))).isEmpty();
+      assertThat(rowsSent(1) + rowsSent(2)).as(query).isBetween(1L, 4L);
+    }
+  }
+
+  /** The states of the shards had another type, which could not be converted. */
+  @Test
+  void aColumnOfAnotherTypeOnTheShardsIsAggregated() throws IOException {
+    ask("CREATE TABLE dist.widened (id Nullable(Int64)) ENGINE = Distributed(three, share, t)");
+    assertThat(ask("SELECT sum(id), max(id), uniqExact(id) FROM widened"))
+        .isEqualTo(ask("SELECT sum(id), max(id), uniqExact(id) FROM default.t"));
+  }
+
+  @Test
   void explainAnalyzeAsksTheShardsAndWorksOnBothPorts() throws IOException {
     assertThat(ask("EXPLAIN ANALYZE SELECT sum(id) FROM t WHERE id > 3"))
         .containsSubsequence("Aggregating", "I/O: rows 3 → 1", "ReadFromRemote", "(share.t)");
@@ -444,6 +465,8 @@ class ShardedSelectTest {
       assertThat(ask("SELECT sum(id) FROM lame WHERE " + filter))
           .isEqualTo(ask("SELECT sum(id) FROM default.t WHERE " + filter));
     }
+    assertThat(ask("SELECT sum(n) FROM (SELECT id AS n FROM lame) WHERE n IN (3, 4)"))
+        .isEqualTo("7");
     for (String filter :
         List.of(
             "id = 5",

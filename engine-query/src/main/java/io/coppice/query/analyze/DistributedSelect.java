@@ -1,5 +1,7 @@
 package io.coppice.query.analyze;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -30,10 +32,13 @@ import io.coppice.query.shard.ShippedSets;
 import io.coppice.query.shard.Trees;
 import io.coppice.query.source.RowsWithResource;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Plans a SELECT whose table is on shards: an exchange with them, and the steps that merge their
@@ -69,41 +74,65 @@ final class DistributedSelect {
     this.planner = QueryPlanner.of(context);
   }
 
-  /** The plan of a query, whose items have these names. Only EXPLAIN connects to no shard. */
+  /** The plan of a query, whose items have these names. It connects to no shard yet. */
   PlanNode plan(ResolvedSelect query, List<String> names, Analysis analysis) throws IOException {
     first.requireReadable(query.expressions());
-    List<Integer> numbers =
-        ShardPruning.shards(
-            table,
-            query,
-            access.settings(),
-            source.types(),
-            context.compiler(Map.of()),
-            context.allocator());
-    SelectSplit split = split(query, false);
-    List<OutputColumn> columns = columns(split.shard(), query);
-    Connections shards = new Connections(numbers);
-    if (!analysis.explaining()) {
-      analysis.hold(shards);
-      shards.rows = ShardRows.connect(access.shardContext(), table, numbers, access);
-    }
-    if (!shards.areCurrent()) {
-      split = split(query, true);
-      columns = columns(split.shard(), query);
-    }
+    long withoutMerge = access.settings().get(ClusterKeys.DISTRIBUTED_GROUP_BY_NO_MERGE);
+    SelectSplit split =
+        withoutMerge > 0
+            ? SelectSplit.withoutMerge(query, table.remote(), withoutMerge > 1)
+            : SelectSplit.of(query, table.remote());
+    Connections shards =
+        new Connections(
+            Stream.concat(query.prewhere().stream(), query.where().stream()).toList(), analysis);
     return new SelectAnalyzer(context, planner, forShard(split.merge(), 0), analysis)
-        .merging(new PlanNode.Exchange(shards, split.shard(), columns), names);
+        .merging(
+            new PlanNode.Exchange(shards, split.shard(), columns(split.shard(), query)), names);
   }
 
-  /** The connections to a replica of each shard, until they are opened. */
+  /**
+   * The connections to a replica of each shard, until they are opened. They are made when they are
+   * first needed, because the conditions around a subquery may still rule out shards.
+   */
   private final class Connections implements PlanNode.Exchange.Shards, AutoCloseable {
-    private final List<Integer> numbers;
+    private final List<Expression> conditions;
+    private final Analysis analysis;
 
     /** Null unless there are connections that nobody has taken over. */
     private ShardRows rows;
 
-    Connections(List<Integer> numbers) {
-      this.numbers = numbers;
+    Connections(List<Expression> conditions, Analysis analysis) {
+      this.conditions = conditions;
+      this.analysis = analysis;
+    }
+
+    private List<Integer> numbers() {
+      return ShardPruning.shards(
+          table,
+          conditions,
+          access.settings(),
+          source.types(),
+          context.compiler(Map.of()),
+          context.allocator());
+    }
+
+    private ShardRows connected() throws IOException {
+      if (rows == null) {
+        rows = ShardRows.connect(access.shardContext(), table, numbers(), access);
+        analysis.hold(this);
+      }
+      return rows;
+    }
+
+    @Override
+    public PlanNode.Exchange.Shards holding(Expression condition) {
+      List<Expression> all = new ArrayList<>(conditions);
+      Expressions.operands("and", condition).stream()
+          .filter(DistributedSelect::hasText)
+          .forEach(all::add);
+      return access.settings().get(ClusterKeys.OPTIMIZE_SKIP_UNUSED_SHARDS)
+          ? new Connections(all, analysis)
+          : this;
     }
 
     @Override
@@ -115,7 +144,7 @@ final class DistributedSelect {
 
     @Override
     public String description() {
-      return numbers.stream().map(String::valueOf).collect(Collectors.joining(", "))
+      return numbers().stream().map(String::valueOf).collect(Collectors.joining(", "))
           + " of "
           + table.cluster().name();
     }
@@ -130,47 +159,49 @@ final class DistributedSelect {
       return joins.isPresent() || QueryKeys.FINAL.in(context.settings());
     }
 
-    /** The set of a subquery has no text. */
     @Override
-    public boolean canTest(Expression condition) {
-      return !AggregatePlan.in(condition)
-          && !ArrayExpansions.in(condition)
-          && !Expressions.any(
-              condition,
-              part -> part instanceof Expression.Subquery || part instanceof Expression.Lambda);
+    public boolean canCompute(Expression expression) {
+      return !AggregatePlan.in(expression)
+          && !ArrayExpansions.in(expression)
+          && hasText(expression)
+          && areCurrent();
     }
 
     @Override
-    public Select withWhere(Select select, Optional<Expression> where) {
-      return Trees.withWhere(select, where);
+    public Select withJoins(Select select) {
+      return joins.map(all -> all.added(select, first, new HashSet<>())).orElse(select);
     }
 
+    /** EXPLAIN asks no shard, and takes them for current. */
     @Override
     public boolean areCurrent() {
-      return rows == null || !rows.hasClassicShard();
+      try {
+        return analysis.explaining() || !connected().hasClassicShard();
+      } catch (IOException e) {
+        throw new EngineException(ErrorCode.NETWORK_ERROR, "the shards can't be reached: " + e, e);
+      }
     }
 
     @Override
     public Rows open(Select select, List<OutputColumn> columns) throws IOException {
-      ShardRows shards = rows;
+      ShardRows shards = connected();
       ShippedSets sets =
           new ShippedSets(access, access.settings(), table.cluster(), context.allocator());
       Rows all = new RowsWithResource(shards, sets);
       rows = null;
       try {
-        Select sent =
-            joins.isPresent()
-                ? joins.get().prepare(select, first, sets)
-                : sets.prepare(
-                    Trees.withExpressions(
-                        ShardGuards.restricted(first, select, context.searches(indexes::on)),
-                        first::withoutAliases));
+        Select sent = prepared(select, sets);
+        boolean aggregates = sent.items().stream().anyMatch(AggregatePlan::in);
         shards.start(
             number -> Query.of(forShard(sent, number)),
             sets.tables(),
             columns,
             planner::converted,
-            !sent.groupBy().isEmpty() || sent.items().stream().anyMatch(AggregatePlan::in));
+            aggregates || !sent.groupBy().isEmpty());
+        if (aggregates) {
+          shards.onOtherTypes(
+              number -> Query.of(forShard(prepared(withDeclaredTypes(select), sets), number)));
+        }
         return all;
       } catch (RuntimeException | Error e) {
         all.close();
@@ -186,11 +217,37 @@ final class DistributedSelect {
     }
   }
 
-  private SelectSplit split(ResolvedSelect query, boolean classic) {
-    long withoutMerge = access.settings().get(ClusterKeys.DISTRIBUTED_GROUP_BY_NO_MERGE);
-    return withoutMerge > 0
-        ? SelectSplit.withoutMerge(query, table.remote(), withoutMerge > 1)
-        : SelectSplit.of(query, table.remote(), context.compiler(source.types()), classic);
+  /** A SELECT as it is sent. Runs its GLOBAL parts. */
+  private Select prepared(Select select, ShippedSets sets) {
+    return joins.isPresent()
+        ? joins.get().prepare(select, first, sets)
+        : sets.prepare(
+            Trees.withExpressions(
+                ShardGuards.restricted(first, select, context.searches(indexes::on)),
+                first::withoutAliases));
+  }
+
+  /** A SELECT whose aggregate functions get the columns with the types that they have here. */
+  private Select withDeclaredTypes(Select select) {
+    return select.withItems(
+        select.with(),
+        select.items().stream()
+            .map(item -> AggregatePlan.in(item) ? Trees.replace(item, this::declared) : item)
+            .toList());
+  }
+
+  /** A lambda stays as it is, because its parameters may hide columns. */
+  private Optional<Expression> declared(Expression part) {
+    if (part instanceof Identifier column && source.types().containsKey(column.name())) {
+      Expression type = new Literal.StringLiteral(source.types().get(column.name()).text());
+      return Optional.of(FunctionCall.of("CAST", column, type));
+    }
+    return Optional.of(part).filter(Expression.Lambda.class::isInstance);
+  }
+
+  /** The set that a subquery has given has no text. */
+  static boolean hasText(Expression expression) {
+    return !Expressions.any(expression, Expression.Subquery.class::isInstance);
   }
 
   /** The columns that a shard is to send: those of its SELECT planned here over no rows. */

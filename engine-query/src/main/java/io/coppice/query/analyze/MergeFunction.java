@@ -33,7 +33,7 @@ final class MergeFunction {
   private MergeFunction() {}
 
   /** The rows of all tables whose names match. It has the columns of all of them. */
-  static Relation of(Context context, FunctionCall call, Optional<String> alias)
+  static Relation of(Context context, FunctionCall call, Optional<String> alias, Analysis analysis)
       throws IOException {
     List<TableName> members = MergeTableSource.shown(context, members(context, call));
     if (members.isEmpty()) {
@@ -73,7 +73,10 @@ final class MergeFunction {
                     DefaultKind.MATERIALIZED,
                     Optional.empty())));
     return new MergeTableSource(
-        context, new DeclaredColumns(TableName.of(NAME), alias, columns), members);
+        context,
+        new DeclaredColumns(TableName.of(NAME), alias, columns),
+        members,
+        Optional.of(analysis));
   }
 
   /** A regular expression for only those tables of a call that its user knows of here. */

@@ -1,68 +1,86 @@
 package io.coppice.query.analyze;
 
-import io.coppice.base.error.Closing;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.parse.Parser;
-import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.search.TextIndex;
-import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Conjuncts;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.physical.MeasuredRows;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.plan.SearchedIndex;
 import io.coppice.query.plan.Source;
-import io.coppice.query.profile.Meter;
 import io.coppice.query.shard.Trees;
 import io.coppice.query.source.ColumnSupply;
 import io.coppice.query.source.DeclaredColumns;
 import io.coppice.query.source.DeclaredSource;
-import io.coppice.query.source.RowsWithResource;
 import io.coppice.query.system.SystemAccess;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
- * The rows of several tables under one definition, one table after another. Each table gets the
- * conditions, and is opened only when its turn comes.
+ * The rows of several tables under one definition. A read of it becomes a UNION ALL of the tables,
+ * each converted to the declared columns and read through its own guard.
  */
 final class MergeTableSource extends DeclaredSource {
   private static final DataType NAME = new DataType.LowCardinalityType(PlainType.STRING);
+  private static final Map<String, DataType> NAMES = Map.of("_table", NAME, "_database", NAME);
 
   private final List<TableName> members;
+
+  /** The columns of {@link #NAMES} that the definition does not declare itself. */
+  private final Set<String> nameColumns;
+
+  private final Optional<Analysis> reader;
   private final boolean finalRead;
 
-  MergeTableSource(Context context, DeclaredColumns columns, List<TableName> members) {
-    this(
-        context,
-        columns.withHidden(Map.of("_table", NAME, "_database", NAME)),
-        shown(context, members),
-        false);
+  /**
+   * @param reader the analysis of the plan that the tables become a part of; empty if they are read
+   *     with other rights, and so are planned apart
+   */
+  MergeTableSource(
+      Context context,
+      DeclaredColumns columns,
+      List<TableName> members,
+      Optional<Analysis> reader) {
+    super(context, columns.withHidden(NAMES));
+    this.members = shown(context, members);
+    this.nameColumns = new HashSet<>(NAMES.keySet());
+    this.nameColumns.removeAll(columns.types().keySet());
+    this.reader = reader;
+    this.finalRead = false;
   }
 
-  /** The tables that the user knows of. Each is read through its own guard. */
+  /** The same tables with FINAL. */
+  private MergeTableSource(MergeTableSource plain) {
+    super(plain.context, plain.columns);
+    this.members = plain.members;
+    this.nameColumns = plain.nameColumns;
+    this.reader = plain.reader;
+    this.finalRead = true;
+  }
+
+  /** The tables that the user knows of. */
   static List<TableName> shown(Context context, List<TableName> tables) {
     return tables.stream()
         .filter(
@@ -72,20 +90,13 @@ final class MergeTableSource extends DeclaredSource {
         .toList();
   }
 
-  /** The tables are opened only when they are read, which a query that is checked never is. */
+  /** A query that is only checked may later read any of the tables, with any of its columns. */
   @Override
   public void requireReadable(List<String> wanted, Optional<Expression> filter) {
     for (TableName member : context.access().isUnfiltered() ? members : List.<TableName>of()) {
       context.access().require(Privilege.SELECT, context.accessPath(member));
       StoredQueries.plan(context, Trees.all(member));
     }
-  }
-
-  private MergeTableSource(
-      Context context, DeclaredColumns columns, List<TableName> members, boolean finalRead) {
-    super(context, columns);
-    this.members = members;
-    this.finalRead = finalRead;
   }
 
   @Override
@@ -95,159 +106,131 @@ final class MergeTableSource extends DeclaredSource {
           ErrorCode.NOT_IMPLEMENTED,
           "FINAL with PREWHERE is not supported for this table; use WHERE");
     }
-    return new MergeTableSource(context, columns, members, true);
+    return new MergeTableSource(this);
   }
 
   @Override
   public Optional<TextIndex> textIndex(Expression subject) {
-    List<Optional<TextIndex>> indexes = new ArrayList<>();
-    for (TableName table : members) {
-      try (Analysis analysis = new Analysis(true)) {
-        Select.Source.Table from = new Select.Source.Table(table, Optional.empty());
-        Relation relation = QueryPlanner.of(context).relation(from, analysis);
-        indexes.add(textIndex(relation, supply(table, relation).over(subject)));
-      } catch (IOException e) {
-        throw new EngineException(
-            ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, table.text() + " can't be opened: " + e, e);
-      }
+    List<String> names = List.copyOf(Needed.columns(List.of(subject), this));
+    try (Analysis analysis = new Analysis(true)) {
+      return SearchedIndex.of(union(members, names, analysis), subject);
+    } catch (IOException e) {
+      throw unreadable(e);
     }
-    return TextIndex.shared(indexes);
-  }
-
-  private Optional<TextIndex> textIndex(Relation member, Expression subject) {
-    return member instanceof DistributedSource shards
-        ? new ShardIndexes(context, shards).on(subject)
-        : member.textIndex(subject);
   }
 
   @Override
-  public Rows open(List<String> wanted, Optional<Expression> filter) {
-    List<String> needed = columns.needed(wanted, filter);
-    filter.ifPresent(condition -> Conditions.compile(context, condition, types()));
-    Iterator<TableName> left = members.iterator();
-    return new Rows() {
-      private Optional<Rows> current = Optional.empty();
-
-      @Override
-      public List<OutputColumn> columns() {
-        return needed.stream()
-            .map(name -> new OutputColumn(name, columns.types().get(name)))
-            .toList();
-      }
-
-      @Override
-      public boolean next() throws IOException {
-        while (current.isEmpty() || !current.get().next()) {
-          close();
-          if (!left.hasNext()) {
-            return false;
-          }
-          TableName table = left.next();
-          Meter meter =
-              context
-                  .read()
-                  .meter()
-                  .input(table, "ReadFromStorage (" + table.text() + ")", List.of());
-          try (Meter.Span span = meter.enter()) {
-            current = member(table, needed, filter).map(rows -> MeasuredRows.of(rows, meter));
-          }
-        }
-        return true;
-      }
-
-      @Override
-      public VectorSchemaRoot batch() {
-        return current.orElseThrow().batch();
-      }
-
-      @Override
-      public void close() throws IOException {
-        List<Rows> open = current.stream().toList();
-        current = Optional.empty();
-        Closing.all(open);
-      }
-    };
+  public boolean isPlanned() {
+    return reader.isPresent();
   }
 
-  private ColumnSupply supply(TableName table, Relation relation) {
+  @Override
+  public PlanNode plan(List<String> wanted, Optional<Expression> filter) {
+    Analysis analysis = reader.orElseThrow();
+    try {
+      return QuerySource.expanded(plan(wanted, filter, analysis), analysis);
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private PlanNode plan(List<String> wanted, Optional<Expression> filter, Analysis analysis)
+      throws IOException {
+    List<TableName> chosen = members;
+    List<Expression> onRows = new ArrayList<>();
+    for (Expression condition : Conjuncts.of(context, filter)) {
+      Optional<List<TableName>> passing = byName(chosen, condition);
+      chosen = passing.orElse(chosen);
+      if (passing.isEmpty()) {
+        onRows.add(condition);
+      }
+    }
+    Optional<Expression> where = Expressions.chain("and", onRows);
+    return SelectAnalyzer.selected(
+        context, union(chosen, columns.needed(wanted, where), analysis), where, wanted);
+  }
+
+  @Override
+  public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
+    return QueryPlanner.of(context).open(analysis -> plan(wanted, filter, analysis));
+  }
+
+  private static EngineException unreadable(IOException cause) {
+    return new EngineException(
+        ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+        "a table of a Merge table can't be opened: " + cause,
+        cause);
+  }
+
+  /** The tables for which a condition holds; empty unless their names decide that. */
+  private Optional<List<TableName>> byName(List<TableName> tables, Expression condition) {
+    Expression test =
+        condition instanceof FunctionCall call
+                && call.name().equals("indexHint")
+                && call.arguments().size() == 1
+            ? call.arguments().get(0)
+            : condition;
+    if (!Expressions.deterministic(test) || !nameColumns.containsAll(Conjuncts.names(test))) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          tables.stream()
+              .filter(
+                  table ->
+                      !Conditions.compile(context, supply(table, Map.of()).over(test), Map.of())
+                          .filter(Batches.bare(1))
+                          .isEmpty())
+              .toList());
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return Optional.empty(); // it fails again if a row of that table reaches it
+    }
+  }
+
+  private PlanNode union(List<TableName> tables, List<String> names, Analysis analysis)
+      throws IOException {
+    List<OutputColumn> wanted =
+        names.stream().map(name -> new OutputColumn(name, types().get(name))).toList();
+    List<PlanNode> parts = new ArrayList<>();
+    for (TableName table : tables) {
+      context.read().cancellation().check();
+      PlanNode rows = rows(table, analysis);
+      ColumnSupply supply = supply(table, rows.types());
+      List<Expression> values = names.stream().map(supply::value).toList();
+      parts.add(PlanNode.Project.of(rows, wanted, values, context.compiler(rows.types())));
+    }
+    return parts.size() == 1 ? parts.get(0) : new PlanNode.Union(parts, wanted);
+  }
+
+  private PlanNode rows(TableName table, Analysis analysis) throws IOException {
+    Select.Source.Table from = new Select.Source.Table(table, Optional.empty());
+    QueryPlanner planner = QueryPlanner.of(context);
+    Relation relation = planner.relation(from, analysis);
+    if (relation instanceof DistributedSource shards) {
+      Select all = Trees.all(from, finalRead, Optional.empty());
+      NameResolver names = new NameResolver(shards, analysis.own(new Subqueries(context, planner)));
+      return SelectAnalyzer.filter(
+          PlanNode.Read.of(new ShardTableSource(context, shards, all, analysis), table.table()),
+          TableFilters.of(context, from).map(names::resolve),
+          PlanNode.Filter.Clause.WHERE);
+    }
+    if (finalRead || relation.isFinalBySetting()) {
+      return PlanNode.Read.of(relation.merged(Optional.empty()), table.table());
+    }
+    return relation instanceof Source source
+        ? PlanNode.Read.of(source, table.table())
+        : (PlanNode) relation;
+  }
+
+  private ColumnSupply supply(TableName table, Map<String, DataType> given) {
     return new ColumnSupply(
         columns,
-        relation.types(),
+        given,
         Map.of("_table", name(table.table()), "_database", name(table.database().orElseThrow())));
   }
 
   private static Expression name(String text) {
     return ExpressionCompiler.stored(new Literal.StringLiteral(text), NAME);
-  }
-
-  /** The rows of one table; empty if its name alone fails the condition. */
-  private Optional<Rows> member(TableName table, List<String> needed, Optional<Expression> filter)
-      throws IOException {
-    Select.Source.Table from = new Select.Source.Table(table, Optional.empty());
-    Analysis analysis = new Analysis(false);
-    List<Expression> late = new ArrayList<>(Conjuncts.of(context, filter));
-    ColumnSupply supply;
-    Rows rows;
-    try {
-      Relation relation = QueryPlanner.of(context).relation(from, analysis);
-      supply = supply(table, relation);
-      List<Expression> early = new ArrayList<>();
-      for (Expression written : List.copyOf(late)) {
-        Expression condition = supply.over(written);
-        Set<String> names = Conjuncts.names(condition);
-        if (!Conjuncts.movable(condition) || !relation.types().keySet().containsAll(names)) {
-          continue;
-        }
-        if (!names.isEmpty()) {
-          early.add(condition);
-          if (TextIndexes.searches(condition)
-              && (relation instanceof Source || printable(condition))) {
-            late.remove(written); // the table's text index may give it another meaning
-          }
-        } else if (Conditions.compile(context, condition, Map.of())
-            .filter(Batches.bare(1))
-            .isEmpty()) {
-          analysis.close();
-          return Optional.empty();
-        }
-      }
-      late.replaceAll(context.searches(one -> textIndex(relation, supply.over(one)))::bound);
-      List<String> read =
-          List.copyOf(Needed.columns(needed.stream().map(supply::value).toList(), relation));
-      rows =
-          new RowsWithResource(
-              relation instanceof Source source
-                  ? (finalRead || source.isFinalBySetting()
-                          ? source.merged(Optional.empty())
-                          : source)
-                      .open(read, Conjuncts.joined(early))
-                  : ofShards(from, read, early),
-              analysis);
-    } catch (IOException | RuntimeException | Error e) {
-      analysis.close();
-      throw e;
-    }
-    return Optional.of(supply.rows(context, rows, needed, Conjuncts.joined(late)));
-  }
-
-  /** The shards get a query as text, which cannot name the hash set of a subquery. */
-  private Rows ofShards(Select.Source.Table from, List<String> read, List<Expression> conditions)
-      throws IOException {
-    String items =
-        read.isEmpty()
-            ? "1"
-            : read.stream().map(Identifiers::backQuote).collect(Collectors.joining(", "));
-    String where =
-        Conjuncts.joined(conditions.stream().filter(MergeTableSource::printable).toList())
-            .map(condition -> " WHERE " + condition.text())
-            .orElse("");
-    String sql =
-        "SELECT " + items + " FROM " + from.name().text() + (finalRead ? " FINAL" : "") + where;
-    return QueryPlanner.of(context).plan(((Query) Parser.statement(sql)).body());
-  }
-
-  static boolean printable(Expression expression) {
-    return ValueSet.of(expression).isEmpty()
-        && expression.children().stream().allMatch(MergeTableSource::printable);
   }
 }

@@ -82,7 +82,8 @@ final class PartlessRelations {
       return new MergeTableSource(
           inside(context, table.name()),
           columns,
-          merge.members().stream().map(Storage::name).toList());
+          merge.members().stream().map(Storage::name).toList(),
+          Optional.of(analysis));
     }
     if (!(table instanceof ViewTable view)) {
       return inMemory(context, table, alias);
@@ -115,6 +116,7 @@ final class PartlessRelations {
             inside,
             new DeclaredColumns(
                 table.name(), alias, context.engine().route(table).definition().columns()),
-            List.of(view.target().get()));
+            List.of(view.target().get()),
+            widened ? Optional.empty() : Optional.of(analysis));
   }
 }

@@ -406,7 +406,7 @@ public final class QueryPlanner {
           context, withValues(function.call()), function.alias(), analysis);
     }
     if (function.call().name().equals(MergeFunction.NAME)) {
-      return MergeFunction.of(context, withValues(function.call()), function.alias());
+      return MergeFunction.of(context, withValues(function.call()), function.alias(), analysis);
     }
     Rows rows = counted(new TableFunctions(context).open(withValues(function.call())));
     return analysis.own(new RowsSource(context, rows, function.alias()));

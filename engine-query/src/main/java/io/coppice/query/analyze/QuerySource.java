@@ -2,7 +2,6 @@ package io.coppice.query.analyze;
 
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
-import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.context.Conditions;
@@ -62,13 +61,7 @@ abstract class QuerySource extends DeclaredSource {
     if (node instanceof PlanNode.Opaque opaque && opaque.source() instanceof QuerySource query) {
       return query.inlined(analysis).orElse(node);
     }
-    PlanNode expanded = expanded(node, analysis);
-    return expanded instanceof PlanNode.Filter filter
-            && filter.clause() == PlanNode.Filter.Clause.WHERE
-            && filter.input() instanceof PlanNode.Subquery subquery
-            && node.inputs().get(0) instanceof PlanNode.Read
-        ? FilterDescent.where(subquery, filter.condition())
-        : expanded;
+    return expanded(node, analysis);
   }
 
   /** The text index on an expression over the declared columns. */
@@ -119,20 +112,17 @@ abstract class QuerySource extends DeclaredSource {
       return plan;
     }
     ColumnSupply supply = new ColumnSupply(columns, plan.types(), Map.of());
-    ExpressionCompiler compiler = inside.compiler(plan.types());
-    List<PlanNode.Project.Item> items = new ArrayList<>();
-    for (OutputColumn column : wanted) {
-      Expression value = supply.value(column.name());
-      items.add(new PlanNode.Project.Item(column, value, compiler.compile(value)));
-    }
-    return new PlanNode.Project(new PlanNode.Subquery(plan, List.of()), items);
+    return PlanNode.Project.of(
+        new PlanNode.Subquery(plan, List.of()),
+        wanted,
+        names.stream().map(supply::value).toList(),
+        inside.compiler(plan.types()));
   }
 
   /** The plan with the conditions that can move. {@code late} gets those still to be checked. */
   private PlanNode filtered(
-      PlanNode whole, Context inside, Optional<Expression> filter, List<Expression> late) {
-    PlanNode plan = whole;
-    ColumnSupply supply = new ColumnSupply(columns, whole.types(), Map.of());
+      PlanNode plan, Context inside, Optional<Expression> filter, List<Expression> late) {
+    ColumnSupply supply = new ColumnSupply(columns, plan.types(), Map.of());
     SettingEffects effects =
         new SettingEffects(types(), context.surroundings(), inside.surroundings());
     List<Expression> early = new ArrayList<>();
@@ -140,24 +130,12 @@ abstract class QuerySource extends DeclaredSource {
     boolean inOrder = true;
     for (Expression condition : Conjuncts.of(context, filter)) {
       Optional<Expression> same = effects.portable(condition).filter(Conjuncts::movable);
-      if (TextIndexes.searches(condition)) {
-        FilterDescent descent = new FilterDescent(hidesRows);
-        Optional<PlanNode> moved = Optional.empty();
-        if (same.isPresent()) {
-          moved = Optional.of(descent.filtered(plan, supply.over(same.get())));
-        }
-        if (moved.isPresent() && descent.complete()) {
-          plan = moved.get();
-          continue;
-        }
-        late.add(context.searches(subject -> textIndex(whole, subject)).bound(condition));
-        inOrder = false;
-      } else if (same.isPresent()
+      if (same.isPresent()
           && types().keySet().containsAll(Conjuncts.names(condition))
-          && (inOrder || safe.cannotFail(condition))) {
+          && (inOrder || safe.cannotFail(condition) || TextIndexes.searches(condition))) {
         early.add(supply.over(same.get()));
       } else {
-        late.add(condition);
+        late.add(context.searches(subject -> textIndex(plan, subject)).bound(condition));
         inOrder = false;
       }
     }

@@ -376,7 +376,7 @@ final class SelectAnalyzer {
     if (from instanceof DistributedSource shards) {
       Select all = Trees.all(written, finalRead, select.sample());
       refuse(finalRead && prewhere.isPresent(), "FINAL with PREWHERE in this query across shards");
-      rows = PlanNode.Read.of(new ShardTableSource(context, shards, all), name);
+      rows = PlanNode.Read.of(new ShardTableSource(context, shards, all, analysis), name);
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
     } else if (finalRead || from.isFinalBySetting()) {
       Source merged = from.merged(prewhere);
@@ -407,7 +407,7 @@ final class SelectAnalyzer {
       if (relation instanceof DistributedSource shards) {
         Select all = Trees.all(join.source(), join.finalRead(), join.sample());
         return filter(
-            PlanNode.Read.of(new ShardTableSource(context, shards, all), "Distributed"),
+            PlanNode.Read.of(new ShardTableSource(context, shards, all, analysis), "Distributed"),
             additional(relation, join.source()),
             PlanNode.Filter.Clause.WHERE);
       }
@@ -453,6 +453,14 @@ final class SelectAnalyzer {
   static PlanNode filter(
       PlanNode input, Optional<Expression> condition, PlanNode.Filter.Clause clause) {
     return condition.isPresent() ? new PlanNode.Filter(input, condition.get(), clause) : input;
+  }
+
+  /** The plan of {@code SELECT names FROM (query) WHERE condition}. */
+  static PlanNode selected(
+      Context context, PlanNode query, Optional<Expression> condition, List<String> names) {
+    PlanNode rows =
+        filter(new PlanNode.Subquery(query, List.of()), condition, PlanNode.Filter.Clause.WHERE);
+    return PlanNode.Project.ofNames(rows, names, context.compiler(rows.types()));
   }
 
   private void collectAliases() {

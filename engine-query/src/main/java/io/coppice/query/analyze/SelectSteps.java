@@ -70,13 +70,7 @@ final class SelectSteps {
 
   private void filter(Optional<Expression> condition, PlanNode.Filter.Clause clause) {
     Optional<Expression> lifted = condition.map(random::known).map(steps::lift);
-    steps.then(
-        input ->
-            input instanceof PlanNode.Subquery subquery
-                    && clause == PlanNode.Filter.Clause.WHERE
-                    && lifted.isPresent()
-                ? FilterDescent.where(subquery, lifted.get())
-                : SelectAnalyzer.filter(input, lifted, clause));
+    steps.then(input -> SelectAnalyzer.filter(input, lifted, clause));
   }
 
   /** Adds the aggregation, with its subtotals and totals. */

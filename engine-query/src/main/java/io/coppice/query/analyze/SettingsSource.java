@@ -1,21 +1,17 @@
 package io.coppice.query.analyze;
 
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.context.BoundedRows;
 import io.coppice.query.context.Context;
-import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.physical.PhysicalPlanner;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.source.DeclaredColumns;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -60,13 +56,11 @@ final class SettingsSource extends QuerySource {
     if (limitsResult || types().size() < plan.columns().size()) {
       return Optional.empty();
     }
-    ExpressionCompiler compiler = context.compiler(types());
-    List<PlanNode.Project.Item> items = new ArrayList<>();
-    for (OutputColumn column : plan.columns()) {
-      Expression value = Identifier.of(column.name());
-      items.add(new PlanNode.Project.Item(column, value, compiler.compile(value)));
-    }
-    return Optional.of(new PlanNode.Project(PlanNode.Read.of(this, "subquery"), items));
+    return Optional.of(
+        PlanNode.Project.ofNames(
+            PlanNode.Read.of(this, "subquery"),
+            List.copyOf(types().keySet()),
+            context.compiler(types())));
   }
 
   @Override

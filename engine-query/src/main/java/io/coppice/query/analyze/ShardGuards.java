@@ -15,8 +15,10 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.search.Searches;
 import io.coppice.query.context.Context;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.ShardedTable;
 import io.coppice.query.shard.Trees;
@@ -131,7 +133,7 @@ public final class ShardGuards {
     for (ReadGuard guard : shards.guards()) {
       if (guard
           .restricted(Optional.empty(), searches)
-          .filter(policy -> !MergeTableSource.printable(policy))
+          .filter(policy -> Expressions.any(policy, part -> ValueSet.of(part).isPresent()))
           .isPresent()) {
         throw new EngineException(
             ErrorCode.SET_SIZE_LIMIT_EXCEEDED,

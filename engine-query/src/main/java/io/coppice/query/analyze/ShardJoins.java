@@ -81,13 +81,21 @@ final class ShardJoins {
     joins.add(new Join.Arrays(left, items));
   }
 
+  /**
+   * A shard's SELECT with the joins as they are written, and with a shard's names of the columns.
+   *
+   * @param used gets the columns that it names
+   */
+  Select added(Select select, DistributedSource distributed, Set<Identifier> used) {
+    return Trees.withExpressions(
+        Trees.withJoins(select.withSources(first -> first.as(TABLE + 0)), joins),
+        one -> Trees.replace(distributed.withoutAliases(one), part -> renamed(part, used)));
+  }
+
   /** A shard's SELECT with the joins, as it is sent. Runs its GLOBAL parts. */
   Select prepare(Select select, DistributedSource distributed, ShippedSets sets) {
     Set<Identifier> used = new HashSet<>();
-    Select renamed =
-        Trees.withExpressions(
-            Trees.withJoins(select.withSources(first -> first.as(TABLE + 0)), joins),
-            one -> Trees.replace(distributed.withoutAliases(one), part -> renamed(part, used)));
+    Select renamed = added(select, distributed, used);
     Set<String> using = new HashSet<>();
     joins.forEach(
         join -> using.addAll(join instanceof Join.Table table ? table.using() : List.of()));

@@ -4,37 +4,43 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.search.TextIndex;
-import io.coppice.query.context.Conditions;
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.context.Context;
-import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.SafeConditions;
 import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ResolvedSelect;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A table on shards as one side of a join on this server. Its rows come here. */
+/**
+ * A table on shards whose rows this server joins, or merges with those of other tables. A read of
+ * it becomes an exchange with the shards.
+ */
 final class ShardTableSource implements Source {
   private final Context context;
   private final DistributedSource table;
   private final Select all;
   private final ShardIndexes indexes;
+  private final Analysis reader;
 
   /**
    * @param all a SELECT with the FINAL and SAMPLE of the table
+   * @param reader the analysis of the plan that reads it
    */
-  ShardTableSource(Context context, DistributedSource table, Select all) {
+  ShardTableSource(Context context, DistributedSource table, Select all, Analysis reader) {
+    this.reader = reader;
     this.context = context;
     this.table = table;
     this.all = all;
@@ -67,20 +73,42 @@ final class ShardTableSource implements Source {
     return indexes.on(subject);
   }
 
-  /** Shards get the conditions, but for those with a set that is held here. */
   @Override
   public Rows open(List<String> columns, Optional<Expression> filter) throws IOException {
-    Map<Boolean, List<Expression>> here =
-        filter.stream()
-            .flatMap(one -> Expressions.operands("and", one).stream())
-            .collect(
-                Collectors.partitioningBy(
-                    one -> Expressions.any(one, Expression.Subquery.class::isInstance)));
-    Optional<TypedExpression> late =
-        Expressions.chain("and", here.get(true))
-            .map(one -> Conditions.compile(context, one, types()));
+    return QueryPlanner.of(context).open(analysis -> plan(columns, filter, analysis));
+  }
+
+  @Override
+  public boolean isPlanned() {
+    return true;
+  }
+
+  @Override
+  public PlanNode plan(List<String> columns, Optional<Expression> filter) {
+    try {
+      return plan(columns, filter, reader);
+    } catch (IOException e) {
+      throw Subqueries.failed(e);
+    }
+  }
+
+  /**
+   * The shards get the conditions, except one with a set that is held here, and those after it that
+   * can fail.
+   */
+  private PlanNode plan(List<String> columns, Optional<Expression> filter, Analysis analysis)
+      throws IOException {
+    List<Expression> sent = new ArrayList<>();
+    List<Expression> late = new ArrayList<>();
+    SafeConditions safe = new SafeConditions(types());
+    for (Expression condition :
+        filter.map(all -> Expressions.operands("and", all)).orElse(List.of())) {
+      boolean inOrder =
+          late.isEmpty() || safe.cannotFail(condition) || TextIndexes.searches(condition);
+      (inOrder && DistributedSelect.hasText(condition) ? sent : late).add(condition);
+    }
     Set<String> names = new LinkedHashSet<>(columns);
-    names.addAll(Needed.columns(here.get(true), this));
+    names.addAll(Needed.columns(late, this));
     if (names.isEmpty()) {
       names.add(DistributedSource.SHARD_NUM);
     }
@@ -89,7 +117,7 @@ final class ShardTableSource implements Source {
             all,
             names.stream().<Expression>map(Identifier::of).toList(),
             Optional.empty(),
-            Expressions.chain("and", here.get(false)),
+            Expressions.chain("and", sent),
             List.of(),
             Optional.empty(),
             List.of(),
@@ -98,12 +126,7 @@ final class ShardTableSource implements Source {
             0,
             0,
             0);
-    Rows rows =
-        QueryPlanner.of(context)
-            .open(
-                analysis ->
-                    new DistributedSelect(context, table)
-                        .plan(query, List.copyOf(names), analysis));
-    return late.isPresent() ? new FilterRows(rows, late.get(), context.allocator()) : rows;
+    PlanNode rows = new DistributedSelect(context, table).plan(query, List.copyOf(names), analysis);
+    return SelectAnalyzer.selected(context, rows, Expressions.chain("and", late), columns);
   }
 }

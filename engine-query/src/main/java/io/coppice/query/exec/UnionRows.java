@@ -2,36 +2,41 @@ package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** The rows of several chains of equal types, one after the other, under the names of the first. */
 public final class UnionRows implements Rows {
-  private final List<Rows> parts;
+  /** The chains that have not ended. One that has is closed at once, to free its buffers. */
+  private final Deque<Rows> parts;
+
+  private final List<OutputColumn> columns;
   private final Schema schema;
-  private int at;
   private VectorSchemaRoot batch;
 
   public UnionRows(List<Rows> parts) {
-    this.parts = List.copyOf(parts);
-    this.schema = Batches.schema(columns());
+    this.parts = new ArrayDeque<>(parts);
+    this.columns = parts.get(0).columns();
+    this.schema = Batches.schema(columns);
   }
 
   @Override
   public List<OutputColumn> columns() {
-    return parts.get(0).columns();
+    return columns;
   }
 
   @Override
   public boolean next() throws IOException {
-    while (at < parts.size()) {
-      Rows part = parts.get(at);
+    while (!parts.isEmpty()) {
+      Rows part = parts.element();
       if (part.next()) {
         batch = Batches.of(schema, part.batch().getFieldVectors(), part.batch().getRowCount());
         return true;
       }
-      at++;
+      parts.remove().close();
     }
     return false;
   }
@@ -43,6 +48,6 @@ public final class UnionRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    Closing.all(parts);
+    Closing.all(List.copyOf(parts));
   }
 }

@@ -478,6 +478,9 @@ public final class PhysicalPlanner {
   }
 
   private Rows union(PlanNode.Union union) throws IOException {
+    if (union.inputs().isEmpty()) {
+      return FixedRows.empty(union.columns(), context.allocator());
+    }
     List<Rows> parts = new ArrayList<>();
     try {
       for (PlanNode input : union.inputs()) {

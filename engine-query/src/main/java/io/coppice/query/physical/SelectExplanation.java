@@ -228,7 +228,12 @@ public final class SelectExplanation {
   static List<String> remote(PlanNode.Exchange exchange) {
     return List.of(
         "Shards: " + exchange.shards().description(),
-        "Query: " + exchange.select().text(0).replaceAll("\\s*\\n\\s*", " "));
+        "Query: "
+            + exchange
+                .shards()
+                .withJoins(exchange.select())
+                .text(0)
+                .replaceAll("\\s*\\n\\s*", " "));
   }
 
   /** 26.7 prints no projections. */

@@ -5,13 +5,15 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.search.Searches;
 
 /**
- * Gives a search the meaning that its text index decides, before any rule moves it. Its result then
- * does not depend on whether it reaches the table. A source binds the filters right above it.
+ * Gives a search that has not reached its tables the meaning of the text index that they share. Its
+ * result then does not depend on whether a rule moves it on. A source binds the filters that it
+ * gets.
  */
 record BindSearches(ExpressionCompiler needles) implements Rule {
   @Override
   public PlanNode apply(PlanNode node) {
-    if (node instanceof PlanNode.Filter filter && !isRead(filter.input())) {
+    if (node instanceof PlanNode.Filter filter
+        && (filter.clause() == PlanNode.Filter.Clause.OUTER || !isRead(filter.input()))) {
       Expression bound = over(filter.input()).bound(filter.condition());
       return new PlanNode.Filter(filter.input(), bound, filter.clause());
     }
@@ -33,6 +35,8 @@ record BindSearches(ExpressionCompiler needles) implements Rule {
 
   private static boolean isRead(PlanNode node) {
     return node instanceof PlanNode.Read
-        || node instanceof PlanNode.Filter filter && isRead(filter.input());
+        || node instanceof PlanNode.Filter filter
+            && FilterPushdown.takes(filter)
+            && isRead(filter.input());
   }
 }

@@ -4,6 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.parts.search.TextIndexes;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -19,10 +20,18 @@ import java.util.stream.Stream;
  *
  * <p>The conditions on their way are a list in the order of testing. One that can fail never passes
  * a step that drops rows, nor an earlier condition. It stays there, and sends an {@code indexHint}
- * on, so that indexes still skip granules by it. Immutable.
+ * on, so that indexes still skip granules by it.
+ *
+ * <p>A search for tokens has the meaning that the text index of each table gives it. So searches
+ * move in an earlier pass, whatever the settings are, and {@link BindSearches} binds those that
+ * have stopped on the way. Immutable.
  */
 final class FilterMoves {
   private final Reach reach;
+
+  /** Whether this is the pass for searches. It takes along the conditions beside them. */
+  private final boolean searching;
+
   private final JoinRewrite joins = new JoinRewrite(this);
 
   /** Which conditions leave the SELECT in which they are written. */
@@ -34,7 +43,17 @@ final class FilterMoves {
   }
 
   FilterMoves(Reach reach) {
+    this(reach, false);
+  }
+
+  private FilterMoves(Reach reach, boolean searching) {
     this.reach = reach;
+    this.searching = searching;
+  }
+
+  /** The pass that moves searches as far as a table or a join. */
+  static FilterMoves ofSearches(Reach reach) {
+    return new FilterMoves(reach, true);
   }
 
   /** A plan with all its conditions moved. */
@@ -55,13 +74,19 @@ final class FilterMoves {
       return after(node.withInputs(this::of), both(own, outer));
     }
     if (JoinRewrite.joins(node)) {
-      return withSafe(node, outer, safe -> joins.pushed(node, both(own, safe)));
+      return withSafe(
+          node,
+          outer,
+          safe ->
+              searching
+                  ? JoinRewrite.filtered(node.withInputs(this::of), both(own, safe))
+                  : joins.pushed(node, both(own, safe)));
     }
     Optional<PlanNode.Read> read = readBelow(node);
     if (read.isPresent()) {
-      // Only the scan of a table tests its conditions in their order.
+      // Only the scan of a table, and a plan, test their conditions in order.
       boolean inOrder =
-          read.get().source().storedTable().isPresent()
+          (read.get().source().storedTable().isPresent() || read.get().source().isPlanned())
               && outer.stream()
                   .noneMatch(one -> Needed.columns(List.of(one), node.types()).isEmpty());
       return inOrder
@@ -76,7 +101,13 @@ final class FilterMoves {
           ? filter.withInputs(input -> left.input())
           : moved;
     }
-    return through(node, both(own, outer));
+    List<Expression> conditions = both(own, outer);
+    if (reach == Reach.NONE || searching && conditions.stream().noneMatch(TextIndexes::searches)) {
+      return tested(node.withInputs(this::of), conditions, clauseAfter(node));
+    }
+    return through(
+        node instanceof PlanNode.Exchange exchange ? exchange.onShardsFor(conditions) : node,
+        conditions);
   }
 
   /** Whether a filter stays, and no other passes it. */
@@ -122,7 +153,7 @@ final class FilterMoves {
   }
 
   private boolean isSafe(Expression condition, Map<String, DataType> columns) {
-    return reach == Reach.ALL && isHint(condition)
+    return reach == Reach.ALL && (isHint(condition) || searching && TextIndexes.searches(condition))
         || new SafeConditions(columns).cannotFail(condition);
   }
 
@@ -138,15 +169,17 @@ final class FilterMoves {
 
   /** Moves what can pass a node into its inputs, and tests the rest after it. */
   private PlanNode through(PlanNode node, List<Expression> conditions) {
-    List<Passage> passages = reach == Reach.NONE ? List.of() : Passage.through(node);
+    List<Passage> passages = Passage.through(node);
     List<List<Expression>> below = new ArrayList<>();
     passages.forEach(any -> below.add(new ArrayList<>()));
     List<Expression> above = new ArrayList<>();
     for (Expression condition : conditions) {
       boolean safe = isSafe(condition, node.types());
       boolean keepsConstants = safe && !isHint(condition);
+      // A bound search must not get another meaning from the index of an operand.
+      boolean stays = !searching && passages.size() > 1 && TextIndexes.searches(condition);
       List<Expression> inner =
-          Expressions.deterministic(condition)
+          !stays && Expressions.deterministic(condition)
               ? passages.stream()
                   .flatMap(passage -> passage.below(condition, keepsConstants).stream())
                   .toList()

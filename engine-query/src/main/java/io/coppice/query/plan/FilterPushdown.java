@@ -5,11 +5,16 @@ import java.util.Optional;
 
 /** Gives PREWHERE and WHERE to the source, which can skip granules and columns by them. */
 final class FilterPushdown implements Rule {
+  /** Whether a source takes a filter that is right above it. */
+  static boolean takes(PlanNode.Filter filter) {
+    return filter.clause() == PlanNode.Filter.Clause.PREWHERE
+        || filter.clause() == PlanNode.Filter.Clause.WHERE;
+  }
+
   @Override
   public PlanNode apply(PlanNode node) {
     if (!(node instanceof PlanNode.Filter filter
-        && (filter.clause() == PlanNode.Filter.Clause.PREWHERE
-            || filter.clause() == PlanNode.Filter.Clause.WHERE)
+        && takes(filter)
         && filter.input() instanceof PlanNode.Read read)) {
       return node;
     }

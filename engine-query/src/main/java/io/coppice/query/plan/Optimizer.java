@@ -4,13 +4,17 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.search.TextIndexes;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Binds the searches of a plan, moves its conditions down, orders its joins and prunes its columns.
- * Then it applies the rules, each once and from the leaves up.
+ * Once the columns and conditions of each read are known, it replaces the reads of Merge tables and
+ * of shards by their plans, and moves work to the shards. Then it applies the rules, each once and
+ * from the leaves up.
  */
 public final class Optimizer {
   private Optimizer() {}
@@ -44,19 +48,13 @@ public final class Optimizer {
       Function<Map<String, DataType>, ExpressionCompiler> compilers,
       FilterMoves.Reach reach) {
     boolean across = QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(settings);
-    ColumnPruning pruning = new ColumnPruning(across);
-    PlanNode plan =
-        new FilterMoves(across ? reach : FilterMoves.Reach.NONE)
-            .of(rewrite(analyzed, new BindSearches(compilers.apply(Map.of()))));
-    if (across && hasSubquery(plan)) {
-      plan =
-          rewrite(
-              pruning.of(rewrite(plan, new NeedlessSorts(compilers))), new LayerMerge(compilers));
+    PlanNode plan = withReads(analyzed, compilers, reach, across);
+    if (has(plan, node -> node instanceof PlanNode.Exchange || node instanceof PlanNode.Union)) {
+      plan = new TopNPushdown(across).of(rewrite(plan, new ShardPushdown(compilers, across)));
     }
     SemiJoins semiJoins = new SemiJoins(compilers);
     List<Rule> rules =
         List.of(
-            new FilterPushdown(),
             across ? semiJoins::ofConditions : node -> node,
             new MetadataAggregation(compilers),
             new UseProjections(),
@@ -74,7 +72,7 @@ public final class Optimizer {
     for (Rule rule : rules) {
       plan = rewrite(plan, rule);
     }
-    plan = pruning.of(plan);
+    plan = new ColumnPruning(across).of(plan);
     if (across) {
       plan = rewrite(plan, new SortedInputs(new SortedBy(compilers)));
     }
@@ -82,9 +80,56 @@ public final class Optimizer {
     return plan;
   }
 
-  private static boolean hasSubquery(PlanNode node) {
-    return node instanceof PlanNode.Subquery
-        || node.inputs().stream().anyMatch(Optimizer::hasSubquery);
+  /** A plan whose reads have their conditions, and in which planned sources are nodes. */
+  private static PlanNode withReads(
+      PlanNode analyzed,
+      Function<Map<String, DataType>, ExpressionCompiler> compilers,
+      FilterMoves.Reach reach,
+      boolean across) {
+    PlanNode plan = analyzed;
+    if (has(
+        plan,
+        node ->
+            node instanceof PlanNode.Filter filter && TextIndexes.searches(filter.condition()))) {
+      plan = FilterMoves.ofSearches(reach).of(plan);
+    }
+    plan =
+        new FilterMoves(across ? reach : FilterMoves.Reach.NONE)
+            .of(rewrite(plan, new BindSearches(compilers.apply(Map.of()))));
+    ColumnPruning pruning = new ColumnPruning(across);
+    if (across && has(plan, PlanNode.Subquery.class::isInstance)) {
+      plan =
+          rewrite(
+              pruning.of(rewrite(plan, new NeedlessSorts(compilers))), new LayerMerge(compilers));
+    }
+    plan = rewrite(plan, new FilterPushdown());
+    if (!has(plan, Optimizer::isPlanned)) {
+      return plan;
+    }
+    plan =
+        rewrite(
+            pruning.of(plan),
+            node -> isPlanned(node) ? planned((PlanNode.Read) node, compilers, across) : node);
+    return across ? rewrite(plan, new LayerMerge(compilers)) : plan;
+  }
+
+  private static boolean isPlanned(PlanNode node) {
+    return node instanceof PlanNode.Read read && read.source().isPlanned();
+  }
+
+  /** A condition that has reached a read may see all its rows, so it may move on in any form. */
+  private static PlanNode planned(
+      PlanNode.Read read,
+      Function<Map<String, DataType>, ExpressionCompiler> compilers,
+      boolean across) {
+    read.source().requireReadable(read.names(), read.condition());
+    PlanNode plan = read.source().plan(read.names(), read.condition());
+    return new PlanNode.Subquery(
+        withReads(plan, compilers, FilterMoves.Reach.ALL, across), List.of());
+  }
+
+  private static boolean has(PlanNode node, Predicate<PlanNode> wanted) {
+    return wanted.test(node) || node.inputs().stream().anyMatch(input -> has(input, wanted));
   }
 
   private static PlanNode rewrite(PlanNode node, Rule rule) {

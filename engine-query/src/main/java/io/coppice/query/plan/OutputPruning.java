@@ -95,7 +95,7 @@ final class OutputPruning {
   /** Each operand must give the same columns, and one may need more for itself. */
   private static Pruned union(PlanNode.Union union, SortedSet<Integer> wanted) {
     List<Pruned> inputs = union.inputs().stream().map(input -> pruned(input, wanted)).toList();
-    SortedSet<Integer> all = new TreeSet<>();
+    SortedSet<Integer> all = new TreeSet<>(wanted);
     inputs.forEach(input -> all.addAll(input.kept));
     if (inputs.stream().anyMatch(input -> input.kept.size() < all.size())) {
       return union(union, all);

@@ -6,7 +6,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
-import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +77,8 @@ record Passage(
     return new Passage(new Substitution(node.columns(), values, types), types, any -> true, false);
   }
 
-  private static List<Expression> identifiers(PlanNode node) {
+  /** The name of each column of a node. */
+  static List<Expression> identifiers(PlanNode node) {
     return node.columns().stream().<Expression>map(one -> Identifier.of(one.name())).toList();
   }
 
@@ -106,7 +106,6 @@ record Passage(
     return type.contains(one -> one.isFloat() || SubcolumnCalls.applyTo(one));
   }
 
-  /** The operands may have different text indexes, which would each give a search its meaning. */
   private static Passage intoOperand(PlanNode.Union union, PlanNode input) {
     List<Expression> values = new ArrayList<>();
     for (OutputColumn own : input.columns()) {
@@ -117,18 +116,15 @@ record Passage(
     return new Passage(
         new Substitution(union.columns(), values, input.types()),
         input.types(),
-        condition -> union.inputs().size() == 1 || !TextIndexes.searches(condition),
+        any -> true,
         false);
   }
 
   private static Optional<Passage> intoShards(PlanNode.Exchange exchange) {
-    Map<String, DataType> types = exchange.shards().types();
+    PlanNode.Exchange.Shards shards = exchange.shards();
     return Optional.of(
             new Passage(
-                new Substitution(exchange.columns(), exchange.items(), types),
-                types,
-                exchange.shards()::canTest,
-                exchange.dropsRows()))
+                exchange.values(), shards.types(), shards::canCompute, exchange.dropsRows()))
         .filter(any -> exchange.takesConditions());
   }
 }

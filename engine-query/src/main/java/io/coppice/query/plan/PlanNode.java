@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -131,8 +132,11 @@ public sealed interface PlanNode {
       /** The cluster and the numbers of the shards, for EXPLAIN. */
       String description();
 
-      /** Whether they can compute all that this server can. */
+      /** Whether they can compute all that this server can. It connects to them. */
       boolean areCurrent();
+
+      /** The shards that may have rows for which a further condition on their table holds. */
+      Shards holding(Expression condition);
 
       /** The text index on an expression over the columns of their table. */
       default Optional<TextIndex> textIndex(Expression subject) {
@@ -145,11 +149,11 @@ public sealed interface PlanNode {
       /** Whether they join or merge rows in a way that the SELECT does not show. */
       boolean combineRows();
 
-      /** Whether a condition over those columns can be sent in a WHERE. */
-      boolean canTest(Expression condition);
+      /** Whether they can compute a further expression over those columns. */
+      boolean canCompute(Expression expression);
 
-      /** A SELECT with another WHERE. */
-      Select withWhere(Select select, Optional<Expression> where);
+      /** A SELECT with the joins that they run, for EXPLAIN. */
+      Select withJoins(Select select);
 
       /** Sends the SELECT, once at most. */
       Rows open(Select select, List<OutputColumn> columns) throws IOException;
@@ -160,10 +164,14 @@ public sealed interface PlanNode {
       return select.items().stream().map(item -> ((Expression.Aliased) item).inner()).toList();
     }
 
+    /** Writes expressions over the columns as expressions over the shards' table. */
+    Substitution values() {
+      return new Substitution(columns, items(), shards.types());
+    }
+
     /** Whether the shards may test a further condition before they compute the items. */
-    public boolean takesConditions() {
-      return shards.areCurrent()
-          && select.limit().isEmpty()
+    boolean takesConditions() {
+      return select.limit().isEmpty()
           && select.limitBy().isEmpty()
           // An aggregation without keys gives its row even if no row passes the WHERE.
           && (!select.groupBy().isEmpty() || !aggregates())
@@ -186,10 +194,50 @@ public sealed interface PlanNode {
       return items().stream().anyMatch(item -> Expressions.any(item, isAggregate));
     }
 
+    /** The exchange with only those shards that may have rows for which conditions hold. */
+    Exchange onShardsFor(List<Expression> conditions) {
+      List<Expression> onTable =
+          conditions.stream()
+              .filter(one -> Expressions.deterministic(one) && takesConditions())
+              .flatMap(one -> values().below(one, false).stream())
+              .toList();
+      return Expressions.chain("and", onTable)
+          .map(all -> new Exchange(shards.holding(all), select, columns))
+          .orElse(this);
+    }
+
     /** The exchange with a further condition in the shards' WHERE. */
-    public Exchange filtered(Expression condition) {
-      Optional<Expression> where = Filter.both(select.where(), Optional.of(condition));
-      return new Exchange(shards, shards.withWhere(select, where), columns);
+    Exchange filtered(Expression condition) {
+      return new Exchange(shards, ShardSelects.filtered(select, condition), columns);
+    }
+
+    /** Whether the shards only filter their rows and compute the items. */
+    boolean givesRows() {
+      return dropsItems() && select.limit().isEmpty();
+    }
+
+    /**
+     * The exchange with other items over the same rows.
+     *
+     * @param keyCount the shards group by so many of the first items
+     */
+    Exchange computing(List<Expression> items, List<DataType> types, int keyCount) {
+      List<OutputColumn> named =
+          IntStream.range(0, items.size())
+              .mapToObj(i -> new OutputColumn(columnName(i), types.get(i)))
+              .toList();
+      return new Exchange(shards, ShardSelects.computing(select, items, keyCount), named);
+    }
+
+    /** The alias of an item, by its index. No column of a table has such a name. */
+    public static String columnName(int item) {
+      return "__c" + (item + 1);
+    }
+
+    /** The exchange in which each shard leaves out the rows that are not wanted. */
+    Exchange sending(WantedRows wanted) {
+      return new Exchange(
+          shards, ShardSelects.limited(select, Passage.identifiers(this), wanted), columns);
     }
 
     /** Whether the shards give the same rows with fewer items. */
@@ -329,6 +377,34 @@ public sealed interface PlanNode {
   record Project(PlanNode input, List<Item> items) implements Unary {
     /** A column and what it is computed from. */
     public record Item(OutputColumn column, Expression expression, TypedExpression compiled) {}
+
+    /**
+     * Columns with a value for each.
+     *
+     * @param compiler over the input
+     */
+    public static Project of(
+        PlanNode input,
+        List<OutputColumn> columns,
+        List<Expression> values,
+        ExpressionCompiler compiler) {
+      return new Project(
+          input,
+          IntStream.range(0, columns.size())
+              .mapToObj(
+                  i -> new Item(columns.get(i), values.get(i), compiler.compile(values.get(i))))
+              .toList());
+    }
+
+    /** Some columns of the input as they are. */
+    public static Project ofNames(PlanNode input, List<String> names, ExpressionCompiler compiler) {
+      Map<String, DataType> types = input.types();
+      return of(
+          input,
+          names.stream().map(name -> new OutputColumn(name, types.get(name))).toList(),
+          names.stream().<Expression>map(Expression.Identifier::of).toList(),
+          compiler);
+    }
 
     /** The expression of each column. */
     @Override

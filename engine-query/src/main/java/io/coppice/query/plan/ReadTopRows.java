@@ -6,7 +6,7 @@ package io.coppice.query.plan;
  */
 final class ReadTopRows implements Rule {
   /** More winners lie in nearly all granules. ClickHouse has the same limit. */
-  private static final long MAX_ROWS = 10_000;
+  static final long MAX_ROWS = 10_000;
 
   @Override
   public PlanNode apply(PlanNode node) {

@@ -79,6 +79,19 @@ public interface Source extends Relation, AutoCloseable {
     return Optional.empty();
   }
 
+  /** Whether the optimizer replaces a read of this source by its {@link #plan}. */
+  default boolean isPlanned() {
+    return false;
+  }
+
+  /**
+   * The rows that {@link #open} would give, as nodes that are not optimized yet. They give just the
+   * columns named. Only a source that {@link #isPlanned} is asked.
+   */
+  default PlanNode plan(List<String> columns, Optional<Expression> filter) {
+    throw new IllegalStateException("only a source that reads other tables has a plan");
+  }
+
   /** Refuses columns, and those of a condition, that the user may not read. */
   default void requireReadable(List<String> columns, Optional<Expression> filter) {}
 

@@ -11,26 +11,20 @@ import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.query.plan.Expressions;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
  * A query as two: one for every shard, and one over the rows of all shards together.
  *
- * <ul>
- *   <li>Without aggregation a shard filters, computes the items, and applies DISTINCT and the
- *       limits as far as its own rows allow.
- *   <li>With aggregation it sends a state for each group and function.
- *   <li>If a function has no state that both sides read, it sends keys and arguments row by row.
- *   <li>Subtotals, totals and window functions are computed over the rows of all shards.
- * </ul>
+ * <p>This split decides the meaning of the query. A shard joins and filters its rows, and computes
+ * the values of each row: the items, or the keys and the arguments of aggregate functions. The
+ * optimizer then moves aggregation, DISTINCT and the limits to the shards.
  *
  * @param merge has no FROM; its columns are the items of {@code shard}
  */
@@ -39,31 +33,27 @@ public record SelectSplit(Select shard, Select merge) {
    * Splits a query.
    *
    * @param from what a shard reads
-   * @param compiler over the columns of that
-   * @param classic whether a shard is as old as ClickHouse 18.16
    * @throws EngineException NOT_AN_AGGREGATE
    */
-  public static SelectSplit of(
-      ResolvedSelect query, Select.Source from, ExpressionCompiler compiler, boolean classic) {
-    if (!query.grouped()) {
-      return query.windowed()
-          ? byColumns(query, from)
-          : sorting(query, ShardSelect.leading(query, from, false, false), true);
-    }
-    Map<FunctionCall, PartialAggregate> partial = new LinkedHashMap<>();
-    for (FunctionCall call : query.aggregates()) {
-      PartialAggregate.of(call, compiler)
-          .filter(steps -> steps.classic() || !classic)
-          .ifPresent(steps -> partial.put(call, steps));
-    }
-    if (partial.size() < query.aggregates().size()) {
+  public static SelectSplit of(ResolvedSelect query, Select.Source from) {
+    if (query.grouped()) {
       return byRows(query, from);
     }
-    ShardSelect shard =
-        ShardSelect.grouped(
-            query, from, partial.values().stream().map(PartialAggregate::state).toList());
-    return grouping(
-        query, shard, call -> partial.get(call).merging(shard.column(partial.get(call).state())));
+    return query.windowed()
+        ? byColumns(query, from)
+        : sorting(query, ShardSelect.filtered(query, from, query.projected()), true);
+  }
+
+  /**
+   * Splits a query.
+   *
+   * @deprecated use {@link #of(ResolvedSelect, Select.Source)}, which suits shards of any version
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public static SelectSplit of(
+      ResolvedSelect query, Select.Source from, ExpressionCompiler compiler, boolean classic) {
+    return of(query, from);
   }
 
   /**
@@ -134,26 +124,6 @@ public record SelectSplit(Select shard, Select merge) {
       call.arguments().stream().filter(SelectSplit::varies).forEach(wanted::add);
     }
     ShardSelect shard = ShardSelect.filtered(query, from, wanted);
-    return grouping(
-        query,
-        shard,
-        call ->
-            new FunctionCall(
-                call.name(),
-                call.parameters(),
-                call.arguments().stream()
-                    .map(one -> varies(one) ? shard.column(one) : one)
-                    .toList(),
-                false));
-  }
-
-  /** Whether an expression can differ between the rows that a shard sends. */
-  private static boolean varies(Expression expression) {
-    return Trees.hasColumns(expression) || Expressions.any(expression, Expressions::joinsArray);
-  }
-
-  private static SelectSplit grouping(
-      ResolvedSelect query, ShardSelect shard, Function<FunctionCall, Expression> merged) {
     Set<String> sent =
         shard.outputs().stream().map(one -> shard.column(one).name()).collect(Collectors.toSet());
     UnaryOperator<Expression> overGroups =
@@ -166,7 +136,7 @@ public record SelectSplit(Select shard, Select merge) {
                           ? Optional.of(shard.column(part))
                           : part instanceof FunctionCall call
                                   && AggregateFunctions.known(call.name())
-                              ? Optional.of(merged.apply(call))
+                              ? Optional.of(overColumns(call, shard))
                               : Optional.empty());
           requireOnly(sent, rewritten);
           return rewritten;
@@ -174,6 +144,23 @@ public record SelectSplit(Select shard, Select merge) {
     List<Expression> keys = query.keys().stream().<Expression>map(shard::column).toList();
     return new SelectSplit(
         shard.select(), merge(query, overGroups, keys, query.having().map(overGroups), true));
+  }
+
+  private static Expression overColumns(FunctionCall call, ShardSelect shard) {
+    return new FunctionCall(
+        call.name(),
+        call.parameters(),
+        call.arguments().stream().map(one -> varies(one) ? shard.column(one) : one).toList(),
+        false);
+  }
+
+  /** Whether an expression can differ between rows or between shards. */
+  private static boolean varies(Expression expression) {
+    return Trees.hasColumns(expression)
+        || !Expressions.deterministic(expression)
+        || Expressions.any(
+            expression,
+            part -> part instanceof Expression.Subquery || Expressions.joinsArray(part));
   }
 
   private static void requireOnly(Set<String> sent, Expression expression) {

@@ -72,13 +72,25 @@ public final class ShardPruning {
       Map<String, DataType> types,
       ExpressionCompiler constants,
       BufferAllocator allocator) {
+    return shards(
+        table,
+        Stream.concat(query.prewhere().stream(), query.where().stream()).toList(),
+        settings,
+        types,
+        constants,
+        allocator);
+  }
+
+  /** The numbers of the shards that may have rows for which all of some conditions hold. */
+  public static List<Integer> shards(
+      ShardedTable table,
+      List<Expression> conditions,
+      ShardSettings settings,
+      Map<String, DataType> types,
+      ExpressionCompiler constants,
+      BufferAllocator allocator) {
     long most = settings.get(ClusterKeys.OPTIMIZE_SKIP_UNUSED_SHARDS_LIMIT);
-    Expression filter =
-        new FunctionCall(
-            "and",
-            List.of(),
-            Stream.concat(query.prewhere().stream(), query.where().stream()).toList(),
-            false);
+    Expression filter = new FunctionCall("and", List.of(), conditions, false);
     Optional<List<Integer>> used =
         table
             .shardingKey()

@@ -37,6 +37,7 @@ public final class ShardRows implements Rows {
   private List<OutputColumn> columns = List.of();
   private Conversion conversion;
   private boolean inTurn;
+  private Optional<IntFunction<Statement>> casting = Optional.empty();
   private Optional<Rows> current = Optional.empty();
 
   /** Gives rows other types. */
@@ -126,6 +127,14 @@ public final class ShardRows implements Rows {
     }
   }
 
+  /**
+   * Names the statements that a shard gets instead if its answer cannot be converted to the
+   * expected types, as the state of an aggregate function of another type cannot.
+   */
+  public void onOtherTypes(IntFunction<Statement> statements) {
+    casting = Optional.of(statements);
+  }
+
   @Override
   public List<OutputColumn> columns() {
     return columns;
@@ -149,7 +158,10 @@ public final class ShardRows implements Rows {
           return true;
         }
       } catch (EngineException e) {
-        throw shard.failure(e);
+        if (current.isPresent() || casting.isEmpty() || !shard.canRestart()) {
+          throw shard.failure(e);
+        }
+        shard.restart(casting.get().apply(shard.number()));
       }
       release();
     }

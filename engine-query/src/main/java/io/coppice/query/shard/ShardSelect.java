@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Select;
+import io.coppice.query.plan.PlanNode;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ public record ShardSelect(Select select, List<Expression> outputs) {
 
   private static Identifier column(List<Expression> outputs, Expression output) {
     Check.invariant(outputs.contains(output), "no item for %s", output);
-    return Identifier.of("__c" + (outputs.indexOf(output) + 1));
+    return Identifier.of(PlanNode.Exchange.columnName(outputs.indexOf(output)));
   }
 
   /** The rows that pass the query's filters, ungrouped. */
@@ -36,7 +37,10 @@ public record ShardSelect(Select select, List<Expression> outputs) {
         wanted.isEmpty()
             ? List.of(Literal.IntegerLiteral.of(1))
             : wanted.stream().distinct().toList();
-    return of(query, from, outputs, List.of(), Tail.NONE);
+    // Without aggregation, HAVING is a filter of rows too.
+    Optional<Expression> having = query.having().filter(any -> !query.grouped());
+    Tail tail = new Tail(false, having, List.of(), Optional.empty(), Optional.empty());
+    return of(query, from, outputs, List.of(), tail);
   }
 
   /** The query's keys and these aggregates, for each group. */

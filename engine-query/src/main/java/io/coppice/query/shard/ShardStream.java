@@ -37,7 +37,8 @@ final class ShardStream implements AutoCloseable {
   private Optional<VectorSchemaRoot> received = Optional.empty();
   private Progress counted = Progress.NONE;
   private long heardNanos;
-  private boolean gaveRows;
+  private long batchCount;
+  private boolean restarted;
 
   /** Takes over the connection of a replica that was chosen. */
   ShardStream(
@@ -73,6 +74,21 @@ final class ShardStream implements AutoCloseable {
     tables = external;
     leastRevision = revision;
     guarded(this::send);
+  }
+
+  /** Whether it has given only the first rows of its first statement. */
+  boolean canRestart() {
+    return batchCount == 1 && !restarted;
+  }
+
+  /** Ends the statement, and sends another in its place on a new connection. */
+  void restart(Statement other) throws IOException {
+    cancel();
+    close();
+    restarted = true;
+    batchCount = 0;
+    current = replicas.choose(leastRevision, local).orElseThrow(replicas::unavailable);
+    start(other, tables, leastRevision);
   }
 
   private boolean send() throws IOException {
@@ -121,7 +137,7 @@ final class ShardStream implements AutoCloseable {
   Optional<VectorSchemaRoot> next() {
     release();
     Optional<VectorSchemaRoot> batch = guarded(this::read);
-    gaveRows = true;
+    batchCount++;
     return batch;
   }
 
@@ -177,7 +193,7 @@ final class ShardStream implements AutoCloseable {
                 ? ErrorCode.SOCKET_TIMEOUT
                 : ErrorCode.NETWORK_ERROR;
     EngineException error = failure(new EngineException(code, ReplicaChoice.reason(cause), cause));
-    if (gaveRows || !remote) {
+    if (batchCount > 0 || !remote) {
       throw error;
     }
     current.client().get().abort();

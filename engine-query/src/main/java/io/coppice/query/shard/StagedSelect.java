@@ -9,6 +9,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.protocol.QueryPacket;
 import io.coppice.protocol.Revision;
+import io.coppice.query.plan.PartialAggregate;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,8 +61,13 @@ public record StagedSelect(Select select, List<String> names) {
     query.keys().forEach(key -> named.put(naming.of(key), key));
     List<FunctionCall> states = new ArrayList<>();
     for (FunctionCall call : query.aggregates()) {
+      List<DataType> types =
+          call.arguments().stream()
+              .map(Trees::withEmptySets)
+              .map(compilers.apply(columns)::typeOf)
+              .toList();
       FunctionCall state =
-          PartialAggregate.of(call, compilers.apply(columns))
+          PartialAggregate.of(call, types)
               .filter(
                   steps -> steps.classic() || request.revision() >= Revision.SETTINGS_AS_STRINGS)
               .orElseThrow(() -> refused(request, "for " + call.text() + ", for lack of a state"))

@@ -209,11 +209,6 @@ public final class Trees {
     return withSource(select, select.with(), select.from(), true, joins);
   }
 
-  /** The same SELECT with another WHERE. */
-  public static Select withWhere(Select select, Optional<Expression> where) {
-    return withConditions(select, select.prewhere(), where);
-  }
-
   /** The same SELECT with another PREWHERE and WHERE. */
   public static Select withConditions(
       Select select, Optional<Expression> prewhere, Optional<Expression> where) {

@@ -56,18 +56,29 @@ class LayersPropertyTest {
           + " SELECT *, (SELECT sum(n) FROM g), p IN (SELECT m % 3 FROM g WHERE p != 1)"
           + " FROM g WHERE m >= (SELECT min(m) FROM g WHERE n > 0)";
 
+  /** Other ways to the rows of the table {@code wide}. */
+  private static final List<String> WIDE_TABLES =
+      List.of(
+          "wide",
+          "wide",
+          "sharded",
+          "merge('^(wide|empty)$')",
+          "merge('^(sharded|empty)$')",
+          "merge('^(wide|unused)$') WHERE _table = 'wide'");
+
   private Engine engine;
   private Session session;
   private long end;
 
   @BeforeEach
   void open(@TempDir Path directory) {
+    Cluster.Shard shard = Cluster.Shard.of(Cluster.Replica.thisEngine());
     engine =
         Engine.open(
             EngineConfig.at(directory)
                 .withDurability(Durability.FAST)
                 .withBackgroundThreads(0)
-                .withClusters(Cluster.of("here", Cluster.Shard.of(Cluster.Replica.thisEngine()))));
+                .withClusters(Cluster.of("here", shard), Cluster.of("twice", shard, shard)));
     session = new Session(engine);
     end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
     System.out.println("LayersPropertyTest: seeds from " + Seeds.seed());
@@ -136,11 +147,15 @@ class LayersPropertyTest {
         "CREATE TABLE wide ORDER BY k SETTINGS index_granularity = 128, min_bytes_for_wide_part = 0,"
             + " min_compress_block_size = 1 AS SELECT toInt32(number) AS k, toInt64(number % 9) AS v,"
             + " repeat(toString(number), 20) AS w FROM numbers(10000)");
+    session.update("CREATE TABLE sharded AS wide ENGINE = Distributed(here, default, wide)");
+    session.update("CREATE TABLE unused (k Int64, w String) ENGINE = Memory");
+    session.update("INSERT INTO unused SELECT k, w FROM wide");
+    session.update("CREATE TABLE empty AS wide");
     session.update("SET use_query_condition_cache = 0");
     int count = Seeds.count(Sweep.size(40, 1000));
     for (long seed = Seeds.seed(); seed < Seeds.seed() + count; seed++) {
       Random random = new Random(seed * 0x9E3779B97F4A7C15L);
-      String layered = "SELECT * FROM wide";
+      String layered = "SELECT k, v, w FROM " + WIDE_TABLES.get(random.nextInt(WIDE_TABLES.size()));
       List<String> views = new ArrayList<>();
       for (int left = 1 + random.nextInt(4); left > 0; left--) {
         String layer = OPEN_LAYERS.get(random.nextInt(OPEN_LAYERS.size()));

@@ -21,6 +21,12 @@ final class RandomLayers {
           "CREATE TABLE m AS t ENGINE = Memory",
           "CREATE TABLE d AS t ENGINE = Distributed(here, currentDatabase(), t)",
           "CREATE TABLE merged ENGINE = Merge(currentDatabase(), '^(t|m)$')",
+          "CREATE TABLE twice AS t ENGINE = Distributed(twice, currentDatabase(), t)",
+          "CREATE TABLE shards AS t ENGINE = Merge(currentDatabase(), '^(d|twice)$')",
+          "CREATE TABLE narrow (k Int16, x Int8, s String, f Float64) ORDER BY k SETTINGS index_granularity = 8",
+          "INSERT INTO narrow SELECT number, number % 4, char(97 + number % 3), number FROM numbers(40)",
+          "CREATE VIEW odd AS SELECT * FROM t WHERE x % 2 = 1",
+          "CREATE TABLE mixed AS t ENGINE = Merge(currentDatabase(), '^(d|narrow|odd|merged)$')",
           "CREATE TABLE keys (id Int64, tag String) ORDER BY id",
           "INSERT INTO keys SELECT toInt64(number) - 3, toString(number % 3) FROM numbers(40) WHERE number % 4 != 3",
           insert("t", 0),
@@ -78,7 +84,14 @@ final class RandomLayers {
   String query(int depth) {
     Layer layer =
         new Layer(
-            "SELECT * FROM " + pick("t", "t", "t", "r FINAL", "m", "d", "merged"),
+            pick(
+                "SELECT * FROM " + pick("t", "t", "t", "r FINAL", "m"),
+                "SELECT * FROM " + pick("t", "d", "twice", "twice", "shards"),
+                pick(
+                    "SELECT * FROM " + pick("merged", "mixed", "merge('^r$') FINAL"),
+                    "SELECT k, x, n, _table AS s, f, a FROM merge('^(t|r)$')",
+                    "SELECT * FROM mixed WHERE _table "
+                        + pick("= 'narrow'", "= 'none'", "!= 'd'", "< 'n' OR x > 2"))),
             List.of(
                 new Column("k", Kind.INTEGER, false),
                 new Column("x", Kind.INTEGER, false),

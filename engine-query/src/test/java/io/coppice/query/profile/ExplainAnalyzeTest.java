@@ -334,8 +334,8 @@ class ExplainAnalyzeTest {
   @Test
   void sourcesWithPlansOfTheirOwnShowThem() {
     String merged = analyzed("SELECT sum(k) FROM d.merged WHERE k < 50");
-    assertRows(merged, "ReadFromStorage (merged)", "53 → 53");
-    assertThat(step(merged, "ReadFromStorage (d.n)")).contains("Granules: 1/50", "I/O: rows 50 ");
+    assertRows(merged, "Union", "53 → 53");
+    assertThat(step(merged, "ReadFromMergeTree (d.n)")).contains("Granules: 1/50", "I/O: rows 50 ");
     assertRows(
         analyzed("SELECT * FROM (SELECT k FROM d.n SETTINGS max_threads = 1) WHERE k < 7"),
         "ReadFromMergeTree",

@@ -1,4 +1,4 @@
-package io.coppice.query.shard;
+package io.coppice.query.plan;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
@@ -6,7 +6,6 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
-import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import java.util.Optional;
@@ -19,12 +18,17 @@ import java.util.regex.Pattern;
  * @param merge the name of the function that takes the states
  * @param classic whether ClickHouse 18.16 has the same bytes for the state
  */
-record PartialAggregate(FunctionCall state, String merge, boolean classic) {
+public record PartialAggregate(
+    FunctionCall state, DataType stateType, String merge, boolean classic) {
   private static final Pattern SAME_IN_CLASSIC =
       Pattern.compile("(count|sum|avg|min|max|any|uniq|uniqExact)(If)?");
 
-  /** The two steps of a call; empty if Coppice has no state for it. */
-  static Optional<PartialAggregate> of(FunctionCall call, ExpressionCompiler compiler) {
+  /**
+   * The two steps of a call; empty if Coppice has no state for it.
+   *
+   * @param types of its arguments
+   */
+  public static Optional<PartialAggregate> of(FunctionCall call, List<DataType> types) {
     List<Object> parameters =
         call.parameters().stream()
             .flatMap(one -> AggregateFunctions.parameter(one).stream())
@@ -33,8 +37,6 @@ record PartialAggregate(FunctionCall state, String merge, boolean classic) {
       return Optional.empty();
     }
     try {
-      List<DataType> types =
-          call.arguments().stream().map(one -> compiler.typeOf(Trees.withEmptySets(one))).toList();
       AggregateFunctions.Resolved whole =
           AggregateFunctions.withParameters(call.name(), parameters, types);
       String name = whole.name();
@@ -53,6 +55,7 @@ record PartialAggregate(FunctionCall state, String merge, boolean classic) {
       return Optional.of(
           new PartialAggregate(
               new FunctionCall(state, call.parameters(), call.arguments(), false),
+              stateType,
               merge,
               sameInClassic(name, types)));
     } catch (EngineException e) {
