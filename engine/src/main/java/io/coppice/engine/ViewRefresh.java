@@ -366,10 +366,9 @@ public final class ViewRefresh {
         && !cancelled
         && !schedule().append()
         && (setting("refresh_retries") < 0 || retry < setting("refresh_retries"))) {
-      Backoff backoff =
-          new Backoff(
-              Duration.ofMillis(setting("refresh_retry_initial_backoff_ms")),
-              Duration.ofMillis(setting("refresh_retry_max_backoff_ms")));
+      long longest = setting("refresh_retry_max_backoff_ms");
+      long first = Math.min(setting("refresh_retry_initial_backoff_ms"), longest);
+      Backoff backoff = new Backoff(Duration.ofMillis(first), Duration.ofMillis(longest));
       retry++;
       nextMillis = millis() + backoff.after((int) Math.min(retry, Integer.MAX_VALUE)).toMillis();
     } else {
