@@ -225,6 +225,9 @@ WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k), (SELECT max(s) FROM g) AS m
 WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k) SELECT (SELECT s FROM g WHERE k = 5), s FROM g WHERE k = 6 SETTINGS max_rows_to_read = 1000;
 -- An aggregate that the subquery does not use may fail for rows that no other use sees.
 WITH g AS (SELECT k, count() AS n, sum(intDiv(12, k)) AS s FROM t GROUP BY k) SELECT s, (SELECT max(n) FROM g) FROM g WHERE k = 3 SETTINGS max_rows_to_read = 0;
+WITH RECURSIVE r AS (SELECT 0 AS k UNION ALL SELECT k + 1 FROM r WHERE k < 3), g AS (SELECT k, count() AS n, sum(intDiv(12, k)) AS s FROM r GROUP BY k) SELECT s, (SELECT sum(n) FROM g) FROM g WHERE k = 3;
+CREATE TABLE m AS t ENGINE = Merge(currentDatabase(), '^t$');
+WITH g AS (SELECT k, sum(v) AS s, count() AS n FROM m GROUP BY k) SELECT k, n FROM g WHERE s = (SELECT max(s) FROM g);
 WITH g AS (SELECT k, sum(rand()) AS s FROM t GROUP BY k) SELECT countIf(s IN (SELECT s FROM g)) < 100 FROM g SETTINGS max_rows_to_read = 0;
 WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k) SELECT k FROM g WHERE s = (SELECT max(s) FROM g) SETTINGS query_plan_enable_optimizations = 0;
 -- expect:
@@ -236,6 +239,8 @@ WITH g AS (SELECT k, sum(v) AS s FROM t GROUP BY k) SELECT k FROM g WHERE s = (S
 -- 19999
 -- 21	25
 -- 8	2
+-- 4	4
+-- 19999	2
 -- 1
 -- error 158
 

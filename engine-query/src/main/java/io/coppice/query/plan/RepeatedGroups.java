@@ -56,7 +56,8 @@ public final class RepeatedGroups {
     collect(reader, uses);
     List<PlanNode.Aggregate> read = new ArrayList<>();
     collect(query, read);
-    read.removeIf(groups -> uses.stream().noneMatch(use -> covers(groups, use)));
+    read.removeIf(
+        groups -> !hasOnlyReads(groups) || uses.stream().noneMatch(use -> covers(groups, use)));
     Set<PlanNode> inner = Collections.newSetFromMap(new IdentityHashMap<>());
     read.forEach(groups -> collect(groups.input(), inner));
     read.removeIf(inner::contains);
@@ -67,7 +68,13 @@ public final class RepeatedGroups {
   public static boolean mayOccurIn(PlanNode plan) {
     List<PlanNode.Aggregate> all = new ArrayList<>();
     collect(plan, all);
-    return !all.isEmpty();
+    return !all.isEmpty() && hasOnlyReads(plan);
+  }
+
+  /** The rows of shards and of a recursive query come only once, and belong to one use. */
+  private static boolean hasOnlyReads(PlanNode node) {
+    return !(node instanceof PlanNode.Opaque || node instanceof PlanNode.Exchange)
+        && node.inputs().stream().allMatch(RepeatedGroups::hasOnlyReads);
   }
 
   private static void collect(PlanNode node, Collection<? super PlanNode.Aggregate> to) {
