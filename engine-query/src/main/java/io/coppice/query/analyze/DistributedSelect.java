@@ -19,6 +19,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.SortKey;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
@@ -183,7 +184,8 @@ final class DistributedSelect {
     }
 
     @Override
-    public Rows open(Select select, List<OutputColumn> columns) throws IOException {
+    public Rows open(Select select, List<OutputColumn> columns, List<SortKey> order)
+        throws IOException {
       ShardRows shards = connected();
       ShippedSets sets =
           new ShippedSets(access, access.settings(), table.cluster(), context.allocator());
@@ -202,7 +204,9 @@ final class DistributedSelect {
           shards.onOtherTypes(
               number -> Query.of(forShard(prepared(withDeclaredTypes(select), sets), number)));
         }
-        return all;
+        return order.isEmpty()
+            ? all
+            : new RowsWithResource(shards.merged(order, context::sortResources), all);
       } catch (RuntimeException | Error e) {
         all.close();
         throw e;

@@ -131,12 +131,14 @@ final class JoinExplanation {
   }
 
   static PlanStep union(PlanNode.Union union, List<PlanStep> operands) {
-    return new PlanStep(
-        "Union",
-        union.order().isEmpty()
-            ? List.of()
-            : List.of("Merge sorted streams: " + String.join(", ", keys(union.order(), union))),
-        operands);
+    return new PlanStep("Union", merging(union.order(), union), operands);
+  }
+
+  /** The line of a node that merges its inputs by an order; none if that is empty. */
+  static List<String> merging(List<SortKey> order, PlanNode node) {
+    return order.isEmpty()
+        ? List.of()
+        : List.of("Merge sorted streams: " + String.join(", ", keys(order, node)));
   }
 
   private static String list(List<Expression> expressions, Function<Expression, String> text) {

@@ -216,7 +216,7 @@ public final class PhysicalPlanner {
       return opaque.source().openAll();
     }
     if (node instanceof PlanNode.Exchange exchange) {
-      return exchange.shards().open(exchange.select(), exchange.columns());
+      return exchange.shards().open(exchange.select(), exchange.columns(), exchange.order());
     }
     if (node instanceof PlanNode.Aggregate groups) {
       Optional<Rows> kept = earlier.open(groups);

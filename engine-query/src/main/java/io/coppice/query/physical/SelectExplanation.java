@@ -226,14 +226,18 @@ public final class SelectExplanation {
 
   /** The line of the shards, and that of their query. */
   static List<String> remote(PlanNode.Exchange exchange) {
-    return List.of(
-        "Shards: " + exchange.shards().description(),
-        "Query: "
-            + exchange
-                .shards()
-                .withJoins(exchange.select())
-                .text(0)
-                .replaceAll("\\s*\\n\\s*", " "));
+    List<String> lines =
+        new ArrayList<>(
+            List.of(
+                "Shards: " + exchange.shards().description(),
+                "Query: "
+                    + exchange
+                        .shards()
+                        .withJoins(exchange.select())
+                        .text(0)
+                        .replaceAll("\\s*\\n\\s*", " ")));
+    lines.addAll(JoinExplanation.merging(exchange.order(), exchange));
+    return lines;
   }
 
   /** 26.7 prints no projections. */

@@ -125,8 +125,14 @@ public sealed interface PlanNode {
    * The rows that each of some shards gives for a SELECT.
    *
    * @param select over the columns of the shards' table; each item has an alias
+   * @param order if not empty, each shard sorts its rows by it, and they are merged
    */
-  record Exchange(Shards shards, Select select, List<OutputColumn> columns) implements PlanNode {
+  record Exchange(Shards shards, Select select, List<OutputColumn> columns, List<SortKey> order)
+      implements PlanNode {
+    public Exchange(Shards shards, Select select, List<OutputColumn> columns) {
+      this(shards, select, columns, List.of());
+    }
+
     /** The shards that a query asks. */
     public interface Shards {
       /** The cluster and the numbers of the shards, for EXPLAIN. */
@@ -155,8 +161,8 @@ public sealed interface PlanNode {
       /** A SELECT with the joins that they run, for EXPLAIN. */
       Select withJoins(Select select);
 
-      /** Sends the SELECT, once at most. */
-      Rows open(Select select, List<OutputColumn> columns) throws IOException;
+      /** Sends the SELECT, once at most. The answers are merged by an order, unless it is empty. */
+      Rows open(Select select, List<OutputColumn> columns, List<SortKey> order) throws IOException;
     }
 
     /** The value of each column on the shards. */
@@ -188,7 +194,7 @@ public sealed interface PlanNode {
               .anyMatch(one -> Expressions.any(one, Expressions::joinsArray));
     }
 
-    private boolean aggregates() {
+    boolean aggregates() {
       Predicate<Expression> isAggregate =
           part -> part instanceof FunctionCall call && AggregateFunctions.known(call.name());
       return items().stream().anyMatch(item -> Expressions.any(item, isAggregate));

@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 /**
  * Finds how far the rows of a node are sorted by an order. The order is written over the inputs of
  * each node, down to a node that sorts. A table that is met on the way is read in key order, and
- * the operands of a union are merged, where that changes nothing but the order of unequal rows.
+ * the operands of a union and the answers of shards are merged, where that changes nothing but the
+ * order of unequal rows.
  */
 record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
   /** The operands of a merge are all open at once. */
@@ -108,6 +109,11 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
       return mayReorder && union.order().isEmpty()
           ? merged(union, wanted)
           : new Sorted(node, matched(wanted, terms(union.order(), union), node.types()));
+    }
+    if (node instanceof PlanNode.Exchange exchange) {
+      return mayReorder && exchange.order().isEmpty()
+          ? merged(exchange, wanted)
+          : new Sorted(node, matched(wanted, terms(exchange.order(), exchange), node.types()));
     }
     if (node instanceof PlanNode.Sort sort) {
       int own = matched(wanted, terms(sort), node.types());
@@ -219,6 +225,34 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
     return keys.isEmpty()
         ? new Sorted(union, 0)
         : new Sorted(new PlanNode.Union(operands, union.columns(), keys), keys.size());
+  }
+
+  /**
+   * Shards sort only for a limit. One that had to wait for its turn in a long merge would time out.
+   */
+  private Sorted merged(PlanNode.Exchange exchange, List<Term> wanted) {
+    List<Term> given =
+        exchange.select().orderBy().stream()
+            .takeWhile(by -> by.fill().isEmpty() && !exchange.aggregates())
+            .map(by -> new Term(by.expression(), by.descending(), by.nullsFirst().orElse(false)))
+            .toList();
+    List<SortKey> keys =
+        keys(wanted, exchange).stream()
+            .takeWhile(key -> sortsAlikeEverywhere(type(exchange, key).bare()))
+            .toList();
+    int count = matched(terms(keys, exchange), given, exchange.types());
+    return new Sorted(
+        new PlanNode.Exchange(
+            exchange.shards(), exchange.select(), exchange.columns(), keys.subList(0, count)),
+        count);
+  }
+
+  /** Whether all versions of ClickHouse put the values of a type in one order. */
+  private static boolean sortsAlikeEverywhere(DataType type) {
+    return type.isIntegerOrBool()
+        || type.isDecimal()
+        || type.isDateOrInstant()
+        || type.isStringOrFixedString();
   }
 
   private static DataType type(PlanNode node, SortKey key) {

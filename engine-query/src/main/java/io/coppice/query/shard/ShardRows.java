@@ -8,9 +8,12 @@ import io.coppice.language.statement.Statement;
 import io.coppice.protocol.Revision;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.BorrowedRows;
+import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.SortKey;
+import io.coppice.query.exec.SortRows;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -20,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -144,7 +148,7 @@ public final class ShardRows implements Rows {
   public boolean next() throws IOException {
     release();
     while (!unfinished.isEmpty()) {
-      ShardStream shard = awaitReady();
+      ShardStream shard = awaitReady(unfinished.element(), inTurn);
       unfinished.remove(shard);
       Optional<VectorSchemaRoot> batch = shard.next();
       if (batch.isEmpty()) {
@@ -168,20 +172,49 @@ public final class ShardRows implements Rows {
     return false;
   }
 
-  /** Looks at every shard, so that a failure of any ends the wait. */
-  private ShardStream awaitReady() {
+  /**
+   * The rows of shards that have each sorted them, merged. The caller reads these instead of this,
+   * and closes them first.
+   */
+  public Rows merged(List<SortKey> order, Supplier<SortRows.Resources> sorts) {
+    List<Rows> answers =
+        all.stream().<Rows>map(shard -> new SortedAnswer(this, shard, order, sorts)).toList();
+    return answers.isEmpty()
+        ? FixedRows.empty(columns, sorts.get().allocator())
+        : SortRows.merging(answers, order, sorts.get());
+  }
+
+  /** The next batch of one shard, as it has sent it; empty at its end. */
+  Optional<VectorSchemaRoot> next(ShardStream shard) throws IOException {
+    Optional<VectorSchemaRoot> batch =
+        unfinished.contains(shard) ? awaitReady(shard, true).next() : Optional.empty();
+    if (batch.isEmpty() && unfinished.remove(shard)) {
+      shard.close();
+    }
+    return batch;
+  }
+
+  /**
+   * Looks at every shard, so that a failure of any ends the wait.
+   *
+   * @param only whether no other than the first shard will do
+   */
+  private ShardStream awaitReady(ShardStream first, boolean only) {
     while (true) {
       context.read().refuseIfCancelled();
       List<ShardStream> ready = unfinished.stream().filter(ShardStream::ready).toList();
-      ShardStream first = unfinished.element();
-      if (!ready.isEmpty() && (!inTurn || ready.get(0).equals(first))) {
+      if (ready.contains(first)) {
+        return first;
+      }
+      if (!only && !ready.isEmpty()) {
         return ready.get(0);
       }
       first.await(WAIT);
     }
   }
 
-  private Rows expected(VectorSchemaRoot batch) {
+  /** A batch with the expected columns. */
+  Rows expected(VectorSchemaRoot batch) {
     List<Field> fields = batch.getSchema().getFields();
     if (fields.size() < columns.size()) {
       throw EngineException.of(

@@ -106,7 +106,8 @@ class SortedByTest {
               "SELECT a, t FROM t0 WHERE a IN (SELECT number FROM numbers(99)) | a ASC, t ASC"),
           Map.entry(
               PlanNode.Union.class, "SELECT a, t FROM t0 UNION ALL SELECT * FROM @ | a ASC, t ASC"),
-          Map.entry(PlanNode.Exchange.class, "SELECT a, t FROM shards | "),
+          Map.entry(
+              PlanNode.Exchange.class, "SELECT a, t FROM shards ORDER BY a LIMIT 2 BY t | a ASC"),
           Map.entry(PlanNode.Opaque.class, "SELECT * FROM @ SETTINGS max_result_rows = 9999 | "),
           Map.entry(PlanNode.Distinct.class, "SELECT DISTINCT * FROM @ | "),
           Map.entry(PlanNode.Aggregate.class, "SELECT a, t FROM @ GROUP BY a, t | "),
@@ -221,6 +222,25 @@ class SortedByTest {
     assertThat(tsv("EXPLAIN ANALYZE " + query)).doesNotContain("Sorting for window");
     assertThat(tsv("EXPLAIN " + query + " SETTINGS query_plan_enable_optimizations = 0"))
         .doesNotContain("InOrder", "Prefix");
+  }
+
+  @Test
+  void theSortedAnswersOfShardsAreMerged() throws IOException {
+    session.update(
+        "CREATE TABLE texts (id String) ENGINE = Distributed(twice, currentDatabase(), t0)");
+    for (String query :
+        List.of(
+            "SELECT b, s, id FROM shards ORDER BY b DESC NULLS FIRST, s, id LIMIT 500",
+            "SELECT a, f = 0, id FROM shards ORDER BY a DESC, f, id LIMIT 100 OFFSET 900",
+            "SELECT a, id FROM shards WHERE a > 99 ORDER BY a, id LIMIT 5",
+            // The shards sort numbers, which are texts here.
+            "SELECT id FROM texts ORDER BY id LIMIT 5000")) {
+      String asked = query + " SETTINGS max_block_size = 37";
+      assertThat(tsv("EXPLAIN " + asked)).contains("Merge sorted streams");
+      assertThat(tsv(asked))
+          .as(query)
+          .isEqualTo(tsv(asked + ", query_plan_enable_optimizations = 0"));
+    }
   }
 
   @Test
