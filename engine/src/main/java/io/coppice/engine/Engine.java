@@ -303,6 +303,11 @@ public final class Engine implements AutoCloseable {
     return resources.background().state();
   }
 
+  /** The cache of columns that queries read again and again. */
+  public CachedColumns columnCache() {
+    return new CachedColumns(resources.columns());
+  }
+
   /** Forgets the decompressed data that small queries have read. */
   public void clearUncompressedCache() {
     resources.frames().clear();

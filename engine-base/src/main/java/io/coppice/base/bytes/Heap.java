@@ -3,6 +3,8 @@ package io.coppice.base.bytes;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -32,7 +34,50 @@ public final class Heap {
   private static final ThreadLocal<long[]> UNCHECKED = ThreadLocal.withInitial(() -> new long[1]);
   private static volatile boolean measured;
 
+  private static final List<Cache> CACHES = new CopyOnWriteArrayList<>();
+
   private Heap() {}
+
+  /** Data that can be made again, and that gives way to all other work. Thread-safe. */
+  public interface Cache {
+    long sizeBytes();
+
+    /** Frees what it holds beyond {@link #roomFor} it. */
+    void shrink();
+
+    /** Frees all that it holds. */
+    void clear();
+  }
+
+  /** Lets a cache use the part of the budget that is not reserved, until it is removed. */
+  public static void add(Cache cache) {
+    CACHES.add(cache);
+  }
+
+  public static void remove(Cache cache) {
+    CACHES.remove(cache);
+  }
+
+  /** How much of the budget the reservations and the other caches leave for a cache. */
+  public static long roomFor(Cache cache) {
+    long room = budgetBytes() - RESERVED.get();
+    for (Cache other : CACHES) {
+      room -= other.equals(cache) ? 0 : other.sizeBytes();
+    }
+    return room;
+  }
+
+  /** Whether the heap has room, if need be without what the caches hold. */
+  private static boolean hasRoom(long moreBytes, double level) {
+    if (HeapGauge.hasRoom(moreBytes, level)) {
+      return true;
+    }
+    if (CACHES.stream().allMatch(cache -> cache.sizeBytes() == 0)) {
+      return false;
+    }
+    CACHES.forEach(Cache::clear);
+    return HeapGauge.hasRoom(moreBytes, level);
+  }
 
   /**
    * Turns on the checks of what the heap really holds. They force a garbage collection when the
@@ -61,7 +106,7 @@ public final class Heap {
    */
   public static void reserve(long moreBytes, long totalBytes, String what) {
     boolean large = totalBytes >= SMALL_BYTES;
-    if (large && measured && !HeapGauge.hasRoom(0, HOLDING_LEVEL)) {
+    if (large && measured && !hasRoom(0, HOLDING_LEVEL)) {
       throw full(what + ": the heap is too full for its " + totalBytes + " bytes");
     }
     long all = RESERVED.addAndGet(moreBytes);
@@ -72,6 +117,7 @@ public final class Heap {
               "%s: %d bytes of heap are needed, other work holds %d, and the limit for all is %d",
               what, totalBytes, all - totalBytes, budgetBytes()));
     }
+    CACHES.forEach(Cache::shrink);
   }
 
   /** Gives back reserved bytes. */
@@ -100,7 +146,7 @@ public final class Heap {
     unchecked[0] += sizeBytes;
     if (unchecked[0] >= SMALL_BYTES) {
       unchecked[0] = 0;
-      if (!HeapGauge.hasRoom(sizeBytes, ALLOCATING_LEVEL)) {
+      if (!hasRoom(sizeBytes, ALLOCATING_LEVEL)) {
         throw noRoom(sizeBytes);
       }
     }

@@ -187,6 +187,36 @@ public final class Memory {
     UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_DOUBLE_BASE_OFFSET, count * 8L);
   }
 
+  /** Copies {@code count} values from memory into an array, from {@code at} on. */
+  public static void copy(long from, short[] to, int at, int count) {
+    Objects.checkFromIndexSize(at, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_SHORT_BASE_OFFSET + at * 2L, count * 2L);
+  }
+
+  /** Copies {@code count} values from memory into an array, from {@code at} on. */
+  public static void copy(long from, int[] to, int at, int count) {
+    Objects.checkFromIndexSize(at, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_INT_BASE_OFFSET + at * 4L, count * 4L);
+  }
+
+  /** Copies {@code count} values from memory into an array, from {@code at} on. */
+  public static void copy(long from, float[] to, int at, int count) {
+    Objects.checkFromIndexSize(at, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_FLOAT_BASE_OFFSET + at * 4L, count * 4L);
+  }
+
+  /** Copies {@code count} values from memory into an array, from {@code at} on. */
+  public static void copy(long from, long[] to, int at, int count) {
+    Objects.checkFromIndexSize(at, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_LONG_BASE_OFFSET + at * 8L, count * 8L);
+  }
+
+  /** Copies {@code count} values from memory into an array, from {@code at} on. */
+  public static void copy(long from, double[] to, int at, int count) {
+    Objects.checkFromIndexSize(at, count, to.length);
+    UNSAFE.copyMemory(null, from, to, Unsafe.ARRAY_DOUBLE_BASE_OFFSET + at * 8L, count * 8L);
+  }
+
   /** Copies the first {@code count} values of an array to memory. */
   public static void copy(long[] from, long to, int count) {
     Objects.checkFromIndexSize(0, count, from.length);

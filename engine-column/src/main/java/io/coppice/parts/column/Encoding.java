@@ -152,6 +152,18 @@ public abstract class Encoding implements AutoCloseable {
     throw new UnsupportedOperationException("no dictionary");
   }
 
+  /** Whether it holds values of a fixed width, perhaps Nullable, for {@link #readNumbers}. */
+  @Internal
+  public boolean plain() {
+    return false;
+  }
+
+  /** Lets another reader take {@code rows} rows from the streams. */
+  @Internal
+  public void readNumbers(Sources sources, int rows, NumberStreams to) throws IOException {
+    throw new UnsupportedOperationException("not of a fixed width");
+  }
+
   /** Whether {@link #readSparse} is supported. */
   public boolean sparse() {
     return false;

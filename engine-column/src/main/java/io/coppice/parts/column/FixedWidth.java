@@ -166,6 +166,16 @@ final class FixedWidth extends Encoding {
   }
 
   @Override
+  public boolean plain() {
+    return true;
+  }
+
+  @Override
+  public void readNumbers(Sources sources, int rows, NumberStreams to) throws IOException {
+    to.values(sources.at(stream), rows);
+  }
+
+  @Override
   public void skip(Sources sources, int rows) throws IOException {
     sources.at(stream).skip((long) rows * width);
   }

@@ -111,6 +111,17 @@ final class Nullables extends Encoding {
   }
 
   @Override
+  public boolean plain() {
+    return inner.plain();
+  }
+
+  @Override
+  public void readNumbers(Sources sources, int rows, NumberStreams to) throws IOException {
+    to.nulls(sources.at(flags), rows);
+    inner.readNumbers(sources, rows, to);
+  }
+
+  @Override
   public void skip(Sources sources, int rows) throws IOException {
     sources.at(flags).skip(rows);
     inner.skip(sources, rows);

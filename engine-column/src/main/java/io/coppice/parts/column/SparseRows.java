@@ -14,10 +14,6 @@ import org.apache.arrow.vector.FieldVector;
  * <p>Confined to one thread; the owner closes it.
  */
 public final class SparseRows implements AutoCloseable {
-  /** Narrows a selection of values, as a condition narrows a selection of rows. */
-  public interface Test {
-    int select(FieldVector values, int[] indexes, int count);
-  }
 
   /** The values, and the default behind them. */
   final FieldVector values;
@@ -63,10 +59,7 @@ public final class SparseRows implements AutoCloseable {
       expandStrings(strings, at);
     } else {
       int[] all = indexes(rows);
-      Arrays.fill(all, 0, rows, found);
-      for (int i = 0; i < found; i++) {
-        all[places[i]] = i;
-      }
+      codes(all);
       Gather.append(values, all, 0, rows, to, at);
     }
   }
@@ -101,65 +94,17 @@ public final class SparseRows implements AutoCloseable {
     }
   }
 
-  /** Fills a vector with the selected rows, which ascend. */
-  public void gather(int[] selected, int count, FieldVector to) {
-    int[] chosen = indexes(count);
-    places[found] = Integer.MAX_VALUE;
-    int next = 0;
-    for (int i = 0; i < count; i++) {
-      while (places[next] < selected[i]) {
-        next++;
-      }
-      chosen[i] = places[next] == selected[i] ? next : found;
-    }
-    Gather.append(values, chosen, 0, count, to, 0);
+  /** The values that are not the default, and the default behind them. It is borrowed. */
+  public FieldVector values() {
+    return values;
   }
 
-  /**
-   * Keeps the selected rows that pass a test at the start of {@code selected}, and returns how
-   * many. The default is tested once. If the test throws, the selection is unchanged.
-   */
-  public int select(Test test, int[] selected, int count) {
-    int[] asked = indexes(found + 1);
-    int size = 0;
-    int next = 0;
+  /** Puts the place in {@link #values} of each row into an array. */
+  public void codes(int[] to) {
+    Arrays.fill(to, 0, rows, found);
     for (int i = 0; i < found; i++) {
-      while (count < rows && next < count && selected[next] < places[i]) {
-        next++;
-      }
-      asked[size] = i;
-      size += count == rows || (next < count && selected[next] == places[i]) ? 1 : 0;
+      to[places[i]] = i;
     }
-    if (size < count) {
-      asked[size++] = found;
-    }
-    int passed = test.select(values, asked, size);
-    if (passed == 0 || asked[passed - 1] != found) {
-      for (int i = 0; i < passed; i++) {
-        selected[i] = places[asked[i]];
-      }
-      return passed;
-    }
-    return withoutFailed(asked, selected, count);
-  }
-
-  /** Drops the rows of the values that are not among those that passed, which the default ends. */
-  private int withoutFailed(int[] passed, int[] selected, int count) {
-    int kept = 0;
-    int from = 0;
-    int next = 0;
-    for (int i = 0; i < found; i++) {
-      if (passed[next] == i) {
-        next++;
-        continue;
-      }
-      while (from < count && selected[from] < places[i]) {
-        selected[kept++] = selected[from++];
-      }
-      from += from < count && selected[from] == places[i] ? 1 : 0;
-    }
-    System.arraycopy(selected, from, selected, kept, count - from);
-    return kept + count - from;
   }
 
   @Override

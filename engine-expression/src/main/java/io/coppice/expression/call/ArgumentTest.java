@@ -1,23 +1,19 @@
 package io.coppice.expression.call;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.regex.ByteMatcher;
 import io.coppice.expression.scalar.Sign;
-import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberPicks;
+import io.coppice.expression.vector.NumberTests;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.Optional;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.BitVector;
-import org.apache.arrow.vector.DecimalVector;
-import org.apache.arrow.vector.FieldVector;
 
 /**
- * A condition with one argument that is no constant, as a test that reads that argument's vector in
- * place. Immutable; any thread may use it.
+ * A condition with one argument that is no constant, as a test that narrows a selection of rows by
+ * that argument's values. Immutable; any thread may use it.
  */
 public sealed interface ArgumentTest {
   /** Which argument is tested. */
@@ -33,8 +29,8 @@ public sealed interface ArgumentTest {
     return Optional.empty();
   }
 
-  /** Whether a vector of the argument's values is one that can be tested as it lies. */
-  boolean takes(FieldVector vector);
+  /** Whether the argument's values are of the kind that it can test. */
+  boolean takes(Values values);
 
   /**
    * Keeps the numbers of rows that pass, in their order, at the start of {@code rows}; no row is
@@ -42,98 +38,18 @@ public sealed interface ArgumentTest {
    *
    * @return how many pass
    */
-  int select(FieldVector vector, int[] rows, int count);
+  int select(Values values, int[] rows, int count);
 
-  /**
-   * Integers between two, both included, or all others.
-   *
-   * @param unsigned whether narrow numbers have no sign where they lie
-   */
-  record Longs(int argument, long from, long to, boolean others, boolean unsigned)
-      implements ArgumentTest {
+  /** Integers between two, both included, or all others. */
+  record Longs(int argument, long from, long to, boolean others) implements ArgumentTest {
     @Override
-    public boolean takes(FieldVector vector) {
-      return isWhole(vector) || vector instanceof DecimalVector;
+    public boolean takes(Values values) {
+      return values instanceof Values.Longs;
     }
 
     @Override
-    public int select(FieldVector vector, int[] rows, int count) {
-      long span = to - from;
-      if (count == 0 || span == -1) {
-        return others ? 0 : count;
-      }
-      if (span < 0) { // more than half of all numbers: the loops take the rest
-        return new Longs(argument, to + 1, from - 1, !others, unsigned).select(vector, rows, count);
-      }
-      long data = Vectors.data(vector);
-      int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-      return switch (stride) {
-        case 1 -> selectBytes(data, rows, count);
-        case 2 -> selectShorts(data, rows, count);
-        case 4 -> selectInts(data, rows, count);
-        default -> selectLongs(data, stride, rows, count);
-      };
-    }
-
-    private int selectBytes(long data, int[] rows, int count) {
-      long mask = unsigned ? 0xFFL : -1;
-      long low = from;
-      long span = to - from;
-      int flip = others ? 0 : 1;
-      int kept = 0;
-      for (int i = 0; i < count; i++) {
-        int row = rows[i];
-        rows[kept] = row;
-        kept += outside((Memory.getByte(data + row) & mask) - low, span) ^ flip;
-      }
-      return kept;
-    }
-
-    private int selectShorts(long data, int[] rows, int count) {
-      long mask = unsigned ? 0xFFFFL : -1;
-      long low = from;
-      long span = to - from;
-      int flip = others ? 0 : 1;
-      int kept = 0;
-      for (int i = 0; i < count; i++) {
-        int row = rows[i];
-        rows[kept] = row;
-        kept += outside((Memory.getShort(data + row * 2L) & mask) - low, span) ^ flip;
-      }
-      return kept;
-    }
-
-    private int selectInts(long data, int[] rows, int count) {
-      long mask = unsigned ? 0xFFFFFFFFL : -1;
-      long low = from;
-      long span = to - from;
-      int flip = others ? 0 : 1;
-      int kept = 0;
-      for (int i = 0; i < count; i++) {
-        int row = rows[i];
-        rows[kept] = row;
-        kept += outside((Memory.getInt(data + row * 4L) & mask) - low, span) ^ flip;
-      }
-      return kept;
-    }
-
-    private int selectLongs(long data, long stride, int[] rows, int count) {
-      // A decimal of up to 18 digits is its low word.
-      long low = from;
-      long span = to - from;
-      int flip = others ? 0 : 1;
-      int kept = 0;
-      for (int i = 0; i < count; i++) {
-        int row = rows[i];
-        rows[kept] = row;
-        kept += outside(Memory.getLong(data + row * stride) - low, span) ^ flip;
-      }
-      return kept;
-    }
-
-    /** 1 unless {@code x} is in [0, span], without a branch. */
-    private static int outside(long x, long span) {
-      return (int) ((x | span - x) >>> 63);
+    public int select(Values values, int[] rows, int count) {
+      return NumberTests.between(((Values.Longs) values).buffer(), from, to, others, rows, count);
     }
 
     @Override
@@ -145,7 +61,7 @@ public sealed interface ArgumentTest {
         long low = Math.max(first() ^ order, second.first() ^ order);
         long high = Math.min(last() ^ order, second.last() ^ order);
         if (low <= high) { // neither range wraps round in this order
-          return Optional.of(new Longs(argument, low ^ order, high ^ order, false, unsigned));
+          return Optional.of(new Longs(argument, low ^ order, high ^ order, false));
         }
       }
       return Optional.empty();
@@ -172,34 +88,13 @@ public sealed interface ArgumentTest {
     }
 
     @Override
-    public boolean takes(FieldVector vector) {
-      return vector instanceof org.apache.arrow.vector.Float8Vector
-          || vector instanceof org.apache.arrow.vector.Float4Vector;
+    public boolean takes(Values values) {
+      return values instanceof Values.Doubles;
     }
 
     @Override
-    @SuppressWarnings("ShortCircuitBoolean") // a branch would be mispredicted
-    public int select(FieldVector vector, int[] rows, int count) {
-      long data = count == 0 ? 0 : Vectors.data(vector);
-      double low = from;
-      double high = to;
-      int kept = 0;
-      if (vector instanceof org.apache.arrow.vector.Float8Vector) {
-        for (int i = 0; i < count; i++) {
-          int row = rows[i];
-          double value = Double.longBitsToDouble(Memory.getLong(data + row * 8L));
-          rows[kept] = row;
-          kept += (value >= low & value <= high) != others ? 1 : 0;
-        }
-        return kept;
-      }
-      for (int i = 0; i < count; i++) {
-        int row = rows[i];
-        float value = Float.intBitsToFloat(Memory.getInt(data + row * 4L));
-        rows[kept] = row;
-        kept += (value >= low & value <= high) != others ? 1 : 0;
-      }
-      return kept;
+    public int select(Values values, int[] rows, int count) {
+      return NumberTests.between(((Values.Doubles) values).buffer(), from, to, others, rows, count);
     }
   }
 
@@ -207,77 +102,61 @@ public sealed interface ArgumentTest {
   record Strings(int argument, ByteMatcher matcher, boolean others, boolean exact)
       implements ArgumentTest {
     @Override
-    public boolean takes(FieldVector vector) {
-      return vector instanceof BaseVariableWidthVector;
+    public boolean takes(Values values) {
+      return values instanceof Values.Strings && !values.constant();
     }
 
     @Override
-    public int select(FieldVector vector, int[] rows, int count) {
-      if (count == 0) {
-        return 0;
-      }
-      return matcher.select(Vectors.data(vector), Vectors.offsets(vector), rows, count, others);
+    public int select(Values values, int[] rows, int count) {
+      Values.Strings strings = (Values.Strings) values;
+      return count == 0 ? 0 : matcher.select(strings.bytes, strings.offsets, rows, count, others);
     }
   }
 
-  /**
-   * The members of a set of integers, or all others.
-   *
-   * @param unsigned whether narrow numbers have no sign where they lie
-   */
-  record Members(int argument, KeyLookup members, boolean others, boolean unsigned)
-      implements ArgumentTest {
+  /** The members of a set of integers, or all others. */
+  record Members(int argument, KeyLookup members, boolean others) implements ArgumentTest {
+    private static final int BLOCK_ROWS = 512;
+
     @Override
-    public boolean takes(FieldVector vector) {
-      return isWhole(vector);
+    public boolean takes(Values values) {
+      return values instanceof Values.Longs;
     }
 
     @Override
-    public int select(FieldVector vector, int[] rows, int count) {
-      long data = count == 0 ? 0 : Vectors.data(vector);
-      int width = ((BaseFixedWidthVector) vector).getTypeWidth();
-      long mask = unsigned ? -1L >>> (64 - 8 * width) : -1L;
+    public int select(Values values, int[] rows, int count) {
+      NumberBuffer all = ((Values.Longs) values).buffer();
+      NumberBuffer selected = count == all.size ? all : NumberPicks.of(all, rows, count);
       KeyLookup.Bitmap bitmap = members.dense();
+      long[] block = new long[Math.min(count, BLOCK_ROWS)];
       int flip = others ? 1 : 0;
       int kept = 0;
-      for (int i = 0; i < count; i++) {
-        int row = rows[i];
-        long value =
-            switch (width) {
-              case 1 -> Memory.getByte(data + row);
-              case 2 -> Memory.getShort(data + row * 2L);
-              case 4 -> Memory.getInt(data + row * 4L);
-              default -> Memory.getLong(data + row * 8L);
-            };
-        rows[kept] = row;
-        kept +=
-            flip
-                ^ (bitmap != null
-                    ? (int) bitmap.bit(value & mask)
-                    : members.contains(value & mask) ? 1 : 0);
+      for (int first = 0; first < count; first += BLOCK_ROWS) {
+        int size = Math.min(BLOCK_ROWS, count - first);
+        selected.read(first, block, size);
+        for (int i = 0; i < size; i++) {
+          rows[kept] = rows[first + i];
+          kept +=
+              flip
+                  ^ (bitmap != null
+                      ? (int) bitmap.bit(block[i])
+                      : members.contains(block[i]) ? 1 : 0);
+        }
       }
       return kept;
     }
   }
 
-  private static boolean isWhole(FieldVector vector) {
-    return vector instanceof BaseFixedWidthVector fixed
-        && !(vector instanceof BitVector)
-        && fixed.getTypeWidth() <= 8;
-  }
-
   /** A comparison of integers of one type with a constant of it. */
   static ArgumentTest longs(int argument, Sign sign, long constant, DataType type) {
-    boolean unsigned = !ArrowValues.signed(type);
     long least = type == PlainType.UINT64 ? 0 : Long.MIN_VALUE;
     long most = type == PlainType.UINT64 ? -1 : Long.MAX_VALUE;
     return switch (sign) {
-      case EQUALS -> new Longs(argument, constant, constant, false, unsigned);
-      case NOT_EQUALS -> new Longs(argument, constant, constant, true, unsigned);
-      case GREATER_OR_EQUALS -> new Longs(argument, constant, most, false, unsigned);
-      case LESS -> new Longs(argument, constant, most, true, unsigned);
-      case LESS_OR_EQUALS -> new Longs(argument, least, constant, false, unsigned);
-      case GREATER -> new Longs(argument, least, constant, true, unsigned);
+      case EQUALS -> new Longs(argument, constant, constant, false);
+      case NOT_EQUALS -> new Longs(argument, constant, constant, true);
+      case GREATER_OR_EQUALS -> new Longs(argument, constant, most, false);
+      case LESS -> new Longs(argument, constant, most, true);
+      case LESS_OR_EQUALS -> new Longs(argument, least, constant, false);
+      case GREATER -> new Longs(argument, least, constant, true);
     };
   }
 

@@ -21,7 +21,6 @@ import io.coppice.expression.parse.EnumNames;
 import io.coppice.expression.regex.ByteMatcher;
 import io.coppice.expression.scalar.Sign;
 import io.coppice.expression.scalar.Types;
-import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Kernel;
@@ -644,9 +643,7 @@ public final class ComparisonFunctions {
     return new Resolved(
         nullable ? new NullableType(PlainType.UINT8) : PlainType.UINT8,
         kernel,
-        plain
-            ? Optional.of(new ArgumentTest.Members(0, lookup, !in, !ArrowValues.signed(type)))
-            : Optional.empty());
+        plain ? Optional.of(new ArgumentTest.Members(0, lookup, !in)) : Optional.empty());
   }
 
   /**

@@ -38,24 +38,19 @@ final class StoredBounds {
     boolean any = equal < greater;
     return Optional.of(
         switch (sign) {
-          case LESS -> range(argument, unsigned, least, equal - 1, false);
-          case LESS_OR_EQUALS -> range(argument, unsigned, least, greater - 1, false);
-          case GREATER -> range(argument, unsigned, greater, most, false);
-          case GREATER_OR_EQUALS -> range(argument, unsigned, equal, most, false);
+          case LESS -> range(argument, least, equal - 1, false);
+          case LESS_OR_EQUALS -> range(argument, least, greater - 1, false);
+          case GREATER -> range(argument, greater, most, false);
+          case GREATER_OR_EQUALS -> range(argument, equal, most, false);
           case EQUALS ->
-              any
-                  ? range(argument, unsigned, equal, greater - 1, false)
-                  : range(argument, unsigned, least, most, true);
+              any ? range(argument, equal, greater - 1, false) : range(argument, least, most, true);
           case NOT_EQUALS ->
-              any
-                  ? range(argument, unsigned, equal, greater - 1, true)
-                  : range(argument, unsigned, least, most, false);
+              any ? range(argument, equal, greater - 1, true) : range(argument, least, most, false);
         });
   }
 
-  private static ArgumentTest range(
-      int argument, boolean unsigned, long from, long to, boolean others) {
-    return new ArgumentTest.Longs(argument, from, to, others, unsigned);
+  private static ArgumentTest range(int argument, long from, long to, boolean others) {
+    return new ArgumentTest.Longs(argument, from, to, others);
   }
 
   /** The least value for which a test holds that fails at {@code low} and holds at {@code high}. */

@@ -1,6 +1,7 @@
 package io.coppice.expression.regex;
 
 import io.coppice.base.bytes.Memory;
+import java.util.Objects;
 
 /**
  * Finds constant bytes in strings where they lie: anywhere, at the start, at the end, or as the
@@ -26,38 +27,35 @@ public final class ByteMatcher {
     this.place = place;
   }
 
-  /** Whether a string in memory has the bytes. */
-  boolean matches(long at, int size) {
+  private boolean matches(byte[] text, int at, int size) {
     if (size < wanted.length) {
       return false;
     }
     return switch (place) {
-      case START -> equal(at);
-      case END -> equal(at + size - wanted.length);
-      case WHOLE -> size == wanted.length && equal(at);
-      case ANYWHERE -> find(at, at + size) >= 0;
+      case START -> equal(text, at);
+      case END -> equal(text, at + size - wanted.length);
+      case WHOLE -> size == wanted.length && equal(text, at);
+      case ANYWHERE -> find(text, at, at + size) >= 0;
     };
   }
 
   /**
    * Keeps the rows whose strings match, or do not; see {@code ArgumentTest.select}.
    *
-   * @param offsets where the 32-bit offsets of the strings lie
+   * @param offsets where each string begins in {@code text}, and the last one ends
    */
-  public int select(long data, long offsets, int[] rows, int count, boolean others) {
+  public int select(byte[] text, int[] offsets, int[] rows, int count, boolean others) {
     if (onlyEmpty()) {
       return selectEmpty(offsets, rows, count, others);
     }
     boolean neighbours = rows[count - 1] - rows[0] == count - 1;
     if (place == Place.ANYWHERE && neighbours && wanted.length > 0) {
-      return selectNeighbours(data, offsets, rows, count, others);
+      return selectNeighbours(text, offsets, rows, count, others);
     }
     int kept = 0;
     for (int i = 0; i < count; i++) {
       int row = rows[i];
-      int begin = Memory.getInt(offsets + row * 4L);
-      int size = Memory.getInt(offsets + row * 4L + 4) - begin;
-      if (matches(data + begin, size) != others) {
+      if (matches(text, offsets[row], offsets[row + 1] - offsets[row]) != others) {
         rows[kept++] = row;
       }
     }
@@ -69,50 +67,41 @@ public final class ByteMatcher {
     return wanted.length == 0 && place == Place.WHOLE;
   }
 
-  private static int selectEmpty(long offsets, int[] rows, int count, boolean others) {
+  private static int selectEmpty(int[] offsets, int[] rows, int count, boolean others) {
     int flip = others ? 0 : 1;
     int kept = 0;
     for (int i = 0; i < count; i++) {
       int row = rows[i];
       rows[kept] = row;
-      int negated = Memory.getInt(offsets + row * 4L) - Memory.getInt(offsets + row * 4L + 4);
-      kept += (negated >>> 31) ^ flip;
+      kept += (offsets[row] - offsets[row + 1] >>> 31) ^ flip;
     }
     return kept;
   }
 
   /** One search through the bytes of all strings, which lie one after another. */
-  private int selectNeighbours(long data, long offsets, int[] rows, int count, boolean others) {
+  private int selectNeighbours(byte[] text, int[] offsets, int[] rows, int count, boolean others) {
     int row = rows[0];
     int end = row + count;
-    long last = data + Memory.getInt(offsets + end * 4L);
     int kept = 0;
-    long from = data + Memory.getInt(offsets + row * 4L);
+    int from = offsets[row];
     while (row < end) {
-      long found = find(from, last);
-      int next = row;
-      if (found < 0) {
-        next = end;
-      } else {
-        while (data + Memory.getInt(offsets + (next + 1) * 4L) <= found) {
-          next++;
-        }
+      int found = find(text, from, offsets[end]);
+      int next = found < 0 ? end : row;
+      while (next < end && offsets[next + 1] <= found) {
+        next++;
       }
-      for (; row < next; row++) {
-        if (others) {
-          rows[kept++] = row;
-        }
+      for (; others && row < next; row++) {
+        rows[kept++] = row;
       }
+      row = next;
       if (row == end) {
         break;
       }
-      long rowEnd = data + Memory.getInt(offsets + (row + 1) * 4L);
-      if (found + wanted.length <= rowEnd) {
+      if (found + wanted.length <= offsets[row + 1]) {
         if (!others) {
           rows[kept++] = row;
         }
-        row++;
-        from = rowEnd;
+        from = offsets[++row];
       } else {
         from = found + 1; // it reaches over the end of the row
       }
@@ -120,9 +109,9 @@ public final class ByteMatcher {
     return kept;
   }
 
-  private boolean equal(long at) {
+  private boolean equal(byte[] text, int at) {
     for (int i = 0; i < wanted.length; i++) {
-      if (Memory.getByte(at + i) != wanted[i]) {
+      if (text[at + i] != wanted[i]) {
         return false;
       }
     }
@@ -130,30 +119,29 @@ public final class ByteMatcher {
   }
 
   /** Where the bytes lie first in [from, to), or -1. */
-  private long find(long from, long to) {
+  private int find(byte[] text, int from, int to) {
+    Objects.checkFromToIndex(from, to, text.length);
     int size = wanted.length;
     if (size == 0) {
       return from;
     }
-    long at = from;
+    int at = from;
     long first = (wanted[0] & 0xFFL) * ONES;
     long end = (wanted[size - 1] & 0xFFL) * ONES;
     // Eight places at once: where both the first and the last byte seem to be, all are compared.
-    for (; at + size - 1 + 8 <= to; at += 8) {
-      long a = Memory.getLong(at) ^ first;
-      long b = Memory.getLong(at + size - 1) ^ end;
-      long x = a | b;
+    for (int last = to - size - 7; at <= last; at += 8) {
+      long x = Memory.getLong(text, at) ^ first | Memory.getLong(text, at + size - 1) ^ end;
       long zeros = x - ONES & ~x & HIGH_BITS;
       while (zeros != 0) {
-        long candidate = at + (Long.numberOfTrailingZeros(zeros) >>> 3);
-        if (equal(candidate)) {
+        int candidate = at + (Long.numberOfTrailingZeros(zeros) >>> 3);
+        if (equal(text, candidate)) {
           return candidate;
         }
         zeros &= zeros - 1;
       }
     }
-    for (; at + size <= to; at++) {
-      if (equal(at)) {
+    for (; at <= to - size; at++) {
+      if (equal(text, at)) {
         return at;
       }
     }

@@ -14,7 +14,6 @@ import io.coppice.parts.expression.Values;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -32,15 +31,15 @@ public final class ArrowValues {
 
   /** The values of {@code vector}, whose ClickHouse type is {@code type}, copied. */
   public static Values read(ValueVector vector, DataType type) {
-    return read(vector, type, vector.getValueCount(), null);
+    return read(vector, type, vector.getValueCount(), true);
   }
 
-  /**
-   * The first rows of a vector. If there are {@code borrowed} buffers, numbers are not copied:
-   * their buffers are added there, and the values may be read only while the vectors keep those.
-   */
-  public static Values read(
-      ValueVector vector, DataType type, int rows, Map<ValueVector, ArrowBuf> borrowed) {
+  /** The first rows of a vector, with numbers at their own width in {@link ScratchArrays}. */
+  public static Values readNarrow(ValueVector vector, DataType type, int rows) {
+    return read(vector, type, rows, false);
+  }
+
+  private static Values read(ValueVector vector, DataType type, int rows, boolean widened) {
     DataType bare = type.withoutLowCardinality();
     if (vector instanceof NullVector) {
       return Values.Nothings.of(rows, false);
@@ -61,19 +60,19 @@ public final class ArrowValues {
     }
     if (vector instanceof ListVector list) {
       FieldVector elements = list.getDataVector();
-      Values all = read(elements, LeafTypes.element(inner), elements.getValueCount(), borrowed);
+      Values all = read(elements, LeafTypes.element(inner), elements.getValueCount(), widened);
       return new Values.Lists(offsets(list, rows), all, false, nulls);
     }
     if (vector instanceof StructVector struct && inner instanceof TupleType tuple) {
       List<Values> elements = new ArrayList<>();
       for (int i = 0; i < tuple.elements().size(); i++) {
         elements.add(
-            read(struct.getChildByOrdinal(i), tuple.elements().get(i).type(), rows, borrowed));
+            read(struct.getChildByOrdinal(i), tuple.elements().get(i).type(), rows, widened));
       }
       return new Values.Tuples(rows, elements, false, nulls);
     }
     if (vector instanceof BaseFixedWidthVector fixed) {
-      return fixed(fixed, inner, rows, borrowed).withNulls(nulls);
+      return fixed(fixed, inner, rows, widened).withNulls(nulls);
     }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
@@ -82,7 +81,11 @@ public final class ArrowValues {
         type.text());
   }
 
-  private static boolean[] nulls(ValueVector vector, int rows) {
+  /** Which of the first rows are NULL, or null if none is. */
+  static boolean[] nulls(ValueVector vector, int rows) {
+    if (vector instanceof NullVector) {
+      return Values.Nothings.of(rows, false).nulls();
+    }
     return vector.getNullCount() == 0 ? null : flags(vector.getValidityBuffer(), rows, true);
   }
 
@@ -126,7 +129,7 @@ public final class ArrowValues {
   }
 
   private static Values fixed(
-      BaseFixedWidthVector vector, DataType type, int rows, Map<ValueVector, ArrowBuf> borrowed) {
+      BaseFixedWidthVector vector, DataType type, int rows, boolean widened) {
     int stride = vector.getTypeWidth();
     long address = address(vector.getDataBuffer(), (long) rows * stride);
     if (Types.big(type)) {
@@ -148,26 +151,17 @@ public final class ArrowValues {
           PlainType.FLOAT64,
           i -> Float.intBitsToFloat(Memory.getShort(address + 2L * i) << 16));
     }
-    if (stride > 16) {
-      return Loops.rows(
-          rows, false, PlainType.INT64, i -> Memory.getLong(address + (long) stride * i));
-    }
-    NumberBuffer numbers = NumberBuffer.at(address, layout(type, stride), rows);
-    if (borrowed != null) {
-      borrowed.put(vector, vector.getDataBuffer());
+    NumberBuffer numbers = NumberMemory.buffer(type, stride, rows);
+    if (stride > Long.BYTES) {
+      NumberMemory.loadLowWords(address, stride, numbers);
     } else {
+      NumberMemory.load(address, numbers, 0, rows);
+    }
+    if (widened) {
       int wide = type.isFloat() ? NumberBuffer.FLOAT64 : NumberBuffer.INT64;
       numbers = Loops.copy(numbers, NumberBuffer.allocate(wide, rows));
     }
     return type.isFloat() ? new Values.Doubles(numbers, null) : new Values.Longs(numbers, null);
-  }
-
-  /** The layout of the numbers of a type in a vector of that width. */
-  static int layout(DataType type, int widthBytes) {
-    if (type.isFloat()) {
-      return widthBytes == 4 ? NumberBuffer.FLOAT32 : NumberBuffer.FLOAT64;
-    }
-    return NumberBuffer.layoutOf(widthBytes, signed(type));
   }
 
   private static Values bigs(long address, int stride, int rows, DataType type) {

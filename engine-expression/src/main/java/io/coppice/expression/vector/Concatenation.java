@@ -80,10 +80,8 @@ public final class Concatenation {
     for (int c = 0; c < columns.length; c++) {
       buffers[c] =
           (columns[c] instanceof Values.Longs longs ? longs : Values.Longs.constant(0)).buffer();
-      layout =
-          layout < 0 || layout == buffers[c].heapLayout()
-              ? buffers[c].heapLayout()
-              : NumberBuffer.INT64;
+      int own = buffers[c].base == 0 ? buffers[c].flatLayout() : NumberBuffer.INT64;
+      layout = layout < 0 || layout == own ? own : NumberBuffer.INT64;
     }
     Heap.taking(8L * total);
     NumberBuffer all = NumberBuffer.forResults(layout, total);

@@ -26,14 +26,6 @@ public final class NullFlags {
     return flags;
   }
 
-  /** Writes flags into a bitmap, inverted on request. The caller has checked its size. */
-  static void toBits(boolean[] flags, long bits, int rows, boolean inverted) {
-    int flip = inverted ? 0xff : 0;
-    for (int i = 0; i < (rows + 7) >>> 3; i++) {
-      Memory.putByte(bits + i, (byte) (eight(flags, i << 3, rows) ^ flip));
-    }
-  }
-
   /** The flags as the words of a {@link java.util.BitSet}. */
   public static long[] words(boolean[] flags, int rows) {
     long[] words = new long[(rows + 63) >>> 6];
@@ -137,5 +129,36 @@ public final class NullFlags {
       nulls = either(nulls, of(arg, Kernel.rows(args, rows)));
     }
     return nulls;
+  }
+
+  /** Fills flags [at, at + count) from bytes in memory. Any byte but 0 sets its flag. */
+  static void ofBytes(long bytes, boolean[] flags, int at, int count) {
+    int i = 0;
+    for (; i <= count - 8; i += 8) {
+      long eight = Memory.getLong(bytes + i);
+      long nonZero = eight | (eight & 0x7f7f7f7f7f7f7f7fL) + 0x7f7f7f7f7f7f7f7fL;
+      Memory.putLong(flags, at + i, nonZero >>> 7 & ONES);
+    }
+    for (; i < count; i++) {
+      flags[at + i] = Memory.getByte(bytes + i) != 0;
+    }
+  }
+
+  /** Writes the first flags as the bits from {@code at} on. The bits before them stay. */
+  static void appendBits(boolean[] flags, long bits, int at, int count, boolean inverted) {
+    int flip = inverted ? 0xff : 0;
+    int head = Math.min(count, -at & 7);
+    if (head > 0) {
+      int kept = Memory.getByte(bits + (at >>> 3)) & (1 << (at & 7)) - 1;
+      Memory.putByte(bits + (at >>> 3), (byte) (kept | (eight(flags, 0, head) ^ flip) << (at & 7)));
+    }
+    for (int i = head; i < count; i += 8) {
+      Memory.putByte(bits + (at + i >>> 3), (byte) (eight(flags, i, count) ^ flip));
+    }
+  }
+
+  /** The flags of a buffer of them, or null if none is set. */
+  public static boolean[] ifAny(NumberBuffer flags) {
+    return NumberFolds.sum(flags, 0, flags.size) == 0 ? null : flags.flags;
   }
 }

@@ -1,13 +1,13 @@
 package io.coppice.expression.vector;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.Objects;
 
 /**
- * Numbers at their own width: in one array, or in the memory of a vector that is borrowed. The
- * layout says which field holds them and how wide they are. An array may be longer than the size.
+ * Numbers in one array. The layout says which field holds them and how wide they are. Integers may
+ * be narrower than their type, and may be held as their distance from a base. An array may be
+ * longer than the size.
  */
 public final class NumberBuffer {
   static final int INT8 = 0;
@@ -20,24 +20,21 @@ public final class NumberBuffer {
   static final int FLOAT32 = 7;
   public static final int FLOAT64 = 8;
 
-  /** Sixteen bytes of which the first eight count: a small decimal in a vector. */
-  static final int INT128 = 9;
-
   /** An array of booleans, read as 0 and 1. */
-  static final int FLAGS = 10;
+  static final int FLAGS = 9;
 
   /** The first element of {@link #longs} for all rows. */
-  static final int LONG_CONSTANT = 11;
+  static final int LONG_CONSTANT = 10;
 
   /** The first element of {@link #doubles} for all rows. */
-  static final int DOUBLE_CONSTANT = 12;
-
-  /** Added to a layout whose numbers are at {@link #address}. */
-  static final int NATIVE = 16;
+  static final int DOUBLE_CONSTANT = 11;
 
   final int layout;
   public final int size;
-  final long address;
+
+  /** Added to each element of 8, 16 or 32 bits. */
+  final long base;
+
   final byte[] bytes;
   final short[] shorts;
   final int[] ints;
@@ -46,10 +43,13 @@ public final class NumberBuffer {
   public final double[] doubles;
   final boolean[] flags;
 
-  private NumberBuffer(int layout, int size, long address, Object array) {
+  /** Null until they are known. Threads that race here compute equal ones. */
+  private Bounds bounds;
+
+  private NumberBuffer(int layout, int size, long base, Object array) {
     this.layout = layout;
     this.size = size;
-    this.address = address;
+    this.base = base;
     this.bytes = array instanceof byte[] all ? all : null;
     this.shorts = array instanceof short[] all ? all : null;
     this.ints = array instanceof int[] all ? all : null;
@@ -80,24 +80,21 @@ public final class NumberBuffer {
     return new NumberBuffer(FLAGS, flags.length, 0, flags);
   }
 
-  /** Numbers in memory whose bounds the caller has checked. */
-  static NumberBuffer at(long address, int layout, int size) {
-    return new NumberBuffer(layout | NATIVE, size, address, null);
-  }
-
   /** A new array of a layout. */
   public static NumberBuffer allocate(int layout, int size) {
-    Object array =
-        switch (layout) {
-          case INT8, UINT8 -> new byte[size];
-          case INT16, UINT16 -> new short[size];
-          case INT32, UINT32 -> new int[size];
-          case FLOAT32 -> new float[size];
-          case FLOAT64 -> new double[size];
-          case FLAGS -> new boolean[size];
-          default -> new long[size];
-        };
-    return new NumberBuffer(layout, size, 0, array);
+    return new NumberBuffer(layout, size, 0, newArray(layout, size));
+  }
+
+  private static Object newArray(int layout, int size) {
+    return switch (layout) {
+      case INT8, UINT8 -> new byte[size];
+      case INT16, UINT16 -> new short[size];
+      case INT32, UINT32 -> new int[size];
+      case FLOAT32 -> new float[size];
+      case FLOAT64 -> new double[size];
+      case FLAGS -> new boolean[size];
+      default -> new long[size];
+    };
   }
 
   /**
@@ -105,11 +102,104 @@ public final class NumberBuffer {
    * rows.
    */
   public static NumberBuffer forResults(int layout, int size) {
+    return new NumberBuffer(layout, size, 0, lentArray(layout, size));
+  }
+
+  private static Object lentArray(int layout, int size) {
     return switch (layout) {
-      case INT32, UINT32 -> new NumberBuffer(layout, size, 0, ScratchArrays.ints(size));
-      case INT64 -> new NumberBuffer(layout, size, 0, ScratchArrays.longs(size));
-      case FLOAT64 -> new NumberBuffer(layout, size, 0, ScratchArrays.doubles(size));
-      default -> allocate(layout, size);
+      case INT8, UINT8 -> ScratchArrays.bytes(size);
+      case INT16, UINT16 -> ScratchArrays.shorts(size);
+      case INT32, UINT32 -> ScratchArrays.ints(size);
+      case INT64 -> ScratchArrays.longs(size);
+      case FLOAT64 -> ScratchArrays.doubles(size);
+      default -> newArray(layout, size);
+    };
+  }
+
+  /** As {@link #forResults}, for some of these numbers: with their layout, base and bounds. */
+  NumberBuffer forSome(int count) {
+    NumberBuffer some = new NumberBuffer(flatLayout(), count, base, lentArray(flatLayout(), count));
+    some.bounds = bounds;
+    return some;
+  }
+
+  /** A copy of the integers in a new array of the narrowest layout. */
+  NumberBuffer narrowed() {
+    Bounds exact = NumberFolds.bounds(this);
+    long count = exact.count();
+    int narrowest =
+        layout == FLAGS
+            ? FLAGS
+            : count <= 1L << 8
+                ? UINT8
+                : count <= 1L << 16 ? UINT16 : count <= 1L << 32 ? UINT32 : INT64;
+    long least = narrowest == FLAGS || narrowest == INT64 ? 0 : exact.min();
+    return Loops.copy(this, new NumberBuffer(narrowest, size, least, newArray(narrowest, size)))
+        .within(exact);
+  }
+
+  /** The bounds of integers. If they are not known, the first call reads all rows. */
+  public Bounds bounds() {
+    Bounds known = bounds;
+    if (known == null) {
+      known = NumberFolds.bounds(this);
+      bounds = known;
+    }
+    return known;
+  }
+
+  /** The bounds of integers that are known without reading them: at least those of the layout. */
+  public Bounds knownBounds() {
+    Bounds known = bounds;
+    if (known != null) {
+      return known;
+    }
+    return switch (layout) {
+      case INT8 -> new Bounds(Byte.MIN_VALUE, Byte.MAX_VALUE);
+      case INT16 -> new Bounds(Short.MIN_VALUE, Short.MAX_VALUE);
+      case INT32 -> new Bounds(Integer.MIN_VALUE, Integer.MAX_VALUE);
+      case UINT8, UINT16, UINT32 -> new Bounds(0, mask());
+      case FLAGS -> new Bounds(0, 1);
+      case LONG_CONSTANT -> bounds();
+      default -> Bounds.ALL;
+    };
+  }
+
+  /** Notes bounds that the caller has proved, once all rows are written. */
+  public NumberBuffer within(Bounds proved) {
+    assert size == 0 || proved.contains(NumberFolds.bounds(this)) : "wrong bounds " + proved;
+    bounds = proved;
+    return this;
+  }
+
+  /** The integer of a row. Loops read whole blocks instead. */
+  public long get(int row) {
+    return switch (layout) {
+      case INT8, UINT8 -> (bytes[row] & mask()) + base;
+      case INT16, UINT16 -> (shorts[row] & mask()) + base;
+      case INT32, UINT32 -> (ints[row] & mask()) + base;
+      case FLAGS -> flags[row] ? 1 : 0;
+      default -> longs[layout == LONG_CONSTANT ? 0 : row];
+    };
+  }
+
+  /** Puts the integers of rows [first, first + count) at the start of an array. */
+  public void read(int first, long[] to, int count) {
+    NumberWidths.read(this, first, to, count);
+  }
+
+  /** Puts the floats of rows [first, first + count) at the start of an array. */
+  public void read(int first, double[] to, int count) {
+    NumberWidths.read(this, first, to, count, null);
+  }
+
+  /** The bits of an element that count, once it has been widened with its sign. */
+  long mask() {
+    return switch (layout) {
+      case UINT8 -> 0xFFL;
+      case UINT16 -> 0xFFFFL;
+      case UINT32 -> 0xFFFFFFFFL;
+      default -> -1;
     };
   }
 
@@ -132,59 +222,38 @@ public final class NumberBuffer {
     };
   }
 
-  /** The layout of integers of 1, 2, 4, 8 or 16 bytes. */
+  /** The layout of integers of 1, 2, 4 or 8 bytes. */
   static int layoutOf(int widthBytes, boolean signed) {
     return switch (widthBytes) {
       case 1 -> signed ? INT8 : UINT8;
       case 2 -> signed ? INT16 : UINT16;
       case 4 -> signed ? INT32 : UINT32;
       case 8 -> INT64;
-      case 16 -> INT128;
       default -> throw new IllegalArgumentException("no integer has " + widthBytes + " bytes");
     };
   }
 
   static boolean floats(int layout) {
-    return (layout & ~NATIVE) == FLOAT32 || (layout & ~NATIVE) == FLOAT64;
+    return layout == FLOAT32 || layout == FLOAT64;
   }
 
   public boolean constant() {
     return layout == LONG_CONSTANT || layout == DOUBLE_CONSTANT;
   }
 
-  /** The layout of an array that holds such numbers. */
-  int heapLayout() {
-    return switch (layout & ~NATIVE) {
-      case INT128, LONG_CONSTANT -> INT64;
-      case DOUBLE_CONSTANT -> FLOAT64;
-      default -> layout & ~NATIVE;
-    };
+  /** The layout of an array that holds such numbers for each row. */
+  int flatLayout() {
+    return layout == LONG_CONSTANT ? INT64 : layout == DOUBLE_CONSTANT ? FLOAT64 : layout;
   }
 
   /** The bytes of one number; 0 for a constant. */
-  int widthBytes() {
-    return switch (layout & ~NATIVE) {
+  public int widthBytes() {
+    return switch (layout) {
       case INT8, UINT8, FLAGS -> 1;
       case INT16, UINT16 -> 2;
       case INT32, UINT32, FLOAT32 -> 4;
       case INT64, FLOAT64 -> 8;
-      case INT128 -> 16;
       default -> 0;
     };
-  }
-
-  /** Copies the bytes of the first numbers to memory that the caller has checked. */
-  void copyTo(long target, int count) {
-    Objects.checkFromIndexSize(0, count, size);
-    switch (layout) {
-      case INT8, UINT8 -> Memory.copy(bytes, 0, target, count);
-      case INT16, UINT16 -> Memory.copy(shorts, target, count);
-      case INT32, UINT32 -> Memory.copy(ints, target, count);
-      case INT64 -> Memory.copy(longs, target, count);
-      case FLOAT32 -> Memory.copy(floats, target, count);
-      case FLOAT64 -> Memory.copy(doubles, target, count);
-      case FLAGS -> Memory.copy(flags, target, count);
-      default -> Memory.copy(address, target, (long) count * widthBytes());
-    }
   }
 }

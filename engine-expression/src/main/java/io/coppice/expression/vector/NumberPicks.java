@@ -3,19 +3,15 @@ package io.coppice.expression.vector;
 import static io.coppice.expression.vector.NumberBuffer.FLAGS;
 import static io.coppice.expression.vector.NumberBuffer.FLOAT32;
 import static io.coppice.expression.vector.NumberBuffer.FLOAT64;
-import static io.coppice.expression.vector.NumberBuffer.INT128;
 import static io.coppice.expression.vector.NumberBuffer.INT16;
 import static io.coppice.expression.vector.NumberBuffer.INT32;
 import static io.coppice.expression.vector.NumberBuffer.INT64;
 import static io.coppice.expression.vector.NumberBuffer.INT8;
-import static io.coppice.expression.vector.NumberBuffer.NATIVE;
 import static io.coppice.expression.vector.NumberBuffer.UINT16;
 import static io.coppice.expression.vector.NumberBuffer.UINT32;
 import static io.coppice.expression.vector.NumberBuffer.UINT8;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
-import java.util.Objects;
 
 /** Takes some rows of a buffer of numbers, at the width that they have. Stateless. */
 public final class NumberPicks {
@@ -23,20 +19,14 @@ public final class NumberPicks {
 
   public static NumberBuffer of(NumberBuffer from, int[] rows, int count) {
     Heap.taking(8L * count);
-    NumberBuffer out = NumberBuffer.forResults(from.heapLayout(), count);
+    NumberBuffer out = from.forSome(count);
     switch (from.layout) {
       case INT8, UINT8 -> pick(from.bytes, rows, out.bytes, count);
-      case NATIVE | INT8, NATIVE | UINT8 -> pick(from, rows, out.bytes, count);
       case INT16, UINT16 -> pick(from.shorts, rows, out.shorts, count);
-      case NATIVE | INT16, NATIVE | UINT16 -> pick(from, rows, out.shorts, count);
       case INT32, UINT32 -> pick(from.ints, rows, out.ints, count);
-      case NATIVE | INT32, NATIVE | UINT32 -> pick(from, rows, out.ints, count);
       case FLOAT32 -> pick(from.floats, rows, out.floats, count);
-      case NATIVE | FLOAT32 -> pick(from, rows, out.floats, count);
       case FLOAT64 -> pick(from.doubles, rows, out.doubles, count);
-      case NATIVE | FLOAT64 -> pick(from, rows, out.doubles, count);
       case INT64 -> pick(from.longs, rows, out.longs, count);
-      case NATIVE | INT64, NATIVE | INT128 -> pick(from, rows, out.longs, count);
       case FLAGS -> pick(from.flags, rows, out.flags, count);
       default -> Loops.copy(from, out); // a constant
     }
@@ -49,21 +39,9 @@ public final class NumberPicks {
     }
   }
 
-  private static void pick(NumberBuffer from, int[] rows, byte[] to, int count) {
-    for (int i = 0; i < count; i++) {
-      to[i] = Memory.getByte(from.address + Objects.checkIndex(rows[i], from.size));
-    }
-  }
-
   private static void pick(short[] from, int[] rows, short[] to, int count) {
     for (int i = 0; i < count; i++) {
       to[i] = from[rows[i]];
-    }
-  }
-
-  private static void pick(NumberBuffer from, int[] rows, short[] to, int count) {
-    for (int i = 0; i < count; i++) {
-      to[i] = Memory.getShort(from.address + 2L * Objects.checkIndex(rows[i], from.size));
     }
   }
 
@@ -73,21 +51,9 @@ public final class NumberPicks {
     }
   }
 
-  private static void pick(NumberBuffer from, int[] rows, int[] to, int count) {
-    for (int i = 0; i < count; i++) {
-      to[i] = Memory.getInt(from.address + 4L * Objects.checkIndex(rows[i], from.size));
-    }
-  }
-
   private static void pick(float[] from, int[] rows, float[] to, int count) {
     for (int i = 0; i < count; i++) {
       to[i] = from[rows[i]];
-    }
-  }
-
-  private static void pick(NumberBuffer from, int[] rows, float[] to, int count) {
-    for (int i = 0; i < count; i++) {
-      to[i] = Memory.getFloat(from.address + 4L * Objects.checkIndex(rows[i], from.size));
     }
   }
 
@@ -97,22 +63,9 @@ public final class NumberPicks {
     }
   }
 
-  private static void pick(NumberBuffer from, int[] rows, double[] to, int count) {
-    for (int i = 0; i < count; i++) {
-      to[i] = Memory.getDouble(from.address + 8L * Objects.checkIndex(rows[i], from.size));
-    }
-  }
-
   private static void pick(long[] from, int[] rows, long[] to, int count) {
     for (int i = 0; i < count; i++) {
       to[i] = from[rows[i]];
-    }
-  }
-
-  private static void pick(NumberBuffer from, int[] rows, long[] to, int count) {
-    long width = from.widthBytes();
-    for (int i = 0; i < count; i++) {
-      to[i] = Memory.getLong(from.address + width * Objects.checkIndex(rows[i], from.size));
     }
   }
 

@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.TupleType;
+import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.expression.Values;
@@ -38,13 +39,51 @@ public final class ResultVectors {
     }
   }
 
+  /** Puts so many rows at row {@code at} of a vector that is being filled. */
+  static void append(Values values, DataType type, FieldVector vector, int at, int rows) {
+    if (rows == 0) {
+      return;
+    }
+    if (vector instanceof BaseFixedWidthVector fixed) {
+      Vectors.reserve(vector, at + rows);
+      writeData(values, type.bare(), fixed, at, rows);
+    } else if (vector instanceof BaseVariableWidthVector strings && !values.constant()) {
+      Vectors.reserve(vector, at + rows);
+      appendStrings((Values.Strings) values, strings, at, rows);
+    } else {
+      try (FieldVector all = Vectors.emptyLike(vector, vector.getAllocator())) {
+        write(values, type, all, rows);
+        Gather.appendRange(all, 0, rows, vector, at);
+      }
+      return;
+    }
+    if (vector.getField().isNullable()) {
+      boolean[] nulls = NullFlags.of(values, rows);
+      long bits = ArrowValues.address(vector.getValidityBuffer(), (at + 7L + rows) / 8);
+      NullFlags.appendBits(nulls == null ? new boolean[rows] : nulls, bits, at, rows, true);
+    }
+  }
+
+  private static void appendStrings(
+      Values.Strings values, BaseVariableWidthVector vector, int at, int rows) {
+    int[] offsets = values.offsets;
+    int first = offsets[0];
+    int end = Vectors.endBefore(vector, at);
+    Vectors.reserveBytes(vector, (long) end + offsets[rows] - first, vector.getName());
+    vector.getDataBuffer().setBytes(end, values.bytes, first, offsets[rows] - first);
+    long address = ArrowValues.address(vector.getOffsetBuffer(), 4L * (at + rows + 1)) + 4L * at;
+    for (int i = 1; i <= rows; i++) {
+      Memory.putInt(address + 4L * i, offsets[i] - first + end);
+    }
+  }
+
   private static void validity(boolean[] nulls, FieldVector vector, int rows) {
     long sizeBytes = (rows + 7L) / 8;
     long bits = ArrowValues.address(vector.getValidityBuffer(), sizeBytes);
     if (nulls == null) {
       Memory.fill(bits, sizeBytes, (byte) -1);
     } else {
-      NullFlags.toBits(nulls, bits, rows, true);
+      NullFlags.appendBits(nulls, bits, 0, rows, true);
     }
   }
 
@@ -57,16 +96,22 @@ public final class ResultVectors {
     }
     vector.setValueCount(rows);
     validity(NullFlags.of(values, rows), vector, rows);
-    if (rows == 0) {
-      return;
+    if (rows > 0) {
+      writeData(values, type, vector, 0, rows);
     }
+  }
+
+  private static void writeData(
+      Values values, DataType type, BaseFixedWidthVector vector, int at, int rows) {
     if (vector instanceof BitVector) {
-      long bits = ArrowValues.address(vector.getDataBuffer(), (rows + 7L) / 8);
-      NullFlags.toBits(Choices.truths(values, rows), bits, rows, false);
+      long bits = ArrowValues.address(vector.getDataBuffer(), (at + 7L + rows) / 8);
+      NullFlags.appendBits(Choices.truths(values, rows), bits, at, rows, false);
       return;
     }
     int stride = vector.getTypeWidth();
-    long address = ArrowValues.address(vector.getDataBuffer(), (long) rows * stride);
+    long address =
+        ArrowValues.address(vector.getDataBuffer(), ((long) at + rows) * stride)
+            + (long) at * stride;
     if (values instanceof Values.Bigs bigs) {
       writeBigs(bigs, address, stride, rows);
     } else if (values instanceof Values.Strings strings) {
@@ -77,21 +122,11 @@ public final class ResultVectors {
         Memory.putShort(address + 2L * i, (short) (bits >>> 16));
       }
     } else if (values instanceof Values.Doubles doubles) {
-      int layout = stride == 4 ? NumberBuffer.FLOAT32 : NumberBuffer.FLOAT64;
-      writeNumbers(doubles.buffer(), NumberBuffer.at(address, layout, rows));
+      NumberMemory.store(doubles.buffer(), address, stride, rows);
     } else if (stride > 16 || (stride == 16 && !type.isDecimal())) {
       writeWide((Values.Longs) values, type.isDecimal() ? -1 : 0, address, stride, rows);
     } else {
-      NumberBuffer target = NumberBuffer.at(address, NumberBuffer.layoutOf(stride, true), rows);
-      writeNumbers(((Values.Longs) values).buffer(), target);
-    }
-  }
-
-  private static void writeNumbers(NumberBuffer numbers, NumberBuffer target) {
-    if (numbers.widthBytes() == target.widthBytes()) {
-      numbers.copyTo(target.address, target.size);
-    } else {
-      Loops.copy(numbers, target);
+      NumberMemory.store(((Values.Longs) values).buffer(), address, stride, rows);
     }
   }
 

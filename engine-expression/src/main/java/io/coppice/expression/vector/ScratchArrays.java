@@ -2,9 +2,11 @@ package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
 import java.lang.ref.WeakReference;
-import java.lang.reflect.Array;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Lends arrays to the values of one batch, and keeps them for the thread's next batch. A new array
@@ -22,87 +24,118 @@ public final class ScratchArrays {
    */
   private static final long MAX_LENT_BYTES = 8 << 20;
 
-  private static final int MAX_FREE = 32;
+  /** The most free arrays of one kind that a thread keeps. */
+  private static final int MAX_FREE = 24;
 
-  private static final ThreadLocal<ScratchArrays> ACTIVE = new ThreadLocal<>();
+  private static final Kind<byte[]> BYTES = new Kind<>(0, byte[].class, 1, byte[]::new);
+  private static final Kind<short[]> SHORTS = new Kind<>(1, short[].class, 2, short[]::new);
+  private static final Kind<int[]> INTS = new Kind<>(2, int[].class, 4, Heap::ints);
+  private static final Kind<long[]> LONGS = new Kind<>(3, long[].class, 8, Heap::longs);
+  private static final Kind<double[]> DOUBLES = new Kind<>(4, double[].class, 8, Heap::doubles);
+  private static final int KINDS = 5;
 
-  /** Each garbage collection drops them, so an idle thread holds nothing. */
-  private static final ThreadLocal<WeakReference<List<Object>>> FREE = new ThreadLocal<>();
+  private static final ThreadLocal<OfThread> THREAD = ThreadLocal.withInitial(OfThread::new);
 
-  private final List<Object> lent = new ArrayList<>();
+  private final List<Loan> lent = new ArrayList<>();
   private long lentBytes;
 
+  private record Kind<T>(int number, Class<T> type, int widthBytes, IntFunction<T> allocation) {}
+
+  private record Loan(int kind, Object array, int length) {}
+
+  private static final class OfThread {
+    ScratchArrays active;
+
+    /** By kind. Each garbage collection drops them, so an idle thread holds nothing. */
+    private WeakReference<List<List<Loan>>> free = new WeakReference<>(null);
+
+    List<Loan> free(int kind) {
+      List<List<Loan>> all = free.get();
+      if (all == null) {
+        all = Stream.<List<Loan>>generate(ArrayList::new).limit(KINDS).toList();
+        free = new WeakReference<>(all);
+      }
+      return all.get(kind);
+    }
+  }
+
   /** Computes something with arrays that are lent by this. */
-  public <T> T lendingTo(java.util.function.Supplier<T> work) {
-    ScratchArrays outer = ACTIVE.get();
-    ACTIVE.set(this);
+  public <T> T lendingTo(Supplier<T> work) {
+    return with(this, work);
+  }
+
+  /** Computes something with new arrays, so that it may be kept. */
+  public static <T> T unlent(Supplier<T> work) {
+    return with(null, work);
+  }
+
+  private static <T> T with(ScratchArrays scratch, Supplier<T> work) {
+    OfThread thread = THREAD.get();
+    ScratchArrays outer = thread.active;
+    thread.active = scratch;
     try {
       return work.get();
     } finally {
-      ACTIVE.set(outer);
+      thread.active = outer;
     }
   }
 
   /** Takes all arrays back. Nothing may read them afterwards. */
   public void takeBack() {
-    if (!lent.isEmpty()) {
-      List<Object> free = free();
-      free.addAll(lent);
-      free.subList(0, Math.max(0, free.size() - MAX_FREE)).clear();
-      lent.clear();
-      lentBytes = 0;
+    if (lent.isEmpty()) {
+      return;
     }
-  }
-
-  private static List<Object> free() {
-    List<Object> free = FREE.get() == null ? null : FREE.get().get();
-    if (free == null) {
-      free = new ArrayList<>();
-      FREE.set(new WeakReference<>(free));
+    OfThread thread = THREAD.get();
+    for (int i = lent.size() - 1; i >= 0; i--) { // the next batch asks in the same order
+      List<Loan> free = thread.free(lent.get(i).kind);
+      if (free.size() == MAX_FREE) {
+        free.remove(0);
+      }
+      free.add(lent.get(i));
     }
-    return free;
+    lent.clear();
+    lentBytes = 0;
   }
 
   public static byte[] bytes(int length) {
     Heap.taking(length);
-    return array(byte[].class, length, Byte.BYTES, byte[]::new);
+    return array(BYTES, length);
+  }
+
+  static short[] shorts(int length) {
+    return array(SHORTS, length);
   }
 
   public static int[] ints(int length) {
-    return array(int[].class, length, Integer.BYTES, Heap::ints);
+    return array(INTS, length);
   }
 
   static long[] longs(int length) {
-    return array(long[].class, length, Long.BYTES, Heap::longs);
+    return array(LONGS, length);
   }
 
   static double[] doubles(int length) {
-    return array(double[].class, length, Double.BYTES, Heap::doubles);
+    return array(DOUBLES, length);
   }
 
-  private static <T> T array(
-      Class<T> type, int length, long widthBytes, java.util.function.IntFunction<T> allocation) {
-    ScratchArrays scratch = length < MIN_LENGTH ? null : ACTIVE.get();
-    if (scratch == null || scratch.lentBytes + length * widthBytes > MAX_LENT_BYTES) {
-      return allocation.apply(length);
+  private static <T> T array(Kind<T> kind, int length) {
+    OfThread thread = length < MIN_LENGTH ? null : THREAD.get();
+    ScratchArrays scratch = thread == null ? null : thread.active;
+    if (scratch == null || scratch.lentBytes + (long) length * kind.widthBytes > MAX_LENT_BYTES) {
+      return kind.allocation.apply(length);
     }
-    List<Object> free = free();
-    int best = -1;
-    int bestLength = 4 * length;
-    for (int i = free.size() - 1; i >= 0 && bestLength > length; i--) {
-      int other = type.isInstance(free.get(i)) ? Array.getLength(free.get(i)) : -1;
-      if (other >= length && other < bestLength) {
-        best = i;
-        bestLength = other;
-      }
+    List<Loan> free = thread.free(kind.number);
+    int place = free.size() - 1;
+    while (place >= 0
+        && (free.get(place).length < length || free.get(place).length > 8L * length)) {
+      place--;
     }
-    // The strings of the next batch may be a little longer.
-    T array =
-        best >= 0
-            ? type.cast(free.remove(best))
-            : allocation.apply(widthBytes == 1 ? length + length / 8 : length);
-    scratch.lent.add(array);
-    scratch.lentBytes += Array.getLength(array) * widthBytes;
-    return array;
+    // The next batch may have a few more rows, or longer strings.
+    int room = Integer.bitCount(length) == 1 ? length : length + length / 8;
+    Loan loan =
+        place >= 0 ? free.remove(place) : new Loan(kind.number, kind.allocation.apply(room), room);
+    scratch.lent.add(loan);
+    scratch.lentBytes += (long) loan.length * kind.widthBytes;
+    return kind.type.cast(loan.array);
   }
 }

@@ -3,14 +3,16 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.NullVector;
 
 /**
  * The states of one aggregate function for any number of groups, numbered from 0. Made by {@link
@@ -24,6 +26,7 @@ public abstract class Aggregator implements AutoCloseable {
   static final int[] ALL_OF_ONE = new int[1 << 17];
 
   private final DataType type;
+  private long uncountedRows;
 
   Aggregator(DataType type) {
     this.type = type;
@@ -48,10 +51,32 @@ public abstract class Aggregator implements AutoCloseable {
    */
   public final void add(List<FieldVector> arguments, int[] groups, int rows, int groupCount) {
     grow(groupCount);
-    // An argument of type Nothing is NULL in every row, and such rows are left out.
-    if (arguments.stream().noneMatch(NullVector.class::isInstance)) {
-      take(arguments, groups, rows);
+    takeVectors(arguments, groups, rows);
+  }
+
+  /** As {@link #add(List, int[], int, int)}, for the columns of a batch. */
+  @Internal
+  public final void addColumns(
+      List<BatchColumn> arguments, int[] groups, int rows, int groupCount) {
+    grow(groupCount);
+    takeUnlessNothing(arguments, groups, rows);
+  }
+
+  final void takeVectors(List<FieldVector> arguments, int[] groups, int rows) {
+    try (BatchMemory memory =
+        new BatchMemory(arguments.isEmpty() ? null : arguments.get(0).getAllocator())) {
+      takeUnlessNothing(BatchColumn.of(arguments, rows, memory), groups, rows);
     }
+  }
+
+  /** An argument of type Nothing is NULL in every row, and such rows are left out. */
+  private void takeUnlessNothing(List<BatchColumn> arguments, int[] groups, int rows) {
+    for (BatchColumn argument : arguments) {
+      if (argument.isNothing()) {
+        return;
+      }
+    }
+    take(arguments, groups, rows);
   }
 
   /**
@@ -117,10 +142,21 @@ public abstract class Aggregator implements AutoCloseable {
   /** Memory that the states take besides that of the allocator they were made with. */
   public abstract long heapBytes();
 
+  /**
+   * Notes added rows, and tells whether to add up the sizes of so many states again. That would
+   * cost more than a small batch does.
+   */
+  final boolean isRecountDue(int rows, int stateCount) {
+    uncountedRows += rows;
+    boolean due = uncountedRows >= Math.min(stateCount, 1 << 16);
+    uncountedRows = due ? 0 : uncountedRows;
+    return due;
+  }
+
   /** Makes room for the states of {@code groups} groups; new ones have seen nothing. */
   abstract void grow(int groups);
 
-  abstract void take(List<FieldVector> arguments, int[] groups, int rows);
+  abstract void take(List<BatchColumn> arguments, int[] groups, int rows);
 
   abstract void absorb(Aggregator other, int[] groups);
 

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.ValueComparator;
@@ -81,7 +82,8 @@ final class ArgExtremeCombinator extends Combinator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     int last = arguments.size() - 1;
     int[] chosen = choose(arguments.get(last), groups, rows);
     of.add(arguments.subList(0, last), chosen, rows, innerCount);

@@ -5,11 +5,11 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.NullVector;
 import org.apache.arrow.vector.complex.ListVector;
 
 /** Gives a function the elements of arrays one by one: the combinator Array. */
@@ -21,7 +21,8 @@ final class ArrayCombinator extends Combinator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     if (rows == 0) {
       return;
     }
@@ -41,9 +42,7 @@ final class ArrayCombinator extends Combinator {
     }
     List<FieldVector> elements =
         arguments.stream().map(list -> ((ListVector) list).getDataVector()).toList();
-    if (elements.stream().noneMatch(NullVector.class::isInstance)) {
-      of.take(elements, chosen, end);
-    }
+    of.takeVectors(elements, chosen, end);
   }
 
   /** Refuses arrays whose elements do not lie side by side. */

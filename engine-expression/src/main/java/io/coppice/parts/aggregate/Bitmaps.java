@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.set.Bitmap;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -37,7 +38,8 @@ final class Bitmaps extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     if (longs.length < rows) {
       longs = Heap.longs(rows);
     }

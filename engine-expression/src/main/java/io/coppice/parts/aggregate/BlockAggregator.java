@@ -1,10 +1,10 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * A function that takes rows in blocks which fit the first-level cache. Rows without keys, and rows
@@ -22,7 +22,7 @@ abstract class BlockAggregator extends Aggregator {
   }
 
   /** Reads rows [first, first + size), at most {@link KeyColumns#BLOCK}, as the present block. */
-  abstract void read(List<FieldVector> arguments, int first, int size);
+  abstract void read(List<BatchColumn> arguments, int first, int size);
 
   /** Adds the values [from, to) of the block, one at least, to one group. */
   abstract void addRun(int group, int from, int to);
@@ -31,13 +31,8 @@ abstract class BlockAggregator extends Aggregator {
   abstract void addEach(int[] groups, int first, int from, int to);
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    takeFrom(0, arguments, groups, rows);
-  }
-
-  /** Takes the rows from {@code start} on. */
-  final void takeFrom(int start, List<FieldVector> arguments, int[] groups, int rows) {
-    for (int first = start; first < rows; first += KeyColumns.BLOCK) {
+  final void take(List<BatchColumn> arguments, int[] groups, int rows) {
+    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
       read(arguments, first, size);
       for (int from = 0; from < size; ) {

@@ -4,6 +4,9 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
@@ -102,11 +105,11 @@ final class ChosenValues extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
     if (rows == 0) {
       return;
     }
-    FieldVector decisive = arguments.get(arguments.size() - 1);
+    BatchColumn decisive = columns.get(columns.size() - 1);
     if (changed.length < rows) {
       changed = Heap.ints(rows);
     }
@@ -117,9 +120,9 @@ final class ChosenValues extends Aggregator {
     } else if (numbers != null) {
       findByNumbers(decisive, groups, rows);
     } else if (decidingType == PlainType.STRING) {
-      findByStrings(decisive, groups, rows);
+      findByStrings(decisive.vector(), groups, rows);
     } else {
-      findByValues(decisive, groups, rows);
+      findByValues(decisive.vector(), groups, rows);
     }
     int count = changedCount;
     changedCount = 0;
@@ -131,9 +134,11 @@ final class ChosenValues extends Aggregator {
       won[i] = winners[changed[i]];
       winners[changed[i]] = -1;
     }
-    result.put(changed, arguments.get(0), won, count);
+    Selection chosen = Selection.of(won, count);
+    int[] all = Offsets.first(count);
+    result.put(changed, columns.get(0).pick(chosen).vector(), all, count);
     if (deciding != result) {
-      deciding.put(changed, decisive, won, count);
+      deciding.put(changed, decisive.pick(chosen).vector(), all, count);
     }
   }
 
@@ -164,7 +169,7 @@ final class ChosenValues extends Aggregator {
     }
   }
 
-  private void findByNumbers(FieldVector decisive, int[] groups, int rows) {
+  private void findByNumbers(BatchColumn decisive, int[] groups, int rows) {
     for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
       findLeast(
@@ -237,7 +242,7 @@ final class ChosenValues extends Aggregator {
     try (FieldVector values = theirs.result.take(from, from.length);
         FieldVector decisive =
             deciding == result ? null : theirs.deciding.take(from, from.length)) {
-      take(
+      takeVectors(
           decisive == null ? List.of(values) : List.of(values, decisive),
           Arrays.stream(from).map(i -> groups[i]).toArray(),
           from.length);
@@ -266,7 +271,7 @@ final class ChosenValues extends Aggregator {
     }
     if (any) {
       oneGroup[0] = group;
-      take(List.of(result.incoming(), deciding.incoming()), oneGroup, 1);
+      takeVectors(List.of(result.incoming(), deciding.incoming()), oneGroup, 1);
     }
   }
 

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
@@ -30,7 +31,7 @@ final class Counts extends BlockAggregator {
   }
 
   @Override
-  void read(List<FieldVector> arguments, int first, int size) {}
+  void read(List<BatchColumn> arguments, int first, int size) {}
 
   @Override
   void addRun(int group, int from, int to) {

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.KeyTable;
@@ -46,7 +47,8 @@ final class DistinctCombinator extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groupsOfRows, int rows) {
+  void take(List<BatchColumn> columns, int[] groupsOfRows, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     if (chosen.length < rows) {
       chosen = Heap.ints(rows);
     }
@@ -69,7 +71,7 @@ final class DistinctCombinator extends Aggregator {
         }
       }
     }
-    of.take(arguments, chosen, rows);
+    of.take(columns, chosen, rows);
     if (!kept.isEmpty()) {
       groupOf = Heap.copyOf(groupOf, capacity(groupOf.length, before + n));
       for (int i = 0; i < n; i++) {
@@ -100,7 +102,7 @@ final class DistinctCombinator extends Aggregator {
       for (int row = 0; row < rows; row++) {
         mapped[row] = mapping[theirs.groupOf[row]];
       }
-      take(theirs.kept, mapped, rows);
+      takeVectors(theirs.kept, mapped, rows);
       return;
     }
     for (int row = 0; row < rows; row++) {

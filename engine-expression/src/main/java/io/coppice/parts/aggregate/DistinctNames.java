@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -62,7 +63,8 @@ final class DistinctNames extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groupOf, int rows) {
+  void take(List<BatchColumn> columns, int[] groupOf, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     BaseVariableWidthVector vector = (BaseVariableWidthVector) arguments.get(0);
     DocumentCursor cursor = argument.type().isJson() ? new DocumentCursor(argument) : null;
     ByteWriter value = new ByteWriter();

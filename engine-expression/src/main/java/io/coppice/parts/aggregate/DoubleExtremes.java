@@ -3,7 +3,9 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
@@ -39,8 +41,8 @@ final class DoubleExtremes extends BlockAggregator {
   }
 
   @Override
-  void read(List<FieldVector> arguments, int first, int size) {
-    NumberVectors.doubles(arguments.get(0), first, size, values);
+  void read(List<BatchColumn> arguments, int first, int size) {
+    arguments.get(0).numbers(PlainType.FLOAT64).read(first, values, size);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.RowBytes;
 import java.nio.ByteBuffer;
@@ -33,8 +34,8 @@ final class Entropy extends ObjectStates<Entropy.Counts> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values = vectors;
+  void read(List<BatchColumn> columns, int rows) {
+    values = BatchColumn.vectors(columns);
   }
 
   @Override

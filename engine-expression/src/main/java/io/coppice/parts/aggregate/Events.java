@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.LongList;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -11,7 +12,6 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The timed events of {@code windowFunnel}, {@code sequenceMatch} and {@code sequenceCount}. A
@@ -62,10 +62,10 @@ final class Events extends ObjectStates<LongList> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    times = wholes(vectors.get(0), arguments.get(0), rows);
-    conditions = new long[vectors.size() - 1][];
-    Arrays.setAll(conditions, i -> wholes(vectors.get(i + 1), arguments.get(i + 1), rows));
+  void read(List<BatchColumn> columns, int rows) {
+    times = wholes(columns.get(0), arguments.get(0), rows);
+    conditions = new long[columns.size() - 1][];
+    Arrays.setAll(conditions, i -> wholes(columns.get(i + 1), arguments.get(i + 1), rows));
   }
 
   private void append(LongList state, long time, long what) {

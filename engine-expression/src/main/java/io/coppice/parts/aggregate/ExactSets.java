@@ -5,6 +5,7 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.Hash128Slot;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.NumberSet;
@@ -60,7 +61,8 @@ final class ExactSets extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> vectors, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> vectors = BatchColumn.vectors(columns);
     FieldVector first = vectors.get(0);
     if (!hashed && width <= 8) {
       if (longs.length < rows) {
@@ -78,7 +80,9 @@ final class ExactSets extends Aggregator {
         }
       }
     }
-    count();
+    if (isRecountDue(rows, sets.length)) {
+      count();
+    }
   }
 
   private void add(NumberSet set, List<FieldVector> vectors, int row) {

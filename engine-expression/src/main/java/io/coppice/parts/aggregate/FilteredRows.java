@@ -3,21 +3,17 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.KeyColumns;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
-import java.util.ArrayList;
+import io.coppice.language.type.PlainType;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.BitVectorHelper;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.NullVector;
-import org.apache.arrow.vector.types.pojo.Field;
-import org.apache.arrow.vector.types.pojo.FieldType;
 
 /**
  * Gives a function some rows only: those without NULL in an argument, or with the combinator If
@@ -78,8 +74,13 @@ final class FilteredRows extends Combinator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    if (!condition && arguments.stream().noneMatch(FilteredRows::hasNulls)) {
+  void take(List<BatchColumn> arguments, int[] groups, int rows) {
+    int last = arguments.size() - 1;
+    boolean[] missing = null;
+    for (int i = 0; !condition && i <= last; i++) {
+      missing = NullFlags.either(missing, arguments.get(i).nulls());
+    }
+    if (!condition && missing == null) {
       see(groups, rows);
       of.take(arguments, groups, rows);
       return;
@@ -87,19 +88,25 @@ final class FilteredRows extends Combinator {
     if (chosen.length < rows) {
       chosen = Heap.ints(rows);
     }
-    System.arraycopy(groups, 0, chosen, 0, rows);
     if (condition) {
-      int last = arguments.size() - 1;
-      leaveOutFalse(arguments.get(last), rows);
-      leaveOutNulls(arguments.get(last), rows);
+      keep(Choices.truths(arguments.get(last).values(PlainType.UINT8), rows), true, groups, rows);
       give(arguments.subList(0, last), groups == ALL_OF_ONE, rows);
-      return;
+    } else {
+      keep(missing, false, groups, rows);
+      see(chosen, rows);
+      give(arguments, groups == ALL_OF_ONE, rows);
     }
-    for (FieldVector argument : arguments) {
-      leaveOutNulls(argument, rows);
+  }
+
+  /**
+   * Puts the groups of the rows with the wanted flag into {@link #chosen}, and -1 for the others.
+   */
+  private void keep(boolean[] flags, boolean wanted, int[] groups, int rows) {
+    int[] to = chosen;
+    int flip = wanted ? 0 : 1;
+    for (int row = 0; row < rows; row++) {
+      to[row] = groups[row] | ((flags[row] ? 1 : 0) ^ flip) - 1;
     }
-    see(chosen, rows);
-    give(arguments, groups == ALL_OF_ONE, rows);
   }
 
   @Override
@@ -107,34 +114,19 @@ final class FilteredRows extends Combinator {
     return true;
   }
 
-  /** A loop that tests each row mispredicts its branches. Copying the chosen numbers costs less. */
-  private void give(List<FieldVector> arguments, boolean oneGroup, int rows) {
-    if (of.masksRows()
-        || arguments.isEmpty()
-        || !arguments.stream().allMatch(BaseFixedWidthVector.class::isInstance)) {
+  /** A loop that tests each row mispredicts its branches. Copying the chosen values costs less. */
+  private void give(List<BatchColumn> arguments, boolean oneGroup, int rows) {
+    if (of.masksRows() || arguments.isEmpty()) {
       of.take(arguments, chosen, rows);
       return;
     }
     int count = keepChosen(rows);
-    if (count == 0) {
-      return;
-    }
-    List<FieldVector> copies = new ArrayList<>();
-    try {
-      for (FieldVector argument : arguments) {
-        Field field = argument.getField();
-        FieldType type =
-            new FieldType(
-                condition && field.isNullable(), field.getType(), null, field.getMetadata());
-        FieldVector copy =
-            type.createNewSingleVector(field.getName(), argument.getAllocator(), null);
-        copies.add(copy);
-        Gather.append(argument, kept, 0, count, copy, 0);
-        Vectors.finish(copy, count);
-      }
-      of.take(copies, oneGroup ? ALL_OF_ONE : chosen, count);
-    } finally {
-      Vectors.close(copies);
+    if (count > 0) {
+      Selection selection = Selection.ascending(kept, count);
+      of.take(
+          arguments.stream().map(argument -> argument.pick(selection)).toList(),
+          oneGroup ? ALL_OF_ONE : chosen,
+          count);
     }
   }
 
@@ -155,39 +147,6 @@ final class FilteredRows extends Combinator {
     return count;
   }
 
-  private void leaveOutFalse(FieldVector conditions, int rows) {
-    if (conditions instanceof NullVector || rows == 0) {
-      return;
-    }
-    long data = Vectors.data(conditions);
-    if (conditions instanceof BitVector) {
-      leaveOutZeros(data, rows);
-      return;
-    }
-    int[] to = chosen;
-    for (int row = 0; row < rows; row++) {
-      to[row] |= (Memory.getByte(data + row) & 0xFF) - 1 >> 31;
-    }
-  }
-
-  private void leaveOutZeros(long bits, int rows) {
-    int[] to = chosen;
-    for (int first = 0; first < (rows & -8); first += 8) {
-      int zeros = ~Memory.getByte(bits + (first >>> 3));
-      for (int bit = 0; bit < 8; bit++) {
-        to[first + bit] |= zeros << 31 - bit >> 31;
-      }
-    }
-    for (int row = rows & -8; row < rows; row++) {
-      to[row] |= KeyColumns.bit(bits, row) - 1;
-    }
-  }
-
-  private static boolean hasNulls(FieldVector argument) {
-    return argument instanceof NullVector
-        || argument.getField().isNullable() && argument.getNullCount() > 0;
-  }
-
   private void see(int[] groups, int rows) {
     while (firstUnseen < groupCount && seen[firstUnseen]) {
       firstUnseen++;
@@ -195,14 +154,6 @@ final class FilteredRows extends Combinator {
     for (int row = 0; row < rows && firstUnseen < groupCount; row++) {
       int taken = ~groups[row] >> 31;
       seen[groups[row] & taken] |= taken != 0;
-    }
-  }
-
-  private void leaveOutNulls(FieldVector argument, int rows) {
-    if (argument instanceof NullVector) {
-      Arrays.fill(chosen, 0, rows, -1);
-    } else if (hasNulls(argument)) {
-      leaveOutZeros(KeyColumns.validity(argument), rows);
     }
   }
 

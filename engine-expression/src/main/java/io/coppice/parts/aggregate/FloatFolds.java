@@ -2,12 +2,12 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** Functions whose state is a few floats. Those that have stored states write them as they are. */
 final class FloatFolds extends ObjectStates<double[]> {
@@ -52,9 +52,9 @@ final class FloatFolds extends ObjectStates<double[]> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values = new double[vectors.size()][];
-    Arrays.setAll(values, i -> reals(vectors.get(i), arguments.get(i), rows));
+  void read(List<BatchColumn> columns, int rows) {
+    values = new double[columns.size()][];
+    Arrays.setAll(values, i -> reals(columns.get(i), arguments.get(i), rows));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -71,12 +72,12 @@ final class ForEachCombinator extends Combinator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
     if (rows > 0 && intervals == null) {
-      takeElements(arguments, groups, rows);
+      takeElements(BatchColumn.vectors(columns), groups, rows);
     } else if (rows > 0) {
-      int last = arguments.size() - 1;
-      long[] keys = ObjectStates.wholes(arguments.get(last), intervals.key(), rows);
+      int last = columns.size() - 1;
+      long[] keys = ObjectStates.wholes(columns.get(last), intervals.key(), rows);
       boolean unsigned = intervals.key() == PlainType.UINT64;
       int[] inner = Heap.ints(rows);
       for (int row = 0; row < rows; row++) {
@@ -88,7 +89,7 @@ final class ForEachCombinator extends Combinator {
                 ? -1
                 : positions.get(groups[row])[(int) ((key - intervals.start()) / intervals.step())];
       }
-      of.add(arguments.subList(0, last), inner, rows, innerCount);
+      of.addColumns(columns.subList(0, last), inner, rows, innerCount);
     }
   }
 

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.IntHash;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.ArrayElement;
@@ -100,9 +101,9 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values = vectors.get(0);
-    weights = vectors.size() > 1 ? wholes(vectors.get(1), arguments.get(1), rows) : null;
+  void read(List<BatchColumn> columns, int rows) {
+    values = columns.get(0).vector();
+    weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
   }
 
   @Override

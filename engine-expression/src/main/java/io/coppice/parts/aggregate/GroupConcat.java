@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.ValueComparator;
 import java.util.ArrayList;
@@ -36,8 +37,8 @@ final class GroupConcat extends ObjectStates<GroupConcat.Text> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values = vectors.get(0);
+  void read(List<BatchColumn> columns, int rows) {
+    values = columns.get(0).vector();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.HashCounter;
@@ -58,7 +59,8 @@ final class HashCounts extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> vectors, int[] groups, int count) {
+  void take(List<BatchColumn> columns, int[] groups, int count) {
+    List<FieldVector> vectors = BatchColumn.vectors(columns);
     if (longs.length < count) {
       longs = Heap.longs(count);
     }
@@ -86,7 +88,9 @@ final class HashCounts extends Aggregator {
         counter(groups[row]).add(longs[row] & mask);
       }
     }
-    count();
+    if (isRecountDue(count, counters.length)) {
+      count();
+    }
   }
 
   /** The bits of a float, taken for an integer, as a float again: so ClickHouse keeps them. */

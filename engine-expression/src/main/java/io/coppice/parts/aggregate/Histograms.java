@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -12,7 +13,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code histogram}, after Ben-Haim and Tom-Tov: weighted points, of which the nearest are joined
@@ -62,8 +62,8 @@ final class Histograms extends ObjectStates<Histograms.State> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values = reals(vectors.get(0), argument, rows);
+  void read(List<BatchColumn> columns, int rows) {
+    values = reals(columns.get(0), argument, rows);
   }
 
   @Override

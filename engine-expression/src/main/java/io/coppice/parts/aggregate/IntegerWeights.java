@@ -2,12 +2,12 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The stored states of {@code avgWeighted} with integer weights. ClickHouse keeps the sum of
@@ -38,12 +38,12 @@ final class IntegerWeights extends ObjectStates<long[]> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
+  void read(List<BatchColumn> columns, int rows) {
     values =
         value.isFloat()
-            ? Arrays.stream(reals(vectors.get(0), value, rows)).mapToLong(v -> (long) v).toArray()
-            : wholes(vectors.get(0), value, rows);
-    weights = wholes(vectors.get(1), weight, rows);
+            ? Arrays.stream(reals(columns.get(0), value, rows)).mapToLong(v -> (long) v).toArray()
+            : wholes(columns.get(0), value, rows);
+    weights = wholes(columns.get(1), weight, rows);
   }
 
   @Override

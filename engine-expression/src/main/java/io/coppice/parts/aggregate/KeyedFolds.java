@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.TupleType;
@@ -97,7 +98,8 @@ final class KeyedFolds extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     List<FieldVector> arrays = tuple ? arguments.get(0).getChildrenFromFields() : arguments;
     FieldVector first = arrays.get(0);
     int end = rows == 0 ? 0 : Memory.getInt(Vectors.offsets(first) + rows * 4L);

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
@@ -49,8 +50,8 @@ final class LongExtremes extends BlockAggregator {
   }
 
   @Override
-  void read(List<FieldVector> arguments, int first, int size) {
-    NumberVectors.longs(arguments.get(0), type(), first, size, values);
+  void read(List<BatchColumn> arguments, int first, int size) {
+    arguments.get(0).numbers(type()).read(first, values, size);
   }
 
   @Override

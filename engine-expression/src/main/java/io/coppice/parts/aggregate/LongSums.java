@@ -3,16 +3,16 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberFolds;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -20,14 +20,17 @@ import org.apache.arrow.vector.FieldVector;
  * wrap round as in ClickHouse.
  */
 final class LongSums extends BlockAggregator {
-  /** The words of bytes in a block of rows. Their sums do not overflow lanes of 16 bits. */
-  private static final int LANE_WORDS = KeyColumns.BLOCK / 8;
 
   private final DataType argument;
   private final boolean average;
   private long[] sums = new long[1];
   private long[] counts = new long[1];
   private final long[] values = new long[KeyColumns.BLOCK];
+
+  /** The column of the present block, and the block's first row. */
+  private NumberBuffer numbers;
+
+  private int start;
 
   private LongSums(DataType argument, DataType result, boolean average) {
     super(result);
@@ -60,24 +63,14 @@ final class LongSums extends BlockAggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    int done = groups == ALL_OF_ONE && rows > 0 ? addWords(arguments.get(0), rows) : 0;
-    counts[0] += done;
-    takeFrom(done, arguments, groups, rows);
-  }
-
-  @Override
-  void read(List<FieldVector> arguments, int first, int size) {
-    NumberVectors.longs(arguments.get(0), argument, first, size, values);
+  void read(List<BatchColumn> arguments, int first, int size) {
+    numbers = arguments.get(0).numbers(argument);
+    start = first;
   }
 
   @Override
   void addRun(int group, int from, int to) {
-    long sum = 0;
-    for (int i = from; i < to; i++) {
-      sum += values[i];
-    }
-    sums[group] += sum;
+    sums[group] += NumberFolds.sum(numbers, start + from, start + to);
     if (average) {
       counts[group] += to - from;
     }
@@ -85,70 +78,27 @@ final class LongSums extends BlockAggregator {
 
   @Override
   void addEach(int[] groups, int first, int from, int to) {
-    long[] all = sums;
-    if (all.length == 1) { // each group is 0 or -1
-      long sum = 0;
-      for (int i = from; i < to; i++) {
-        sum += values[i] & ~groups[first + i];
-      }
-      all[0] += sum;
-    } else {
-      for (int i = from; i < to; i++) {
-        int taken = ~groups[first + i] >> 31;
-        all[groups[first + i] & taken] += values[i] & taken;
-      }
-    }
+    numbers.read(start + from, values, to - from);
+    addEach(values, groups, first + from, to - from, sums);
     if (average) {
       Counts.countEach(groups, first + from, first + to, counts);
     }
   }
 
-  /** Adds whole blocks of rows to group 0, a word of 64 bits at a time; how many rows. */
-  private int addWords(FieldVector vector, int rows) {
-    int width = ((BaseFixedWidthVector) vector).getTypeWidth();
-    if (width == 0) {
-      return 0; // bits
+  /** Adds each value {@code i} to the sum of {@code groups[first + i]}, unless that is -1. */
+  private static void addEach(long[] values, int[] groups, int first, int count, long[] sums) {
+    if (sums.length == 1) { // each group is 0 or -1
+      long sum = 0;
+      for (int i = 0; i < count; i++) {
+        sum += values[i] & ~groups[first + i];
+      }
+      sums[0] += sum;
+      return;
     }
-    int bits = 8 * width;
-    int taken = rows & -KeyColumns.BLOCK;
-    long from = Vectors.data(vector);
-    long end = from + (long) taken * width;
-    // With its sign bit flipped a value is unsigned, and larger by that bit.
-    long sign = TypePredicates.signed(argument) && width < 8 ? 1L << bits - 1 : 0;
-    long flip = 0;
-    long even = 0;
-    for (int shift = 0; shift < 64; shift += bits) {
-      flip |= sign << shift;
-      even |= shift / bits % 2 == 0 ? -1L >>> 64 - bits << shift : 0;
+    for (int i = 0; i < count; i++) {
+      int taken = ~groups[first + i] >> 31;
+      sums[groups[first + i] & taken] += values[i] & taken;
     }
-    long sum = -sign * taken;
-    for (long at = from; at < end; at += LANE_WORDS * 8) {
-      sum += width == 8 ? words(at) : lanes(at, bits, flip, even);
-    }
-    sums[0] += sum;
-    return taken;
-  }
-
-  private static long words(long at) {
-    long sum = 0;
-    for (int i = 0; i < LANE_WORDS; i++) {
-      sum += Memory.getLong(at + i * 8L);
-    }
-    return sum;
-  }
-
-  /** Adds neighbouring values in lanes of twice their width, then the lanes. */
-  private static long lanes(long at, int bits, long flip, long even) {
-    long lanes = 0;
-    for (int i = 0; i < LANE_WORDS; i++) {
-      long word = Memory.getLong(at + i * 8L) ^ flip;
-      lanes += (word & even) + (word >>> bits & even);
-    }
-    long sum = 0;
-    for (int shift = 0; shift < 64; shift += 2 * bits) {
-      sum += lanes >>> shift & -1L >>> 64 - 2 * bits;
-    }
-    return sum;
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.parts.aggregate.values.MapKeys;
@@ -58,7 +59,8 @@ final class MapCombinator extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     ListVector map = (ListVector) arguments.get(0);
     List<FieldVector> pair = map.getDataVector().getChildrenFromFields();
     int count = rows == 0 ? 0 : Memory.getInt(Vectors.offsets(map) + rows * 4L);

@@ -5,6 +5,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
@@ -32,7 +33,8 @@ final class MergeCombinator extends Combinator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     if (rows == 0) {
       return;
     }

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
@@ -63,9 +64,11 @@ final class Moments extends BlockAggregator {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int first, int size) {
+  void read(List<BatchColumn> vectors, int first, int size) {
     for (int i = 0; i < arguments.size(); i++) {
-      NumberVectors.asDoubles(vectors.get(i), arguments.get(i), first, size, longs, i == 0 ? x : y);
+      DataType type = arguments.get(i);
+      NumberVectors.asDoubles(
+          vectors.get(i).numbers(type), type, first, size, longs, i == 0 ? x : y);
     }
   }
 

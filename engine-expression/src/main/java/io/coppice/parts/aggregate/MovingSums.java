@@ -2,13 +2,13 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.LongList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code groupArrayMovingSum} and {@code groupArrayMovingAvg}. A state is a count, and the sum up
@@ -47,13 +47,13 @@ final class MovingSums extends ObjectStates<LongList> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
+  void read(List<BatchColumn> columns, int rows) {
     values =
         floats
-            ? Arrays.stream(reals(vectors.get(0), argument, rows))
+            ? Arrays.stream(reals(columns.get(0), argument, rows))
                 .mapToLong(Double::doubleToRawLongBits)
                 .toArray()
-            : wholes(vectors.get(0), argument, rows);
+            : wholes(columns.get(0), argument, rows);
   }
 
   private long plus(long a, long b, int sign) {

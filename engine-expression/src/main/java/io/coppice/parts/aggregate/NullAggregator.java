@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import java.util.List;
@@ -15,7 +16,7 @@ final class NullAggregator extends Aggregator {
   void grow(int groups) {}
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {}
+  void take(List<BatchColumn> arguments, int[] groups, int rows) {}
 
   @Override
   void absorb(Aggregator other, int[] groups) {}

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.ArrayElement;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -13,7 +14,6 @@ import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -39,7 +39,7 @@ abstract class ObjectStates<S> extends Aggregator {
   abstract S empty();
 
   /** Reads a batch, whose rows are then added one by one. */
-  abstract void read(List<FieldVector> arguments, int rows);
+  abstract void read(List<BatchColumn> arguments, int rows);
 
   abstract void addRow(S state, int row);
 
@@ -86,9 +86,9 @@ abstract class ObjectStates<S> extends Aggregator {
   }
 
   @Override
-  final void take(List<FieldVector> arguments, int[] groups, int rows) {
+  final void take(List<BatchColumn> columns, int[] groups, int rows) {
     if (rows > 0) {
-      read(arguments, rows);
+      read(columns, rows);
     }
     for (int from = 0; from < rows; from += PIECE_SIZE) {
       Cancellation.spend(STEPS_PER_CALL * Math.min(PIECE_SIZE, rows - from));
@@ -169,27 +169,23 @@ abstract class ObjectStates<S> extends Aggregator {
   }
 
   /** The values of numbers of any kind. */
-  static double[] reals(FieldVector vector, DataType type, int rows) {
+  static double[] reals(BatchColumn column, DataType type, int rows) {
     double[] values = Heap.doubles(rows);
-    if (type.isFloat() || TypePredicates.whole(type) && !(vector instanceof BitVector)) {
-      NumberVectors.asDoubles(vector, type, 0, rows, Heap.longs(rows), values);
+    if (type.isFloat() || TypePredicates.whole(type)) {
+      NumberVectors.asDoubles(column.numbers(type), type, 0, rows, Heap.longs(rows), values);
       return values;
     }
     OrderedValues ordered = new OrderedValues(type);
-    ordered.read(vector, rows);
+    ordered.read(column, rows);
     double unit = type.isDecimal() ? Math.pow(10, type.scale()) : 1;
     Arrays.setAll(values, row -> ordered.number(ordered.get(row)) / unit);
     return values;
   }
 
   /** The values of integers of up to eight bytes, and of Bool. */
-  static long[] wholes(FieldVector vector, DataType type, int rows) {
+  static long[] wholes(BatchColumn column, DataType type, int rows) {
     long[] values = Heap.longs(rows);
-    if (vector instanceof BitVector bits) {
-      Arrays.setAll(values, bits::get);
-    } else {
-      NumberVectors.longs(vector, type, rows, values);
-    }
+    column.numbers(type).read(0, values, rows);
     return values;
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
@@ -25,7 +26,7 @@ final class OrNullCombinator extends Combinator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> arguments, int[] groups, int rows) {
     for (int row = 0; row < rows; row++) {
       if (groups[row] >= 0) {
         seen.set(groups[row]);

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.aggregate.quantile.LongSegment;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import java.util.Arrays;
@@ -58,7 +59,7 @@ final class Quantiles extends BlockAggregator {
   }
 
   @Override
-  void read(List<FieldVector> arguments, int first, int size) {
+  void read(List<BatchColumn> arguments, int first, int size) {
     incoming.read(arguments.get(0), first, size);
     blockHasNaN = incoming.anyNaN(size);
   }

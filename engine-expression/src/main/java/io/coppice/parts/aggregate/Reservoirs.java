@@ -5,6 +5,7 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.aggregate.quantile.LongSegment;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
@@ -127,15 +128,17 @@ final class Reservoirs extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    incoming.read(arguments.get(0), rows);
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    incoming.read(columns.get(0), rows);
     for (int i = 0, taken = order.sort(groups, rows, samples.length); i < taken; i++) {
       int row = order.row(i);
       if (!incoming.isNaN(row)) {
         sample(groups[row]).add(incoming.get(row));
       }
     }
-    count();
+    if (isRecountDue(rows, samples.length)) {
+      count();
+    }
   }
 
   private void count() {

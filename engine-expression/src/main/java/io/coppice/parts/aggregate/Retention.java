@@ -2,11 +2,11 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code retention}. A state has four bytes, with a bit for each condition that has held. */
 final class Retention extends ObjectStates<int[]> {
@@ -29,9 +29,9 @@ final class Retention extends ObjectStates<int[]> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    conditions = new long[vectors.size()][];
-    Arrays.setAll(conditions, i -> wholes(vectors.get(i), arguments.get(i), rows));
+  void read(List<BatchColumn> columns, int rows) {
+    conditions = new long[columns.size()][];
+    Arrays.setAll(conditions, i -> wholes(columns.get(i), arguments.get(i), rows));
   }
 
   @Override

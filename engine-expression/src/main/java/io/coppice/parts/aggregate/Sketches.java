@@ -3,9 +3,9 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.quantile.Sketch;
-import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
 import java.util.ArrayList;
@@ -49,10 +49,10 @@ final class Sketches extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
-    incoming.read(arguments.get(0), rows);
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    incoming.read(columns.get(0), rows);
     long[] weights = weight.isPresent() ? Heap.longs(rows) : null;
-    weight.ifPresent(type -> NumberVectors.longs(arguments.get(1), type, rows, weights));
+    weight.ifPresent(type -> columns.get(1).numbers(type).read(0, weights, rows));
     for (int i = 0, taken = order.sort(groups, rows, sketches.size()); i < taken; i++) {
       int row = order.row(i);
       if (!incoming.isNaN(row)) {
@@ -60,7 +60,9 @@ final class Sketches extends Aggregator {
             .add(incoming.number(incoming.get(row)), weights == null ? 1 : weights[row]);
       }
     }
-    count();
+    if (isRecountDue(rows, sketches.size())) {
+      count();
+    }
   }
 
   private void count() {

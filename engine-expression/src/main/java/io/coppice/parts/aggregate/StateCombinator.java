@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Vectors;
@@ -18,7 +19,7 @@ final class StateCombinator extends Combinator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> arguments, int[] groups, int rows) {
     of.take(arguments, groups, rows);
   }
 

@@ -4,12 +4,12 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.LongList;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code quantileTiming}: integers from 0 to 30,000. A few are kept as they are. Many are counted,
@@ -57,9 +57,9 @@ final class Timings extends ObjectStates<Timings.Counts> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values = reals(vectors.get(0), arguments.get(0), rows);
-    weights = vectors.size() > 1 ? wholes(vectors.get(1), arguments.get(1), rows) : null;
+  void read(List<BatchColumn> columns, int rows) {
+    values = reals(columns.get(0), arguments.get(0), rows);
+    weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
   }
 
   @Override

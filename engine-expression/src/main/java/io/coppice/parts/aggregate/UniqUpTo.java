@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -50,7 +51,8 @@ final class UniqUpTo extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> vectors, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> vectors = BatchColumn.vectors(columns);
     DataType type = arguments.get(0);
     boolean single = arguments.size() == 1 && ValueHashes.takes(type);
     boolean wide = single && !ValueHashes.string(type) && type.widthBytes() > 8;

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
@@ -74,7 +75,8 @@ final class UniqueArrays extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> arguments, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> arguments = BatchColumn.vectors(columns);
     FieldVector values = arguments.get(0);
     if (plain && width <= 8) {
       if (longs.length < rows) {
@@ -106,7 +108,9 @@ final class UniqueArrays extends Aggregator {
         strings[groups[row]].add(writer.array(), 0, writer.size());
       }
     }
-    count();
+    if (isRecountDue(rows, numbers.length + strings.length)) {
+      count();
+    }
   }
 
   private void count() {

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.IntHash;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.HashSample;
@@ -48,7 +49,8 @@ final class Uniques extends Aggregator {
   }
 
   @Override
-  void take(List<FieldVector> vectors, int[] groups, int rows) {
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    List<FieldVector> vectors = BatchColumn.vectors(columns);
     if (longs.length < rows) {
       longs = Heap.longs(rows);
     }
@@ -70,7 +72,9 @@ final class Uniques extends Aggregator {
         }
       }
     }
-    count();
+    if (isRecountDue(rows, samples.length)) {
+      count();
+    }
   }
 
   /** Adds the rows for as long as they come in runs of one group, and tells how many those were. */

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.ArrayElement;
 import io.coppice.parts.aggregate.values.TypePredicates;
@@ -67,8 +68,8 @@ final class ValueLists extends ObjectStates<ValueLists.Kept> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values = vectors.get(0);
+  void read(List<BatchColumn> columns, int rows) {
+    values = columns.get(0).vector();
   }
 
   @Override

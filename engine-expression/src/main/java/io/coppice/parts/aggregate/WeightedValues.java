@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.OrderedValues;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The exact quantiles that weigh their values, or that choose or interpolate in a way of their own.
@@ -52,9 +52,9 @@ final class WeightedValues extends ObjectStates<WeightedValues.Weights> {
   }
 
   @Override
-  void read(List<FieldVector> vectors, int rows) {
-    values.read(vectors.get(0), rows);
-    weights = vectors.size() > 1 ? wholes(vectors.get(1), arguments.get(1), rows) : null;
+  void read(List<BatchColumn> columns, int rows) {
+    values.read(columns.get(0), rows);
+    weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
   }
 
   @Override

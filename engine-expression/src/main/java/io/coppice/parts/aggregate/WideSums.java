@@ -4,9 +4,14 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberFolds;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Vectors;
 import java.math.BigDecimal;
@@ -27,7 +32,13 @@ final class WideSums extends BlockAggregator {
   private long[] sums = new long[0];
   private long[] counts = new long[0];
 
-  /** The address of the present block, and the bytes of one of its values. */
+  /** The column of the present block if its numbers have up to 64 bits, and the block's start. */
+  private NumberBuffer narrow;
+
+  private int start;
+  private final long[] values = new long[KeyColumns.BLOCK];
+
+  /** For wider numbers, the address of the present block, and the bytes of one of its values. */
   private long block;
 
   private int stride;
@@ -62,14 +73,24 @@ final class WideSums extends BlockAggregator {
   }
 
   @Override
-  void read(List<FieldVector> arguments, int first, int size) {
-    stride = ((BaseFixedWidthVector) arguments.get(0)).getTypeWidth();
-    block = Vectors.data(arguments.get(0)) + (long) first * stride;
+  void read(List<BatchColumn> arguments, int first, int size) {
+    if (!Types.big(argument)) {
+      narrow = arguments.get(0).numbers(argument);
+      start = first;
+      return;
+    }
+    FieldVector vector = arguments.get(0).vector();
+    stride = ((BaseFixedWidthVector) vector).getTypeWidth();
+    block = Vectors.data(vector) + (long) first * stride;
   }
 
   @Override
   void addRun(int group, int from, int to) {
     counts[group] += average ? to - from : 0;
+    if (narrow != null) {
+      addNarrowRun(group, from, to);
+      return;
+    }
     if (stride != 16) {
       for (int i = from; i < to; i++) {
         addValue(group, i);
@@ -93,9 +114,43 @@ final class WideSums extends BlockAggregator {
         add(group * 2, middle << 32, 0) + add(group * 2, lowest, 0));
   }
 
+  private void addNarrowRun(int group, int from, int to) {
+    if (narrow.knownBounds().sumFits(to - from)) {
+      long sum = NumberFolds.sum(narrow, start + from, start + to);
+      add(group * 2 + 1, sum >> 63, add(group * 2, sum, 0));
+      return;
+    }
+    narrow.read(start + from, values, to - from);
+    long low = 0;
+    long high = 0;
+    for (int i = 0; i < to - from; i++) {
+      low += values[i] & 0xFFFFFFFFL;
+      high += values[i] >> 32;
+    }
+    add(group * 2 + 1, high >> 32, add(group * 2, high << 32, 0) + add(group * 2, low, 0));
+  }
+
+  private void addNarrow(int[] groups, int first, int from, int to) {
+    narrow.read(start + from, values, to - from);
+    long[] all = sums;
+    for (int i = 0; i < to - from; i++) {
+      int taken = ~groups[first + from + i] >> 31;
+      int place = (groups[first + from + i] & taken) * 2;
+      long value = values[i] & taken;
+      long before = all[place];
+      long after = before + value;
+      all[place] = after;
+      if ((before ^ after) < 0) { // the high word changes only when the low one's top bit does
+        all[place + 1] += (value >> 63) + carry(before, value);
+      }
+    }
+  }
+
   @Override
   void addEach(int[] groups, int first, int from, int to) {
-    if (stride == 16) {
+    if (narrow != null) {
+      addNarrow(groups, first, from, to);
+    } else if (stride == 16) {
       addPairs(groups, first, from, to);
     } else {
       for (int i = from; i < to; i++) {
@@ -131,16 +186,12 @@ final class WideSums extends BlockAggregator {
     }
   }
 
-  /** Adds a value of the block. One of 64 bits has a sign. */
+  /** Adds a wide value of the block. */
   private void addValue(int group, int i) {
     long at = block + (long) i * stride;
     long carry = 0;
     for (int word = 0; word < words; word++) {
-      carry =
-          add(
-              group * words + word,
-              word * 8 < stride ? Memory.getLong(at + word * 8L) : Memory.getLong(at) >> 63,
-              carry);
+      carry = add(group * words + word, Memory.getLong(at + word * 8L), carry);
     }
   }
 

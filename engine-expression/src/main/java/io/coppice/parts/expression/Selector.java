@@ -1,13 +1,21 @@
 package io.coppice.parts.expression;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.call.ArgumentTest;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CodedValues;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NumberTests;
+import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +23,7 @@ import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * One of the conditions that must all hold: narrows a selection of rows. Comparisons of a column
@@ -26,6 +35,9 @@ public final class Selector {
   private final TypedExpression condition;
   private final Set<String> columns;
   private final boolean repeatable;
+
+  /** The type of the column if it looks at just one, and else null. */
+  private final DataType type;
 
   /** The condition as a test of a column as it lies, or null. */
   private final ArgumentTest test;
@@ -39,6 +51,7 @@ public final class Selector {
   private Selector(Selector first, Selector second, ArgumentTest both) {
     this.condition = first.condition;
     this.columns = first.columns;
+    this.type = first.type;
     this.test = both;
     this.sizeTest = null;
     this.repeatable = first.repeatable && second.repeatable;
@@ -49,6 +62,7 @@ public final class Selector {
     this.joined = List.of();
     this.condition = condition;
     this.columns = condition.columns();
+    this.type = columns.size() == 1 ? condition.columnTypes().get(0) : null;
     this.test = test(condition);
     this.sizeTest = sizeTest(condition, test);
     this.repeatable = condition.repeatable();
@@ -121,13 +135,13 @@ public final class Selector {
 
   private static ArgumentTest sizeTest(TypedExpression condition, ArgumentTest test) {
     if (test instanceof ArgumentTest.Strings strings && strings.matcher().onlyEmpty()) {
-      return new ArgumentTest.Longs(0, 0, 0, strings.others(), true);
+      return new ArgumentTest.Longs(0, 0, 0, strings.others());
     }
     if (!(condition instanceof TypedExpression.FunctionResult call)) {
       return null;
     }
     if (call.measured().isPresent()) {
-      return new ArgumentTest.Longs(0, 0, 0, !call.function().equals("empty"), true);
+      return new ArgumentTest.Longs(0, 0, 0, !call.function().equals("empty"));
     }
     return call.test()
         .filter(
@@ -145,6 +159,13 @@ public final class Selector {
 
   /** As {@link #select} for a condition that is {@link #bySize}, given the sizes as UInt64. */
   public int selectBySize(FieldVector sizes, int[] rows, int count) {
+    return selectBySize(
+        ArrowValues.readNarrow(sizes, PlainType.UINT64, sizes.getValueCount()), rows, count);
+  }
+
+  /** As {@link #selectBySize(FieldVector, int[], int)}. */
+  @Internal
+  public int selectBySize(Values sizes, int[] rows, int count) {
     return sizeTest.select(sizes, rows, count);
   }
 
@@ -156,7 +177,14 @@ public final class Selector {
     boolean ofColumn =
         test != null
             && call.arguments().get(test.argument()) instanceof TypedExpression.ColumnReference;
-    return ofColumn ? test : null;
+    // The zeros that fill a FixedString are not compared as a String's bytes are.
+    return ofColumn && (!(test instanceof ArgumentTest.Strings) || isString(call, test))
+        ? test
+        : null;
+  }
+
+  private static boolean isString(TypedExpression.FunctionResult call, ArgumentTest test) {
+    return call.arguments().get(test.argument()).type().bare() == PlainType.STRING;
   }
 
   /** The columns it looks at. */
@@ -194,53 +222,89 @@ public final class Selector {
    * @return how many are kept
    */
   public int select(VectorSchemaRoot batch, int[] rows, int count, BufferAllocator allocator) {
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      return select(ColumnBatch.of(batch, memory), rows, count, allocator);
+    }
+  }
+
+  /** As {@link #select(VectorSchemaRoot, int[], int, BufferAllocator)}. */
+  @Internal
+  public int select(ColumnBatch batch, int[] rows, int count, BufferAllocator allocator) {
     if (count == 0) {
       return 0;
     }
-    FieldVector vector = test == null ? null : batch.getVector(columns.iterator().next());
-    if (vector == null || !test.takes(vector)) {
+    BatchColumn column = type == null ? null : batch.column(columns.iterator().next());
+    CodedValues coded = column == null || !repeatable ? null : column.coded();
+    DictionaryResults.Entry known = coded == null ? null : batch.results().of(this);
+    Answers answers =
+        known == null || !known.pays(coded)
+            ? null
+            : known.result(Answers.class, () -> answers(coded.dictionary(), allocator));
+    if (answers != null) {
+      return answers.count == 0 || answers.count == answers.passing.length
+          ? Math.min(answers.count, 1) * count
+          : coded.codes().select(answers.passing, rows, count);
+    }
+    Values values = test == null || column == null ? null : column.values(type);
+    if (values == null || !test.takes(values)) {
       return joined.isEmpty()
           ? evaluate(batch, rows, count, allocator)
           : joined
               .get(1)
               .select(batch, rows, joined.get(0).select(batch, rows, count, allocator), allocator);
     }
-    int kept = test.select(vector, rows, withoutNulls(vector, rows, count));
+    int kept = test.select(values, rows, NumberTests.withoutNulls(values, rows, count));
     return test.exact() || kept == 0 ? kept : evaluate(batch, rows, kept, allocator);
+  }
+
+  /** A 1 for each value of a dictionary that passes, and how many those are. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Answers(byte[] passing, int count) {}
+
+  private Answers answers(Values dictionary, BufferAllocator allocator) {
+    int size = dictionary.size();
+    int[] places = Selection.fillWithAll(Heap.ints(size), size);
+    int count;
+    if (test != null && test.exact() && test.takes(dictionary)) {
+      count = test.select(dictionary, places, NumberTests.withoutNulls(dictionary, places, size));
+    } else {
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        Schema schema = new Schema(List.of(ArrowMapping.field(columns.iterator().next(), type)));
+        List<BatchColumn> only = List.of(BatchColumn.of(dictionary, type, size, memory));
+        count =
+            select(
+                new ColumnBatch(schema, only, size, new DictionaryResults()),
+                places,
+                size,
+                allocator);
+      }
+    }
+    byte[] passing = Heap.bytes(size);
+    for (int i = 0; i < count; i++) {
+      passing[places[i]] = 1;
+    }
+    return new Answers(passing, count);
   }
 
   /** As {@link #select} given the one column, where its values alone decide; else -1. */
   public int selectInPlace(FieldVector vector, int[] rows, int count) {
-    return test != null && test.exact() && test.takes(vector)
-        ? test.select(vector, rows, withoutNulls(vector, rows, count))
+    if (test == null || !test.exact()) {
+      return -1;
+    }
+    Values values = ArrowValues.readNarrow(vector, type, vector.getValueCount());
+    return test.takes(values)
+        ? test.select(values, rows, NumberTests.withoutNulls(values, rows, count))
         : -1;
   }
 
-  private static int withoutNulls(FieldVector vector, int[] rows, int count) {
-    return vector.getNullCount() == 0
-        ? count
-        : keep(vector.getValidityBuffer().memoryAddress(), rows, count);
-  }
-
-  /** Keeps the rows whose bits are set. */
-  private static int keep(long bits, int[] rows, int count) {
-    int kept = 0;
-    for (int i = 0; i < count; i++) {
-      int row = rows[i];
-      rows[kept] = row;
-      kept += (Memory.getByte(bits + (row >>> 3)) >> (row & 7)) & 1;
-    }
-    return kept;
-  }
-
-  private int evaluate(VectorSchemaRoot batch, int[] rows, int count, BufferAllocator allocator) {
-    if (count < batch.getRowCount() / 2 && !columns.isEmpty()) {
+  private int evaluate(ColumnBatch batch, int[] rows, int count, BufferAllocator allocator) {
+    if (count < batch.rows() / 2 && !columns.isEmpty()) {
       return selectFew(batch, rows, count, allocator);
     }
     try {
-      return keep(condition.filter(batch), batch.getRowCount(), rows, count);
+      return NumberTests.flagged(condition.truths(batch, allocator), true, rows, count);
     } catch (EngineException e) {
-      if (count == batch.getRowCount()) {
+      if (count == batch.rows()) {
         throw e;
       }
       // The row that fails may be one that an earlier condition has excluded.
@@ -248,46 +312,17 @@ public final class Selector {
     }
   }
 
-  private static int keep(BitSet holds, int all, int[] rows, int count) {
-    long[] words = Arrays.copyOf(holds.toLongArray(), (all + 63) / 64);
-    int kept = 0;
-    if (count == all) {
-      for (int word = 0; word < words.length; word++) {
-        for (long bits = words[word]; bits != 0; bits &= bits - 1) {
-          rows[kept++] = word * 64 + Long.numberOfTrailingZeros(bits);
-        }
-      }
-      return kept;
+  /** The condition over the selected rows alone. */
+  private int selectFew(ColumnBatch batch, int[] rows, int count, BufferAllocator allocator) {
+    boolean[] holds;
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      holds = condition.truths(batch.pick(Selection.ascending(rows, count), memory), allocator);
     }
+    int kept = 0;
     for (int i = 0; i < count; i++) {
-      int row = rows[i];
-      rows[kept] = row;
-      kept += (int) (words[row >>> 6] >>> row) & 1;
+      rows[kept] = rows[i];
+      kept += holds[i] ? 1 : 0;
     }
     return kept;
-  }
-
-  /** The condition over the selected rows alone. */
-  private int selectFew(VectorSchemaRoot batch, int[] rows, int count, BufferAllocator allocator) {
-    List<FieldVector> few = new ArrayList<>();
-    try {
-      for (String column : columns) {
-        few.add(Gather.take(batch.getVector(column), rows, count, allocator));
-      }
-      // A vector may have another name than its column.
-      VectorSchemaRoot view =
-          new VectorSchemaRoot(
-              columns.stream().map(batch.getSchema()::findField).toList(), few, count);
-      BitSet holds = condition.filter(view);
-      int kept = 0;
-      for (int i = 0; i < count; i++) {
-        if (holds.get(i)) {
-          rows[kept++] = rows[i];
-        }
-      }
-      return kept;
-    } finally {
-      Vectors.close(few);
-    }
   }
 }

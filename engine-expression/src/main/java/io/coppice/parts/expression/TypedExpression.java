@@ -12,27 +12,36 @@ import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.ShortCircuit;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.CodedValues;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.ResultVectors;
+import io.coppice.expression.vector.RowCodes;
 import io.coppice.expression.vector.RowCost;
 import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.ValueVector;
@@ -107,13 +116,37 @@ public abstract sealed class TypedExpression {
   void collectTypes(List<DataType> types) {}
 
   /** Whether equal values give equal results, whenever and for whichever row. */
-  boolean repeatable() {
+  @Internal
+  public boolean repeatable() {
     return true;
   }
 
   /** The values for {@code rows} rows, or a constant. */
   @Internal
   public abstract Values values(Batch batch);
+
+  /** The values as a dictionary and codes, where that spares work; else null. */
+  CodedValues coded(Batch batch) {
+    return null;
+  }
+
+  /** The result as a column, in the memory of a batch that was made from a {@link ColumnBatch}. */
+  @Internal
+  public final BatchColumn column(Batch batch) {
+    if (this instanceof ColumnReference reference) {
+      return batch.require(reference.name);
+    }
+    BatchColumn column = batch.results.get(text);
+    if (column == null) {
+      CodedValues coded = batch.memory.lendingTo(() -> coded(batch));
+      column =
+          coded != null
+              ? BatchColumn.of(coded, type, batch.memory)
+              : BatchColumn.of(valuesOf(batch), type, batch.rows, batch.memory);
+      batch.results.put(text, column);
+    }
+    return column;
+  }
 
   /** The value, if it is the same for every row of every batch. */
   public Optional<Values> constantValue() {
@@ -146,15 +179,7 @@ public abstract sealed class TypedExpression {
   }
 
   private FieldVector evaluate(Batch batch, Field field, BufferAllocator allocator) {
-    Batch.Coded coded = type.bare() == PlainType.STRING ? batch.codedColumn(this) : null;
-    Values distinct = coded == null ? null : coded.distinct(this);
-    if (distinct == null || distinct.constant()) {
-      return vectorOf(valuesOf(batch), batch.rows(), field, allocator);
-    }
-    // The strings go from the dictionary's results into the vector, without a copy between.
-    try (FieldVector few = vectorOf(distinct, distinct.size(), field, allocator)) {
-      return Gather.take(few, coded.codes, batch.rows(), allocator);
-    }
+    return vectorOf(valuesOf(batch), batch.rows(), field, allocator);
   }
 
   private FieldVector vectorOf(Values result, int rows, Field field, BufferAllocator allocator) {
@@ -176,14 +201,14 @@ public abstract sealed class TypedExpression {
       return batch.scratch.lendingTo(() -> values(batch));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e); // no row is at fault
-      throw e.within(text + firstFailing(batch.root));
+      throw e.within(text + firstFailing(batch));
     }
   }
 
   /** Which row has no value: the last of the fewest first rows that fail. */
-  private String firstFailing(VectorSchemaRoot batch) {
+  private String firstFailing(Batch batch) {
     int fine = 0;
-    int failing = batch.getRowCount();
+    int failing = batch.rows;
     if (failing == 0 || fails(batch, 0)) {
       return ""; // no row's fault
     }
@@ -195,12 +220,12 @@ public abstract sealed class TypedExpression {
         fine = middle;
       }
     }
-    return " in row " + failing + " of " + batch.getRowCount();
+    return " in row " + failing + " of " + batch.rows;
   }
 
-  private boolean fails(VectorSchemaRoot batch, int rows) {
+  private boolean fails(Batch batch, int rows) {
     try {
-      values(new Batch(batch, rows));
+      values(batch.head(rows));
       return false;
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
@@ -234,19 +259,28 @@ public abstract sealed class TypedExpression {
     return rows(batch, true);
   }
 
+  /** For each row, whether this expression is true, as in {@link #filter}. Not to be changed. */
+  @Internal
+  public final boolean[] truths(ColumnBatch batch, BufferAllocator allocator) {
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      return truths(valuesOf(new Batch(batch, memory)), batch.rows(), false);
+    }
+  }
+
   private BitSet rows(VectorSchemaRoot batch, boolean onlyOnes) {
     Batch once = new Batch(batch);
     try {
-      return rows(valuesOf(once), once.rows(), onlyOnes);
+      return BitSet.valueOf(
+          NullFlags.words(truths(valuesOf(once), once.rows(), onlyOnes), once.rows()));
     } finally {
       once.release();
     }
   }
 
-  private BitSet rows(Values result, int rows, boolean onlyOnes) {
+  private boolean[] truths(Values result, int rows, boolean onlyOnes) {
 
     if (result instanceof Values.Nothings) {
-      return new BitSet();
+      return new boolean[rows];
     }
     if (!(result instanceof Values.Longs)) {
       throw EngineException.of(
@@ -259,7 +293,7 @@ public abstract sealed class TypedExpression {
     if (onlyOnes) {
       result = Loops.longs(result, PlainType.UINT8, x -> x == 1 ? 1 : 0).withNulls(result.nulls());
     }
-    return BitSet.valueOf(NullFlags.words(Choices.truths(result, rows), rows));
+    return Choices.truths(result, rows);
   }
 
   /**
@@ -268,29 +302,25 @@ public abstract sealed class TypedExpression {
    */
   public static final class Batch {
     private final VectorSchemaRoot root;
+    private final ColumnBatch columns;
+    private final BatchMemory memory;
     private final Map<String, Values> given;
     private final int rows;
     private boolean retry;
-    private final ScratchArrays scratch = new ScratchArrays();
-    private final Map<String, Values> read = new java.util.HashMap<>();
-    private final Map<String, Values> computed = new java.util.HashMap<>();
+    private final ScratchArrays scratch;
+    private final Map<String, Values> read = new HashMap<>();
+    private final Map<String, Values> computed = new HashMap<>();
+    private final Map<String, CodedValues> coded = new HashMap<>();
+    private final Map<String, BatchColumn> results = new HashMap<>();
 
-    /** The buffers whose numbers are read where they lie. */
-    private final Map<ValueVector, ArrowBuf> borrowed = new java.util.IdentityHashMap<>(4);
+    /** The buffers that the vectors had when they were read. */
+    private final Map<ValueVector, ArrowBuf> buffers = new IdentityHashMap<>(4);
 
-    private final Map<String, Coded> coded = new java.util.HashMap<>();
+    /** The columns that {@link #addCodes} has added. */
+    private final Map<String, java.util.function.Function<DataType, CodedValues>> added =
+        new HashMap<>();
 
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Coded(Batch dictionary, int[] codes) {
-      /** A function's values for the dictionary; null if it fails. */
-      Values distinct(TypedExpression function) {
-        try {
-          return dictionary.scratch.lendingTo(() -> function.values(dictionary));
-        } catch (EngineException e) {
-          return null; // perhaps no row has the value at fault
-        }
-      }
-    }
+    private DictionaryResults ofDictionaries;
 
     /** A batch, which is borrowed. */
     public Batch(VectorSchemaRoot root) {
@@ -299,16 +329,42 @@ public abstract sealed class TypedExpression {
 
     /** The first rows of a batch. */
     Batch(VectorSchemaRoot root, int rows) {
-      this.root = root;
-      this.given = Map.of();
-      this.rows = rows;
+      this(root, null, null, Map.of(), rows);
+    }
+
+    /** Columns, which are borrowed. What is computed is valid until the memory is released. */
+    @Internal
+    public Batch(ColumnBatch columns, BatchMemory memory) {
+      this(null, columns, memory, Map.of(), columns.rows());
+      this.ofDictionaries = columns.results();
     }
 
     @Internal
     public Batch(Map<String, Values> given, int rows) {
-      this.root = null;
+      this(null, null, null, given, rows);
+    }
+
+    private Batch(
+        VectorSchemaRoot root,
+        ColumnBatch columns,
+        BatchMemory memory,
+        Map<String, Values> given,
+        int rows) {
+      this.root = root;
+      this.columns = columns;
+      this.memory = memory;
+      this.scratch = memory == null ? new ScratchArrays() : memory.scratch();
       this.given = given;
       this.rows = rows;
+    }
+
+    /** The first rows, of which nothing has been computed. */
+    private Batch head(int count) {
+      if (columns == null) {
+        return new Batch(root, count);
+      }
+      return new Batch(
+          columns.pick(Selection.ascending(Offsets.first(count), count), memory), memory);
     }
 
     /** Some rows of another batch, on all of whose rows an expression failed. */
@@ -323,13 +379,14 @@ public abstract sealed class TypedExpression {
     public void release() {
       read.clear();
       computed.clear();
-      borrowed.clear();
+      coded.clear();
+      buffers.clear();
       scratch.takeBack();
     }
 
-    /** Keeps values from reading memory that a vector has given up since the last expression. */
+    /** Reads a vector again that has got other memory since the last expression. */
     private void forgetIfChanged() {
-      for (Map.Entry<ValueVector, ArrowBuf> entry : borrowed.entrySet()) {
+      for (Map.Entry<ValueVector, ArrowBuf> entry : buffers.entrySet()) {
         if (!entry.getKey().getDataBuffer().equals(entry.getValue())) {
           release();
           return;
@@ -344,51 +401,37 @@ public abstract sealed class TypedExpression {
      * @param codes the row of the dictionary for each row here
      */
     public void addCodes(String name, Batch dictionary, int[] codes) {
-      coded.put(name, new Coded(dictionary, codes));
+      if (dictionary.ofDictionaries == null) {
+        dictionary.ofDictionaries = new DictionaryResults();
+      }
+      ofDictionaries = dictionary.ofDictionaries;
+      added.put(
+          name,
+          type ->
+              new CodedValues(
+                  dictionary.scratch.lendingTo(() -> dictionary.column(name, type)),
+                  RowCodes.of(codes, rows)));
     }
 
-    /** A function's values by way of a dictionary; null where that fails or gains nothing. */
-    private Values byDictionary(TypedExpression function) {
-      Coded column = codedColumn(function);
-      Values results = column == null ? null : column.distinct(function);
-      if (results == null) {
-        return column == null ? null : byUsedValues(function, column);
+    /** A column as a dictionary and codes; null if it is not held so. */
+    private CodedValues coded(ColumnReference column) {
+      if (columns != null) {
+        return require(column.name).coded();
       }
-      return results.constant() ? results : results.pick(column.codes, rows);
+      return added.containsKey(column.name) ? added.get(column.name).apply(column.type()) : null;
     }
 
-    /** Perhaps no row has the value at fault, which often is the dictionary's empty string. */
-    private Values byUsedValues(TypedExpression function, Coded column) {
-      int[] places = new int[column.dictionary.rows];
-      for (int row = 0; row < rows; row++) {
-        places[column.codes[row]] = 1;
+    private BatchColumn require(String name) {
+      BatchColumn column = columns.column(name);
+      if (column == null) {
+        throw notFound(name);
       }
-      int[] used = IntStream.range(0, places.length).filter(code -> places[code] != 0).toArray();
-      for (int i = 0; i < used.length; i++) {
-        places[used[i]] = i;
-      }
-      int[] codes = ScratchArrays.ints(rows);
-      for (int row = 0; row < rows; row++) {
-        codes[row] = places[column.codes[row]];
-      }
-      String name = function.dictionaryColumn().orElseThrow();
-      Values all =
-          column.dictionary.scratch.lendingTo(
-              () -> column.dictionary.column(name, function.columnTypes().get(0)));
-      try {
-        Values results =
-            function.values(new Batch(Map.of(name, all.pick(used, used.length)), used.length));
-        return results.constant() ? results : results.pick(codes, rows);
-      } catch (EngineException e) {
-        return null; // the rows tell which one it is
-      }
+      return column;
     }
 
-    /** The column on whose dictionary a function is worth computing, or null. */
-    private Coded codedColumn(TypedExpression function) {
-      Coded column =
-          coded.isEmpty() ? null : function.dictionaryColumn().map(coded::get).orElse(null);
-      return column == null || column.dictionary.rows > rows ? null : column;
+    private static EngineException notFound(String name) {
+      return EngineException.of(
+          ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK, "column %s is not in the batch", name);
     }
 
     @Internal
@@ -402,33 +445,33 @@ public abstract sealed class TypedExpression {
     }
 
     Values column(String name, DataType type) {
-      Values values = given.get(name);
+      Values values = columns != null ? require(name).values(type) : given.get(name);
       return values != null ? values : read.computeIfAbsent(name, n -> convert(n, type));
     }
 
     /** A column of which only the offsets will be read; its contents need not be copied. */
     private Values offsets(ColumnReference column) {
       FieldVector vector = root == null ? null : root.getVector(column.name());
+      if (columns != null && require(column.name()).isVector()) {
+        vector = require(column.name()).vector();
+      }
       return vector instanceof BaseVariableWidthVector || vector instanceof ListVector
           ? ArrowValues.offsetsOnly(vector)
           : column.values(this);
     }
 
     private Values convert(String name, DataType type) {
-      Coded column = coded.get(name);
-      if (column != null) {
-        return column
-            .dictionary
-            .scratch
-            .lendingTo(() -> column.dictionary.column(name, type))
-            .pick(column.codes, rows);
+      if (added.containsKey(name)) {
+        return added.get(name).apply(type).decode();
       }
       FieldVector vector = root == null ? null : root.getVector(name);
       if (vector == null) {
-        throw EngineException.of(
-            ErrorCode.NOT_FOUND_COLUMN_IN_BLOCK, "column %s is not in the batch", name);
+        throw notFound(name);
       }
-      return ArrowValues.read(vector, type, Math.min(rows, vector.getValueCount()), borrowed);
+      if (vector instanceof BaseFixedWidthVector) {
+        buffers.put(vector, vector.getDataBuffer());
+      }
+      return ArrowValues.readNarrow(vector, type, Math.min(rows, vector.getValueCount()));
     }
   }
 
@@ -501,7 +544,15 @@ public abstract sealed class TypedExpression {
     private final String function;
     private final List<TypedExpression> arguments;
     private final Function.Resolved resolved;
-    private final boolean repeatableBody;
+    private final boolean repeatable;
+
+    /** The column that it reads, if it reads just one. */
+    private final ColumnReference onlyColumn;
+
+    private final boolean readsSeveral;
+
+    /** Whether computing it costs more than looking its result up in a table. */
+    private final boolean costly;
 
     @Internal
     public FunctionResult(
@@ -520,7 +571,25 @@ public abstract sealed class TypedExpression {
       this.function = function;
       this.arguments = List.copyOf(arguments);
       this.resolved = resolved;
-      this.repeatableBody = repeatableBody;
+      boolean same = repeatableBody && FunctionRegistry.instance().deterministic(function);
+      boolean several = false;
+      boolean dear = !DictionaryEvaluation.isCheap(function);
+      ColumnReference only = null;
+      for (TypedExpression argument : arguments) {
+        ColumnReference read = argument instanceof ColumnReference column ? column : null;
+        if (argument instanceof FunctionResult call) {
+          read = call.onlyColumn;
+          several |= call.readsSeveral;
+          dear |= call.costly;
+        }
+        same &= argument.repeatable();
+        several |= only != null && read != null && !only.name.equals(read.name);
+        only = read != null ? read : only;
+      }
+      this.repeatable = same;
+      this.readsSeveral = several;
+      this.onlyColumn = several ? null : only;
+      this.costly = dear;
     }
 
     Kernel kernel() {
@@ -532,11 +601,25 @@ public abstract sealed class TypedExpression {
       return resolved.test();
     }
 
+    @Internal
     @Override
-    boolean repeatable() {
-      return repeatableBody
-          && FunctionRegistry.instance().deterministic(function)
-          && arguments.stream().allMatch(TypedExpression::repeatable);
+    public boolean repeatable() {
+      return repeatable;
+    }
+
+    @Override
+    CodedValues coded(Batch batch) {
+      if (onlyColumn == null || !repeatable || batch.ofDictionaries == null) {
+        return null;
+      }
+      if (!batch.coded.containsKey(text())) {
+        DictionaryEvaluation once =
+            new DictionaryEvaluation(this, onlyColumn, batch.ofDictionaries);
+        CodedValues column = batch.coded(onlyColumn);
+        batch.coded.put(
+            text(), column != null ? once.of(column) : costly ? once.ofFewIntegers(batch) : null);
+      }
+      return batch.coded.get(text());
     }
 
     @Override
@@ -616,7 +699,8 @@ public abstract sealed class TypedExpression {
       }
       Values known = batch.computed.get(text());
       if (known == null) {
-        known = batch.byDictionary(this);
+        CodedValues coded = coded(batch);
+        known = coded == null ? null : coded.decode();
       }
       if (known == null) {
         Values[] values = new Values[arguments.size()];

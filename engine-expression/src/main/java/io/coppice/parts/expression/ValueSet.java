@@ -13,7 +13,6 @@ import io.coppice.expression.convert.Casts;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.keys.SpilledIn;
 import io.coppice.expression.scalar.Types;
-import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.expression.Expression;
@@ -378,7 +377,7 @@ public final class ValueSet implements QueryBody {
         result,
         lookup.kernel(side, in, signsDiffer),
         integers && !signsDiffer
-            ? Optional.of(new ArgumentTest.Members(0, lookup, !in, !ArrowValues.signed(side)))
+            ? Optional.of(new ArgumentTest.Members(0, lookup, !in))
             : Optional.empty());
   }
 

@@ -63,9 +63,10 @@ class LoopsTest {
         Values.Longs onHeap =
             Loops.longs(new Values.Longs(given), Values.Longs.constant(7), type, Long::sum);
         assertThat(onHeap.buffer().widthBytes()).isEqualTo(type.widthBytes());
-        NumberBuffer memory =
-            Loops.copy(onHeap.buffer(), NumberBuffer.at(address, onHeap.buffer().layout, rows));
-        for (Values.Longs column : List.of(onHeap, new Values.Longs(memory, null))) {
+        NumberBuffer loaded = NumberMemory.buffer(type, type.widthBytes(), rows);
+        NumberMemory.store(onHeap.buffer().narrowed(), address, type.widthBytes(), rows);
+        NumberMemory.load(address, loaded, 0, rows);
+        for (Values.Longs column : List.of(onHeap, new Values.Longs(loaded, null))) {
           assertThat(column.pick(picked, picked.length).values())
               .containsExactly(Arrays.stream(picked).mapToLong(row -> wrapped[row]).toArray());
           assertThat(

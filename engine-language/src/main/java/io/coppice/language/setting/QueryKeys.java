@@ -136,6 +136,11 @@ public final class QueryKeys {
           "use_skip_indexes",
           true,
           "A SELECT uses skip indexes. A search has its text index's tokenizer either way.");
+  public static final SettingKey<Boolean> USE_COLUMNS_CACHE =
+      KEYS.flag(
+          "use_columns_cache",
+          true,
+          "A scan takes decoded columns from the cache, and adds those that it reads again.");
   public static final SettingKey<Boolean> USE_QUERY_CONDITION_CACHE =
       KEYS.flag(
           "use_query_condition_cache",

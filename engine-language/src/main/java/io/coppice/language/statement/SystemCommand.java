@@ -77,6 +77,7 @@ public record SystemCommand(String command, Optional<TableName> table) implement
     CLEAR_UNCOMPRESSED_CACHE(Argument.NONE),
     CLEAR_INDEX_UNCOMPRESSED_CACHE(Argument.NONE),
     CLEAR_QUERY_CONDITION_CACHE(Argument.NONE),
+    CLEAR_COLUMNS_CACHE(Argument.NONE),
     CLEAR_FILESYSTEM_CACHE(Argument.NONE),
     CLEAR_COMPILED_EXPRESSION_CACHE(Argument.NONE),
     CLEAR_FORMAT_SCHEMA_CACHE(Argument.NONE),

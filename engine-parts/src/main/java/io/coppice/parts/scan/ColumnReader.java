@@ -4,6 +4,7 @@ import io.coppice.parts.column.Codes;
 import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encoding.Substream;
+import io.coppice.parts.column.NumberStreams;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.stream.Source;
@@ -41,6 +42,11 @@ abstract class ColumnReader implements Encoding.Sources, AutoCloseable {
   /** Reads rows as places in dictionaries; in Compact parts within one granule. */
   final void readCodes(int rows, Codes to) throws IOException {
     encoding.readCodes(this, rows, to);
+  }
+
+  /** Lets another reader take rows of plain numbers; in Compact parts within one granule. */
+  final void readNumbers(int rows, NumberStreams to) throws IOException {
+    encoding.readNumbers(this, rows, to);
   }
 
   /** Whether {@link #readSparse} is supported. */

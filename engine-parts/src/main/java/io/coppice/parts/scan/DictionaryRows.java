@@ -3,7 +3,6 @@ package io.coppice.parts.scan;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Codes;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
@@ -122,29 +121,12 @@ public final class DictionaryRows implements CodedColumn, AutoCloseable {
     return codes;
   }
 
-  /** Gives the rows to a column that has begun its batch. */
-  void copyTo(Codes to) {
-    if (rowCount > 0) {
-      to.dictionary(values());
-      to.add(codes, rowCount);
-    }
-  }
-
   /** Fills a vector with the values of all rows. */
   public void decode(FieldVector to) {
     if (rowCount > 0) {
       Gather.append(values(), codes, 0, rowCount, to, 0);
     }
     Vectors.finish(to, rowCount);
-  }
-
-  /** Fills a vector, which the caller finishes, with the values of some rows. */
-  void gather(int[] chosen, int count, FieldVector to) {
-    int[] places = new int[count];
-    for (int i = 0; i < count; i++) {
-      places[i] = codes[chosen[i]];
-    }
-    Gather.append(values(), places, 0, count, to, 0);
   }
 
   @Override

@@ -2,90 +2,107 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Codes;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.SparseRows;
+import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
 
 /**
  * The columns of some granules of one part, each read when it is first asked for. For one thread.
  */
 final class GranuleColumns {
-  /** The memory that a reader keeps from one task to the next. */
+  /** What a reader keeps from one task to the next. */
   static final class Kept implements AutoCloseable {
+    /** Null if the scan does not use one. */
+    private final ColumnCache cache;
+
+    private final long scan;
+    private final FrameSource.Counters counters;
     private final Map<String, FieldVector> vectors = new HashMap<>();
     private final Set<FieldVector> inUse = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final Map<String, SparseRows> sparse = new HashMap<>();
-    private final Map<String, DictionaryRows> coded = new HashMap<>();
 
-    /** What patches say of columns of the part that is being read. */
+    /** These three are of the part that is being read. A column that is not cached has null. */
     private final Map<String, PatchedColumn> patched = new HashMap<>();
 
-    private FieldVector sizes;
+    private final Map<String, ColumnDecoder> decoders = new HashMap<>();
+    private final Map<String, CachedColumn> cached = new HashMap<>();
 
-    void forgetPatches() {
+    Kept(ColumnCache cache, long scan, FrameSource.Counters counters) {
+      this.cache = cache;
+      this.scan = scan;
+      this.counters = counters;
+    }
+
+    /** Whether the columns of a part go through the cache. */
+    boolean caches(LoadedPart part) {
+      return cache != null && !part.remote();
+    }
+
+    void forgetPart() {
       patched.values().forEach(PatchedColumn::close);
       patched.clear();
+      decoders.values().forEach(ColumnDecoder::close);
+      decoders.clear();
+      cached.clear();
     }
 
     @Override
     public void close() {
-      forgetPatches();
+      forgetPart();
       vectors.values().forEach(FieldVector::close);
       vectors.clear();
-      sparse.values().forEach(SparseRows::close);
-      coded.values().forEach(DictionaryRows::close);
-      if (sizes != null) {
-        sizes.close();
-      }
     }
   }
 
+  /** Names the values of a column, or their sizes, among those of a part. */
+  private record CacheKey(String column, DataType type, boolean sizes) {}
+
+  /** Stands behind a column's name for its sizes. No name has it. */
+  private static final String SIZES = "\uD800size";
+
   final PartCursor part;
+  final int rows;
+  private final GranuleReader.Task task;
   private final Map<String, ColumnPlan> plans;
   private final Kept kept;
+  private final BatchMemory memory;
   private final BufferAllocator allocator;
-  private final VirtualColumns.Place place;
-  private final List<GranuleRange> ranges;
-  final int rows;
-  private final Map<String, FieldVector> read = new LinkedHashMap<>();
-  private final Set<String> sparseRead = new HashSet<>();
-  private final Set<String> codesRead = new HashSet<>();
-  private final List<FieldVector> owned = new ArrayList<>();
+  private final Map<String, BatchColumn> read = new HashMap<>();
 
-  /** Those of the reader. */
+  /** The vectors of the reader that it uses. */
   private final List<FieldVector> borrowed = new ArrayList<>();
 
+  /** Columns that are valid until this is closed and the memory released. */
   GranuleColumns(
       PartCursor part,
       GranuleReader.Task task,
       Map<String, ColumnPlan> plans,
       Kept kept,
-      BufferAllocator allocator) {
+      BatchMemory memory) {
     part.knowSubcolumns(plans);
+    this.part = part;
+    this.task = task;
+    this.rows = task.rows();
     this.plans = plans;
     this.kept = kept;
-    this.allocator = allocator;
-    this.part = part;
-    this.place = task.place();
-    this.ranges = task.ranges();
-    this.rows = task.rows();
+    this.memory = memory;
+    this.allocator = memory.allocator();
   }
 
   static VectorSchemaRoot view(List<FieldVector> vectors, int rows) {
@@ -93,13 +110,9 @@ final class GranuleColumns {
         vectors.stream().map(FieldVector::getField).toList(), vectors, rows);
   }
 
-  /** Whether all rows of a column are in a vector. */
-  boolean isDecoded(String column) {
-    return read.containsKey(column);
-  }
-
+  /** Whether all rows of a column have been read. */
   boolean has(String column) {
-    return read.containsKey(column) || sparseRead.contains(column) || codesRead.contains(column);
+    return read.containsKey(column);
   }
 
   /** Whether the column's values are those of the part's files. */
@@ -107,55 +120,198 @@ final class GranuleColumns {
     return plan.isStoredIn(part.part());
   }
 
-  /** The rows of a column that is sparse. Of a task's two batches, only one asks for a column. */
-  SparseRows sparse(ColumnPlan plan) throws IOException {
-    SparseRows values =
-        kept.sparse.computeIfAbsent(
-            plan.name(),
-            name -> new SparseRows(ArrowMapping.field(name, plan.type()).createVector(allocator)));
-    if (sparseRead.add(plan.name())) {
-      values.clear();
-      for (GranuleRange range : ranges) {
-        part.readSparse(plan.name(), plan.type(), range.from(), range.to(), values);
+  /** All rows of a column. */
+  BatchColumn column(ColumnPlan plan) throws IOException {
+    BatchColumn column = read.get(plan.name());
+    if (column == null) {
+      if (isSizes(plan)) {
+        column = sizes(plans.get(plan.sizesOf().orElseThrow()));
+      } else if (isComputed(plan)) {
+        column = BatchColumn.of(compute(plan), rows, memory);
+      } else {
+        column = cached(plan);
+        column = column != null ? column : fromFiles(plan, task);
       }
+      if (part.part().patched(plan.name())) {
+        column = BatchColumn.of(memory.own(patch(plan, column.vector())), rows, memory);
+      }
+      read.put(plan.name(), column);
     }
-    return values;
+    return column;
   }
 
-  /** The rows of a column that has codes. Of a task's two batches, only one asks for a column. */
-  DictionaryRows codes(ColumnPlan plan) throws IOException {
-    DictionaryRows values =
-        kept.coded.computeIfAbsent(
-            plan.name(), name -> new DictionaryRows(name, plan.type(), allocator));
-    if (codesRead.add(plan.name())) {
-      values.begin(rows);
-      readCodes(plan, values);
-    }
-    return values;
+  /** Some rows of a column, which ascend. It is computed for no other row if that may fail. */
+  BatchColumn pick(ColumnPlan plan, Selection wanted) throws IOException {
+    return hasAllRows(plan)
+        ? column(plan).pick(wanted)
+        : BatchColumn.of(take(plan, wanted), wanted.count(), memory);
   }
 
-  /** The sizes of a column that has them apart, in the reader's vector until the next call. */
-  FieldVector sizes(ColumnPlan plan) throws IOException {
-    if (kept.sizes == null) {
-      kept.sizes = ArrowMapping.field("size", PlainType.UINT64).createVector(allocator);
+  /**
+   * Puts rows of a column at row {@code at} of a vector that is being filled. Where they come from
+   * the part's files as they are, they are decoded straight into it.
+   *
+   * @param wanted ascending; null for all
+   */
+  void appendTo(ColumnPlan plan, Selection wanted, FieldVector to, int at) throws IOException {
+    if (!has(plan.name()) && isAsStored(plan)) {
+      BatchColumn column = cached(plan);
+      if (column == null && wanted == null) {
+        readRanges(plan.name(), plan.type(), task, to, at);
+        return;
+      }
+      if (column == null && isOneRun(wanted) && part.skipsRows(plan.name(), plan.type())) {
+        int granule = task.ranges().get(0).from();
+        part.readRows(plan.name(), plan.type(), granule, wanted.rows()[0], wanted.count(), to, at);
+        return;
+      }
+      read.put(plan.name(), column != null ? column : fromFiles(plan, task));
     }
-    readSizes(plan.name(), kept.sizes);
-    return kept.sizes;
+    (wanted == null ? column(plan) : pick(plan, wanted)).appendTo(to, at);
   }
 
-  private void readSizes(String column, FieldVector vector) throws IOException {
-    int at = 0;
-    for (GranuleRange range : ranges) {
-      part.readSizes(column, range.from(), range.to(), vector, at);
+  /** Whether the rows are neighbours in the only granule. */
+  private boolean isOneRun(Selection wanted) {
+    return GranuleRange.count(task.ranges()) == 1
+        && wanted.rows()[wanted.count() - 1] - wanted.rows()[0] == wanted.count() - 1;
+  }
+
+  /** A column from the cache, which may take it in now; null if it is to be read as usual. */
+  private BatchColumn cached(ColumnPlan plan) throws IOException {
+    CachedColumn segments = cacheOf(plan, false);
+    BatchColumn found = segments == null ? null : segments.find(task, memory);
+    if (segments == null || found != null) {
+      return found;
+    }
+    CachedColumn.Reading files =
+        new CachedColumn.Reading() {
+          @Override
+          public BatchColumn read(GranuleReader.Task whole) throws IOException {
+            return fromFiles(plan, whole);
+          }
+
+          @Override
+          public boolean keepsDictionaries() throws IOException {
+            return part.hasCodes(plan.name(), plan.type());
+          }
+        };
+    return segments.admit(task, files, memory);
+  }
+
+  private CachedColumn cacheOf(ColumnPlan plan, boolean sizes) {
+    if (!kept.caches(part.part()) || !task.isInOneSegment()) {
+      return null;
+    }
+    String key = sizes ? plan.name() + SIZES : plan.name();
+    CachedColumn known = kept.cached.get(key);
+    if (known == null && !kept.cached.containsKey(key)) {
+      if (isUnconverted(plan)) {
+        CacheKey name = new CacheKey(plan.name(), plan.type(), sizes);
+        known =
+            new CachedColumn(
+                kept.cache.column(part.part().identity(), name, kept.scan),
+                sizes ? PlainType.UINT64 : plan.type(),
+                kept.counters);
+      }
+      kept.cached.put(key, known);
+    }
+    return known;
+  }
+
+  /** Whether the part's files have the column with the type that is wanted. */
+  private boolean isUnconverted(ColumnPlan plan) {
+    if (plan.subcolumn().isPresent()) {
+      return isAsStored(plan);
+    }
+    if (!part.holds(plan.name())) {
+      return false;
+    }
+    LoadedPart.Seen stored = part.part().stored(plan.name());
+    return stored.conversion().isEmpty() && stored.storedType().equals(plan.type());
+  }
+
+  /** A column that is not computed, before any patch. */
+  private BatchColumn fromFiles(ColumnPlan plan, GranuleReader.Task of) throws IOException {
+    boolean stored = plan.subcolumn().isPresent() || part.holds(plan.name());
+    BatchColumn decoded =
+        stored
+            ? kept.decoders
+                .computeIfAbsent(plan.name(), any -> new ColumnDecoder(part, plan))
+                .read(of, memory)
+            : null;
+    if (decoded != null) {
+      return decoded;
+    }
+    FieldVector vector = emptyVector(plan.name(), plan.type());
+    if (plan.virtual().isPresent() && !stored) {
+      plan.virtual().get().fill(plan.name(), of.place(), of.ranges(), of.rows(), vector, allocator);
+    } else {
+      readRanges(plan.name(), plan.type(), of, vector, 0);
+    }
+    Vectors.finish(vector, of.rows());
+    if (plan.name().equals(VirtualColumns.ROW_EXISTS) && plan.virtual().isEmpty() && !stored) {
+      VirtualColumns.fillWithOnes(vector);
+    }
+    return BatchColumn.of(vector, of.rows(), memory);
+  }
+
+  /**
+   * The reader's vector for a column. Two batches of one task may need one; the second gets its
+   * own.
+   */
+  private FieldVector emptyVector(String name, DataType type) {
+    FieldVector vector =
+        kept.vectors.computeIfAbsent(
+            name, any -> ArrowMapping.field(name, type).createVector(allocator));
+    if (!kept.inUse.add(vector)) {
+      return memory.own(ArrowMapping.field(name, type).createVector(allocator));
+    }
+    borrowed.add(vector);
+    return vector;
+  }
+
+  private void readRanges(
+      String column, DataType type, GranuleReader.Task of, FieldVector vector, int first)
+      throws IOException {
+    int at = first;
+    for (GranuleRange range : of.ranges()) {
+      part.read(column, type, range.from(), range.to(), vector, at);
       at += rowsIn(range);
     }
-    Vectors.finish(vector, rows);
+  }
+
+  /** Whether a stream of the part has the sizes of a column's strings or arrays, and is needed. */
+  boolean hasSizes(ColumnPlan plan) throws IOException {
+    return !has(plan.name()) && isAsStored(plan) && part.hasSizes(plan.name(), plan.type());
+  }
+
+  /** The sizes of a column that {@link #hasSizes}, as UInt64. */
+  BatchColumn sizes(ColumnPlan plan) throws IOException {
+    BatchColumn sizes = read.get(plan.name() + SIZES);
+    CachedColumn segments = sizes == null ? cacheOf(plan, true) : null;
+    if (segments != null) {
+      sizes = segments.find(task, memory);
+      sizes = sizes != null ? sizes : segments.admit(task, all -> readSizes(plan, all), memory);
+    }
+    sizes = sizes != null ? sizes : readSizes(plan, task);
+    read.put(plan.name() + SIZES, sizes);
+    return sizes;
+  }
+
+  private BatchColumn readSizes(ColumnPlan plan, GranuleReader.Task of) throws IOException {
+    FieldVector vector = emptyVector(plan.name() + SIZES, PlainType.UINT64);
+    int at = 0;
+    for (GranuleRange range : of.ranges()) {
+      part.readSizes(plan.name(), range.from(), range.to(), vector, at);
+      at += rowsIn(range);
+    }
+    Vectors.finish(vector, of.rows());
+    return BatchColumn.of(vector, of.rows(), memory);
   }
 
   /** Whether a column is the sizes of another, and they are best read from their own stream. */
   private boolean isSizes(ColumnPlan plan) throws IOException {
-    ColumnPlan of = plan.sizesOf().map(plans::get).orElse(null);
-    return of != null && !has(of.name()) && isAsStored(of) && part.hasSizes(of.name(), of.type());
+    return plan.sizesOf().isPresent() && hasSizes(plans.get(plan.sizesOf().get()));
   }
 
   private int rowsIn(GranuleRange range) {
@@ -163,37 +319,10 @@ final class GranuleColumns {
         part.part().granuleStart(range.to()) - part.part().granuleStart(range.from()));
   }
 
-  /** Fills a vector with some rows of a column, which are not decoded where that is needless. */
-  void gather(ColumnPlan plan, ChosenRows chosen, FieldVector to) throws IOException {
-    if (!read.containsKey(plan.name()) && isAsStored(plan)) {
-      GranuleRange range = ranges.get(0);
-      boolean oneGranule = ranges.size() == 1 && range.to() == range.from() + 1;
-      if (oneGranule && chosen.isOneRun() && part.skipsRows(plan.name(), plan.type())) {
-        part.readRows(plan.name(), plan.type(), range.from(), chosen.rows()[0], chosen.count(), to);
-        return;
-      }
-      if (part.isSparse(plan.name(), plan.type())) {
-        sparse(plan).gather(chosen.rows(), chosen.count(), to);
-        return;
-      }
-      if (part.hasCodes(plan.name(), plan.type())) {
-        codes(plan).gather(chosen.rows(), chosen.count(), to);
-        return;
-      }
-    }
-    if (hasAllRows(plan)) {
-      chosen.copy(vector(plan), to);
-      return;
-    }
-    try (FieldVector few = take(plan, chosen.rows(), chosen.count())) {
-      Gather.appendRange(few, 0, chosen.count(), to, 0);
-    }
-  }
-
   /** Reads or computes a column; false if its expression fails for some row. */
   boolean hasAllRows(ColumnPlan plan) throws IOException {
-    if (isDecoded(plan.name()) || !isComputedAlone(plan)) {
-      vector(plan);
+    if (has(plan.name()) || !isComputedAlone(plan)) {
+      column(plan);
       return true;
     }
     for (String input : plan.computed().orElseThrow().columns()) {
@@ -202,7 +331,7 @@ final class GranuleColumns {
       }
     }
     try {
-      vector(plan);
+      column(plan);
       return true;
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
@@ -214,34 +343,34 @@ final class GranuleColumns {
     return isComputed(plan) && !isSizes(plan) && !part.part().patched(plan.name());
   }
 
-  /** Some rows of a column, in a vector that the caller closes. No other row is computed. */
-  FieldVector take(ColumnPlan plan, int[] wanted, int count) throws IOException {
-    if (isDecoded(plan.name()) || !isComputedAlone(plan)) {
-      return Gather.take(vector(plan), wanted, count, allocator);
+  /** Some rows of a column. No other row is computed. */
+  private FieldVector take(ColumnPlan plan, Selection wanted) throws IOException {
+    if (has(plan.name()) || !isComputedAlone(plan)) {
+      return column(plan).pick(wanted).vector();
     }
     List<FieldVector> inputs = new ArrayList<>();
-    try {
-      for (String input : plan.computed().orElseThrow().columns()) {
-        inputs.add(take(plans.get(input), wanted, count));
-      }
-      return plan.computed().orElseThrow().evaluate(view(inputs, count), allocator);
-    } finally {
-      Vectors.close(inputs);
+    for (String input : plan.computed().orElseThrow().columns()) {
+      inputs.add(take(plans.get(input), wanted));
     }
+    return evaluate(plan, inputs, wanted.count());
   }
 
-  /** The column's values, owned by the batch or the reader. */
-  FieldVector vector(ColumnPlan plan) throws IOException {
-    FieldVector vector = read.get(plan.name());
-    if (vector == null) {
-      vector = isComputed(plan) && !isSizes(plan) ? compute(plan) : readStored(plan);
-      if (part.part().patched(plan.name())) {
-        vector = patch(plan, vector);
-        owned.add(vector);
-      }
-      read.put(plan.name(), vector);
+  private FieldVector compute(ColumnPlan plan) throws IOException {
+    List<FieldVector> inputs = new ArrayList<>();
+    for (String column : plan.computed().orElseThrow().columns()) {
+      inputs.add(column(plans.get(column)).vector());
     }
-    return vector;
+    return evaluate(plan, inputs, rows);
+  }
+
+  private FieldVector evaluate(ColumnPlan plan, List<FieldVector> inputs, int count) {
+    ColumnPlan.Computed computed = plan.computed().orElseThrow();
+    List<Field> fields = new ArrayList<>();
+    for (String name : computed.columns()) { // a vector may have another name than its column
+      Field field = inputs.get(fields.size()).getField();
+      fields.add(new Field(name, field.getFieldType(), field.getChildren()));
+    }
+    return memory.own(computed.evaluate(new VectorSchemaRoot(fields, inputs, count), allocator));
   }
 
   private boolean isComputed(ColumnPlan plan) {
@@ -258,98 +387,11 @@ final class GranuleColumns {
       column = PatchedColumn.read(part.part(), plan.name(), plan.type(), allocator);
       kept.patched.put(plan.name(), column);
     }
-    return column.apply(before, ranges, part.part(), allocator);
-  }
-
-  private FieldVector readStored(ColumnPlan plan) throws IOException {
-    FieldVector vector =
-        kept.vectors.computeIfAbsent(
-            plan.name(), n -> ArrowMapping.field(plan.name(), plan.type()).createVector(allocator));
-    if (read.containsValue(vector)) {
-      throw new AssertionError("column " + plan.name() + " is read twice");
-    }
-    // Two batches of one task may need the same column; the second gets memory of its own.
-    if (kept.inUse.contains(vector)) {
-      vector = ArrowMapping.field(plan.name(), plan.type()).createVector(allocator);
-      owned.add(vector);
-    } else {
-      kept.inUse.add(vector);
-      borrowed.add(vector);
-    }
-    read(plan, vector);
-    return vector;
-  }
-
-  private void read(ColumnPlan plan, FieldVector vector) throws IOException {
-    if (plan.sizesOf().isPresent()) {
-      readSizes(plan.sizesOf().get(), vector);
-    } else if (codesRead.contains(plan.name())) {
-      codes(plan).decode(vector);
-    } else if (sparseRead.contains(plan.name())) {
-      sparse(plan).expand(vector, 0);
-      Vectors.finish(vector, rows);
-    } else if (plan.virtual().isPresent() && !part.holds(plan.name())) {
-      plan.virtual().get().fill(plan.name(), place, ranges, rows, vector, allocator);
-      Vectors.finish(vector, rows);
-    } else if (plan.name().equals(VirtualColumns.ROW_EXISTS)
-        && !part.holds(VirtualColumns.ROW_EXISTS)) {
-      readRanges(plan.name(), plan.type(), vector);
-      VirtualColumns.fillWithOnes(vector);
-    } else {
-      readRanges(plan.name(), plan.type(), vector);
-    }
-  }
-
-  private void readRanges(String column, DataType type, FieldVector vector) throws IOException {
-    int at = 0;
-    for (GranuleRange range : ranges) {
-      part.read(column, type, range.from(), range.to(), vector, at);
-      at += rowsIn(range);
-    }
-    Vectors.finish(vector, rows);
-  }
-
-  private void readCodes(ColumnPlan plan, Codes codes) throws IOException {
-    for (GranuleRange range : ranges) {
-      part.readCodes(plan.name(), plan.type(), range.from(), range.to(), codes);
-    }
-  }
-
-  void readCoded(ColumnPlan plan, CodedColumn to) throws IOException {
-    to.begin(rows);
-    if (codesRead.contains(plan.name())) {
-      codes(plan).copyTo(to);
-    } else if (isAsStored(plan) && part.hasCodes(plan.name(), plan.type())) {
-      readCodes(plan, to);
-    } else {
-      to.values(vector(plan), rows);
-    }
-  }
-
-  private FieldVector compute(ColumnPlan plan) throws IOException {
-    ColumnPlan.Computed computed = plan.computed().orElseThrow();
-    List<FieldVector> inputs = new ArrayList<>();
-    for (String column : computed.columns()) {
-      inputs.add(vector(plans.get(column)));
-    }
-    FieldVector vector = computed.evaluate(view(inputs, rows), allocator);
-    owned.add(vector);
-    return vector;
-  }
-
-  void readInto(ColumnPlan plan, FieldVector vector) throws IOException {
-    boolean asStored = isSizes(plan) || (!isComputed(plan) && !part.part().patched(plan.name()));
-    if (asStored && !read.containsKey(plan.name())) {
-      read(plan, vector);
-      return;
-    }
-    Gather.appendRange(vector(plan), 0, rows, vector, 0);
-    Vectors.finish(vector, rows);
+    return column.apply(before, task.ranges(), part.part(), allocator);
   }
 
   void close() {
-    Vectors.close(owned);
-    kept.inUse.removeAll(borrowed);
+    borrowed.forEach(kept.inUse::remove);
     borrowed.clear();
     read.clear();
   }

@@ -1,29 +1,36 @@
 package io.coppice.parts.scan;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
-import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberTests;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.column.SharedDictionaries;
-import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.expression.Selector;
+import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.UInt1Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Fills batches from granules: reads the columns of the filter, then of the other columns only the
@@ -35,8 +42,10 @@ final class GranuleReader implements AutoCloseable {
   /** The column by which a lightweight DELETE marks rows: 0 where the row is gone. */
   static final String ROW_EXISTS = VirtualColumns.ROW_EXISTS;
 
-  /** The numbers of the rows of a usual granule. Never changed. */
-  private static final int[] FIRST_ROWS = IntStream.range(0, 8192).toArray();
+  private static final ColumnPlan EXISTS = ColumnPlan.stored(ROW_EXISTS, PlainType.UINT8);
+
+  /** Outside the cache, rows are selected in pieces of up to this size, to bound their heap. */
+  private static final int MAX_PIECE_ROWS = 1 << 17;
 
   /** Granules of one part to be read as one batch. */
   record Task(VirtualColumns.Place place, List<GranuleRange> ranges) {
@@ -50,6 +59,53 @@ final class GranuleReader implements AutoCloseable {
         rows += part().granuleStart(range.to()) - part().granuleStart(range.from());
       }
       return Math.toIntExact(rows);
+    }
+
+    /** The segment of the cache of columns in which the first granule lies. */
+    int segment() {
+      return segmentOf(ranges.get(0).from());
+    }
+
+    private int segmentOf(int granule) {
+      return (int) (part().granuleStart(granule) / ColumnCache.SEGMENT_ROWS);
+    }
+
+    boolean isInOneSegment() {
+      return !ranges.isEmpty() && segment() == segmentOf(ranges.get(ranges.size() - 1).to() - 1);
+    }
+
+    /** All granules of the {@link #segment}. */
+    Task wholeSegment() {
+      int from = firstGranule(segment());
+      return new Task(place, List.of(new GranuleRange(from, firstGranule(segment() + 1))));
+    }
+
+    private int firstGranule(int segment) {
+      long row = (long) segment * ColumnCache.SEGMENT_ROWS;
+      if (row >= part().granuleStart(part().granuleCount())) {
+        return part().granuleCount();
+      }
+      int granule = part().granuleOf(row);
+      return part().granuleStart(granule) < row ? granule + 1 : granule;
+    }
+
+    /** The same granules in a task for each segment. */
+    List<Task> bySegment() {
+      List<Task> pieces = new ArrayList<>();
+      List<GranuleRange> open = new ArrayList<>();
+      for (GranuleRange range : ranges) {
+        for (int from = range.from(); from < range.to(); ) {
+          if (!open.isEmpty() && segmentOf(open.get(0).from()) != segmentOf(from)) {
+            pieces.add(new Task(place, List.copyOf(open)));
+            open.clear();
+          }
+          int to = Math.max(from + 1, Math.min(range.to(), firstGranule(segmentOf(from) + 1)));
+          open.add(new GranuleRange(from, to));
+          from = to;
+        }
+      }
+      pieces.add(new Task(place, open));
+      return pieces;
     }
 
     /** The same granules in tasks of at most so many rows, or of one granule. */
@@ -93,8 +149,12 @@ final class GranuleReader implements AutoCloseable {
   private final Decompressor decompressor;
   private final FrameSource.Counters counters = new FrameSource.Counters();
   private Optional<PartCursor> cursor = Optional.empty();
-  private final GranuleColumns.Kept kept = new GranuleColumns.Kept();
-  private final Map<Selector, CodeTest> codeTests = new HashMap<>();
+  private final GranuleColumns.Kept kept;
+  private final BatchMemory memory;
+  private final DictionaryResults results = new DictionaryResults();
+
+  /** The columns that each condition of the filter looks at. */
+  private final Map<Selector, Schema> asked = new IdentityHashMap<>();
 
   /** What the cache of conditions knows of the cursor's part. */
   private Optional<ConditionCache.Granules> known = Optional.empty();
@@ -102,13 +162,15 @@ final class GranuleReader implements AutoCloseable {
   /** Empty once it has been told what was read. */
   private Optional<Scan.Observer> observer;
 
-  private int[] identity = FIRST_ROWS;
   private int[] selected = new int[0];
   private long rowsRead;
   private int[] passed;
+  private int[] positions = new int[0];
 
   /**
    * @param masking whether rows that a lightweight DELETE has taken out are left out
+   * @param columns null if the scan does not use that cache
+   * @param scan the scan's number in that cache
    */
   GranuleReader(
       Map<String, ColumnPlan> plans,
@@ -117,6 +179,8 @@ final class GranuleReader implements AutoCloseable {
       boolean masking,
       MarkCache marks,
       FrameCache frames,
+      ColumnCache columns,
+      long scan,
       Optional<ScanPrefetch> prefetch,
       Optional<Scan.Observer> observer,
       BufferAllocator allocator) {
@@ -128,9 +192,11 @@ final class GranuleReader implements AutoCloseable {
     this.marks = marks;
     this.frames = frames;
     this.prefetch = prefetch;
-    this.cancellation = prefetch.map(scan -> scan.statement().child());
+    this.cancellation = prefetch.map(ahead -> ahead.statement().child());
     this.allocator = allocator;
     this.decompressor = new Decompressor(allocator);
+    this.kept = new GranuleColumns.Kept(columns, scan, counters);
+    this.memory = new BatchMemory(allocator);
   }
 
   /** The dictionaries that the values of a column read last have in common with their part. */
@@ -165,7 +231,7 @@ final class GranuleReader implements AutoCloseable {
     if (cursor.isPresent()) {
       cursor.get().close();
     }
-    kept.forgetPatches();
+    kept.forgetPart();
     known = filter.flatMap(condition -> condition.known(part));
     cursor = Optional.of(new PartCursor(part, marks, frames, allocator, decompressor, counters));
     return cursor.get();
@@ -176,53 +242,59 @@ final class GranuleReader implements AutoCloseable {
    * returns how many.
    */
   int fill(Task task, VectorSchemaRoot to) throws IOException {
-    return fill(task, to, Map.of());
-  }
-
-  /** The same, where some columns are not in {@code to} but go to {@code coded}, by name. */
-  int fill(Task task, VectorSchemaRoot to, Map<String, CodedColumn> coded) throws IOException {
-    if (prefetch.isEmpty() || !task.part().remote()) {
-      return fill(task, to, coded, any -> {});
-    }
-    try (Cancellation.Binding bound = cancellation.orElseThrow().bind()) {
-      return fillAhead(prefetch.get(), task, to, coded);
-    }
+    return fill(prefetch, task, to);
   }
 
   /** As {@link #fill}, for granules that do not follow the order of the scan. */
   int fillAlone(Task task, VectorSchemaRoot to) throws IOException {
-    Optional<ScanPrefetch> own = ScanPrefetch.of(List.of(task), plans, marks);
-    if (own.isEmpty()) {
-      return fill(task, to);
-    }
-    try (ScanPrefetch alone = own.get();
-        Cancellation.Binding bound = cancellation.orElseThrow().bind()) {
-      return fillAhead(alone, task, to, Map.of());
+    try (ScanPrefetch alone = ScanPrefetch.of(List.of(task), plans, marks).orElse(null)) {
+      return fill(Optional.ofNullable(alone), task, to);
     }
   }
 
-  private int fillAhead(
-      ScanPrefetch ahead, Task task, VectorSchemaRoot to, Map<String, CodedColumn> coded)
+  private int fill(Optional<ScanPrefetch> ahead, Task task, VectorSchemaRoot to)
       throws IOException {
-    Set<String> wanted = new LinkedHashSet<>(coded.keySet());
-    to.getFieldVectors().forEach(vector -> wanted.add(vector.getName()));
-    Set<String> first = new LinkedHashSet<>(filter.map(RowFilter::columns).orElse(wanted));
-    Set<String> bySize = new HashSet<>(first);
-    bySize.removeIf(name -> wanted.contains(name) || !filter.orElseThrow().onlyBySize(name));
-    if (text.isPresent()) { // its index may answer without the columns
-      first.clear();
+    boolean selects = filter.isPresent() || (masking && task.part().masked());
+    List<Task> pieces =
+        kept.caches(task.part())
+            ? task.bySegment()
+            : selects && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
+    passed = null;
+    int filled = 0;
+    int before = 0;
+    for (Task piece : pieces) {
+      int at = filled;
+      int count = read(ahead, piece, to.getSchema(), rows -> rows.appendTo(to, at));
+      notePassed(before, piece.rows(), at, count, task);
+      filled += count;
+      before += piece.rows();
     }
-    wanted.removeAll(first);
-    if (masking) {
-      first.add(ROW_EXISTS);
+    for (FieldVector vector : to.getFieldVectors()) {
+      Vectors.finish(vector, filled);
     }
-    ScanPrefetch.Columns rest = new ScanPrefetch.Columns(wanted, Set.of());
-    ahead.begin(task, new ScanPrefetch.Columns(first, bySize), rest, decompressor);
-    try {
-      return fill(task, to, coded, left -> ahead.passed(left, rest, decompressor));
-    } finally {
-      ahead.end(task);
+    to.setRowCount(filled);
+    return filled;
+  }
+
+  /** Notes which rows of a piece that begins at row {@code first} of its task have passed. */
+  private void notePassed(int first, int rows, int at, int count, Task task) {
+    if (passed == null && count < rows) {
+      positions = positions.length < task.rows() ? Heap.ints(task.rows()) : positions;
+      passed = Selection.fillWithAll(positions, at);
     }
+    for (int i = 0; passed != null && i < count; i++) {
+      passed[at + i] = first + (count == rows ? i : selected[i]);
+    }
+  }
+
+  /** Takes a batch, which is borrowed for the call. */
+  interface Sink {
+    void add(ColumnBatch batch) throws IOException;
+  }
+
+  /** Gives the rows of a task that pass, if there are any, as the columns of a schema. */
+  void read(Task task, Schema schema, Sink to) throws IOException {
+    read(prefetch, task, schema, rows -> to.add(rows.batch(schema)));
   }
 
   /** Ends a read that waits for a remote disk. Any thread may call it. */
@@ -235,107 +307,138 @@ final class GranuleReader implements AutoCloseable {
     void accept(Task left) throws IOException;
   }
 
-  private int fill(Task task, VectorSchemaRoot to, Map<String, CodedColumn> coded, Passing passing)
-      throws IOException {
-    PartCursor part = cursor(task.part());
-    int rows = task.rows();
-    rowsRead += rows;
-    passed = null;
-    boolean masked = masking && part.part().masked();
-    GranuleColumns batch = new GranuleColumns(part, task, plans, kept, allocator);
-    try {
-      if (filter.isEmpty() && !masked) {
-        return readAll(batch, to, coded);
+  /** Reads the rows that have passed. */
+  private interface Output {
+    void accept(PassedRows rows) throws IOException;
+  }
+
+  /**
+   * The rows that have passed, one at least: among the granules that the filter has read, and among
+   * those of them that have such rows. A selection is null if it has all rows.
+   */
+  private final class PassedRows {
+    private final GranuleColumns asked;
+    private final Selection ofAsked;
+    private final GranuleColumns rest;
+    private final Selection ofRest;
+
+    PassedRows(GranuleColumns asked, Selection ofAsked, GranuleColumns rest, Selection ofRest) {
+      this.asked = asked;
+      this.ofAsked = ofAsked;
+      this.rest = rest;
+      this.ofRest = ofRest;
+    }
+
+    void appendTo(VectorSchemaRoot to, int at) throws IOException {
+      for (FieldVector vector : to.getFieldVectors()) {
+        ColumnPlan plan = plans.get(vector.getName());
+        boolean have = asked.has(plan.name());
+        (have ? asked : rest).appendTo(plan, have ? ofAsked : ofRest, vector, at);
       }
-      int count = select(task, batch, masked, to);
-      List<GranuleRange> surviving = new ArrayList<>();
-      int[] restSelected = narrow(task, count, surviving);
-      known.ifPresent(granules -> granules.note(task.ranges(), surviving));
-      if (count == 0) {
-        for (FieldVector vector : to.getFieldVectors()) {
-          Vectors.finish(vector, 0);
-        }
-        to.setRowCount(0);
-        return 0;
+    }
+
+    ColumnBatch batch(Schema schema) throws IOException {
+      List<BatchColumn> columns = new ArrayList<>(schema.getFields().size());
+      for (Field field : schema.getFields()) {
+        ColumnPlan plan = plans.get(field.getName());
+        GranuleColumns from = asked.has(plan.name()) ? asked : rest;
+        Selection wanted = asked.has(plan.name()) ? ofAsked : ofRest;
+        columns.add(wanted == null ? from.column(plan) : from.pick(plan, wanted));
       }
-      Task left = new Task(task.place(), surviving);
-      passing.accept(left);
-      if (count == rows) {
-        return readAll(batch, to, coded);
-      }
-      passed = selected;
-      GranuleColumns rest = new GranuleColumns(part, left, plans, kept, allocator);
-      ChosenRows chosen = new ChosenRows(selected, count);
-      ChosenRows chosenOfRest =
-          restSelected == selected ? chosen : new ChosenRows(restSelected, count);
-      try {
-        for (FieldVector vector : to.getFieldVectors()) {
-          ColumnPlan plan = plans.get(vector.getName());
-          boolean have = batch.has(plan.name());
-          (have ? batch : rest).gather(plan, have ? chosen : chosenOfRest, vector);
-          Vectors.finish(vector, count);
-        }
-        for (Map.Entry<String, CodedColumn> column : coded.entrySet()) {
-          boolean have = batch.has(column.getKey());
-          (have ? batch : rest).readCoded(plans.get(column.getKey()), column.getValue());
-          column.getValue().keep(have ? selected : restSelected, count);
-        }
-      } finally {
-        rest.close();
-      }
-      to.setRowCount(count);
-      return count;
-    } finally {
-      batch.close();
+      return new ColumnBatch(
+          schema, columns, ofAsked == null ? asked.rows : ofAsked.count(), results);
     }
   }
 
-  private int readAll(GranuleColumns batch, VectorSchemaRoot to, Map<String, CodedColumn> coded)
+  /** Returns how many rows have passed. */
+  private int read(Optional<ScanPrefetch> ahead, Task task, Schema schema, Output output)
       throws IOException {
-    for (Map.Entry<String, CodedColumn> column : coded.entrySet()) {
-      batch.readCoded(plans.get(column.getKey()), column.getValue());
+    if (ahead.isEmpty() || !task.part().remote()) {
+      return read(task, schema, any -> {}, output);
     }
-    for (FieldVector vector : to.getFieldVectors()) {
-      batch.readInto(plans.get(vector.getName()), vector);
+    Set<String> wanted = new LinkedHashSet<>();
+    schema.getFields().forEach(field -> wanted.add(field.getName()));
+    Set<String> first = new LinkedHashSet<>(filter.map(RowFilter::columns).orElse(wanted));
+    Set<String> bySize = new HashSet<>(first);
+    bySize.removeIf(name -> wanted.contains(name) || !filter.orElseThrow().onlyBySize(name));
+    if (text.isPresent()) { // its index may answer without the columns
+      first.clear();
     }
-    to.setRowCount(batch.rows);
-    return batch.rows;
+    wanted.removeAll(first);
+    if (masking) {
+      first.add(ROW_EXISTS);
+    }
+    ScanPrefetch.Columns rest = new ScanPrefetch.Columns(wanted, Set.of());
+    try (Cancellation.Binding bound = cancellation.orElseThrow().bind()) {
+      ahead.get().begin(task, new ScanPrefetch.Columns(first, bySize), rest, decompressor);
+      try {
+        return read(task, schema, left -> ahead.get().passed(left, rest, decompressor), output);
+      } finally {
+        ahead.get().end(task);
+      }
+    }
+  }
+
+  private int read(Task task, Schema schema, Passing passing, Output output) throws IOException {
+    PartCursor part = cursor(task.part());
+    GranuleColumns batch = new GranuleColumns(part, task, plans, kept, memory);
+    GranuleColumns rest = batch;
+    rowsRead += batch.rows;
+    boolean masked = masking && part.part().masked();
+    try {
+      int count = batch.rows;
+      Selection ofAsked = null;
+      Selection ofRest = null;
+      if (filter.isPresent() || masked) {
+        count = select(task, batch, masked, schema);
+        List<GranuleRange> surviving = new ArrayList<>();
+        int[] restSelected = narrow(task, count, surviving);
+        known.ifPresent(granules -> granules.note(task.ranges(), surviving));
+        if (count == 0) {
+          return 0;
+        }
+        Task left = new Task(task.place(), surviving);
+        passing.accept(left);
+        ofAsked = count == batch.rows ? null : Selection.ascending(selected, count);
+        ofRest = ofAsked;
+        if (left.rows() < batch.rows) {
+          rest = new GranuleColumns(part, left, plans, kept, memory);
+          ofRest = count == rest.rows ? null : Selection.ascending(restSelected, count);
+        }
+      }
+      if (count > 0) {
+        output.accept(new PassedRows(batch, ofAsked, rest, ofRest));
+      }
+      return count;
+    } finally {
+      rest.close();
+      batch.close();
+      memory.release();
+    }
   }
 
   /** Puts the numbers of the rows that pass into {@link #selected}, and returns how many. */
-  private int select(Task task, GranuleColumns batch, boolean masked, VectorSchemaRoot wanted)
+  private int select(Task task, GranuleColumns batch, boolean masked, Schema wanted)
       throws IOException {
     int count = batch.rows;
-    if (identity.length < count) {
-      identity = new int[count];
-      Arrays.setAll(identity, row -> row);
-    }
     if (selected.length < count) {
-      selected = new int[count];
+      selected = Heap.ints(count);
     }
     Optional<FoundRows> found = text.flatMap(one -> one.found(task.place()));
     if (found.isPresent()) {
       count = found.get().select(task, selected);
     } else {
-      System.arraycopy(identity, 0, selected, 0, count);
+      Selection.fillWithAll(selected, count);
     }
     // Deleted rows go first, so that the filter cannot fail on one of their values.
     if (masked) {
-      UInt1Vector exists =
-          (UInt1Vector) batch.vector(ColumnPlan.stored(ROW_EXISTS, PlainType.UINT8));
-      int left = 0;
-      long flags = Vectors.data(exists);
-      for (int i = 0; i < count; i++) {
-        int row = selected[i];
-        selected[left] = row;
-        left += -(Memory.getByte(flags + row) & 0xFF) >>> 31;
-      }
-      count = left;
+      NumberBuffer exists = batch.column(EXISTS).numbers(EXISTS.type());
+      count = NumberTests.between(exists, 0L, 0L, true, selected, count);
     }
     FoundRows.Columns columns =
-        (asked, places, size) -> {
+        (rows, places, size) -> {
           int left = size;
-          for (Selector selector : asked.selectors()) {
+          for (Selector selector : rows.selectors()) {
             left = left == 0 ? 0 : select(selector, batch, places, left, wanted);
           }
           return left;
@@ -346,86 +449,51 @@ final class GranuleReader implements AutoCloseable {
     return filter.isPresent() ? columns.keep(filter.get(), selected, count) : count;
   }
 
-  private int select(
-      Selector selector, GranuleColumns batch, int[] selected, int count, VectorSchemaRoot wanted)
+  private int select(Selector selector, GranuleColumns batch, int[] rows, int count, Schema wanted)
       throws IOException {
-    if (selector.columns().size() == 1 && selector.repeatable()) {
-      int passing = selectAsStored(selector, batch, selected, count, wanted);
-      if (passing >= 0) {
-        return passing;
+    if (selector.bySize() && selector.repeatable()) {
+      ColumnPlan plan = plans.get(selector.columns().iterator().next());
+      if (wanted.getFields().stream().noneMatch(field -> field.getName().equals(plan.name()))
+          && filter.orElseThrow().onlyBySize(plan.name())
+          && batch.hasSizes(plan)) {
+        return selector.selectBySize(batch.sizes(plan).values(PlainType.UINT64), rows, count);
       }
     }
-    List<FieldVector> vectors = new ArrayList<>();
+    Schema schema = asked.computeIfAbsent(selector, this::schemaOf);
+    List<BatchColumn> columns = new ArrayList<>(selector.columns().size());
     for (String column : selector.columns()) {
       if (!batch.hasAllRows(plans.get(column))) {
-        return selectAlone(selector, batch, selected, count);
+        return selectAlone(selector, schema, batch, rows, count);
       }
-      vectors.add(batch.vector(plans.get(column)));
+      columns.add(batch.column(plans.get(column)));
     }
-    int left = vectors.size() == 1 ? selector.selectInPlace(vectors.get(0), selected, count) : -1;
-    return left >= 0
-        ? left
-        : filter
-            .get()
-            .select(selector, GranuleColumns.view(vectors, batch.rows), selected, count, allocator);
+    ColumnBatch all = new ColumnBatch(schema, columns, batch.rows, results);
+    return filter.orElseThrow().select(selector, all, rows, count, allocator);
+  }
+
+  private Schema schemaOf(Selector selector) {
+    return new Schema(
+        selector.columns().stream()
+            .map(name -> ArrowMapping.field(name, plans.get(name).type()))
+            .toList());
   }
 
   /** Asks a condition whose columns are computed for the selected rows alone. */
-  private int selectAlone(Selector selector, GranuleColumns batch, int[] selected, int count)
+  private int selectAlone(
+      Selector selector, Schema schema, GranuleColumns batch, int[] rows, int count)
       throws IOException {
-    List<FieldVector> few = new ArrayList<>();
-    try {
-      for (String column : selector.columns()) {
-        few.add(batch.take(plans.get(column), selected, count));
-      }
-      int[] passing = Arrays.copyOf(identity, count);
-      int left =
-          filter.get().select(selector, GranuleColumns.view(few, count), passing, count, allocator);
-      for (int i = 0; i < left; i++) {
-        selected[i] = selected[passing[i]];
-      }
-      return left;
-    } finally {
-      Vectors.close(few);
+    Selection few = Selection.ascending(rows, count);
+    List<BatchColumn> columns = new ArrayList<>();
+    for (String column : selector.columns()) {
+      columns.add(batch.pick(plans.get(column), few));
     }
-  }
-
-  /** Asks a condition of a column's dictionary, sparse values or sizes; -1 if that cannot be. */
-  private int selectAsStored(
-      Selector selector, GranuleColumns batch, int[] selected, int count, VectorSchemaRoot wanted)
-      throws IOException {
-    RowFilter rows = filter.orElseThrow();
-    ColumnPlan plan = plans.get(selector.columns().iterator().next());
-    if (batch.isDecoded(plan.name()) || !batch.isAsStored(plan)) {
-      return -1;
+    int[] passing = Selection.fillWithAll(Heap.ints(count), count);
+    ColumnBatch picked = new ColumnBatch(schema, columns, count, results);
+    int left = filter.orElseThrow().select(selector, picked, passing, count, allocator);
+    for (int i = 0; i < left; i++) {
+      rows[i] = rows[passing[i]];
     }
-    boolean onlySizes = wanted.getVector(plan.name()) == null && rows.onlyBySize(plan.name());
-    if (onlySizes && batch.part.hasSizes(plan.name(), plan.type())) {
-      return selector.selectBySize(batch.sizes(plan), selected, count);
-    }
-    if (batch.part.isSparse(plan.name(), plan.type())) {
-      SparseRows sparse = batch.sparse(plan);
-      try {
-        return sparse.select(
-            (values, indexes, size) ->
-                rows.select(
-                    selector,
-                    GranuleColumns.view(List.of(values), values.getValueCount()),
-                    indexes,
-                    size,
-                    allocator),
-            selected,
-            count);
-      } catch (EngineException e) {
-        return -1; // the error is to name the row
-      }
-    }
-    if (selector.byValue() && batch.part.hasCodes(plan.name(), plan.type())) {
-      return codeTests
-          .computeIfAbsent(selector, any -> new CodeTest(rows, selector, allocator))
-          .keep(batch.codes(plan), selected, count);
-    }
-    return -1;
+    return left;
   }
 
   /** The granules that hold selected rows, and the numbers of those rows among them. */
@@ -472,6 +540,7 @@ final class GranuleReader implements AutoCloseable {
       }
     } finally {
       cursor = Optional.empty();
+      memory.close();
       kept.close();
       decompressor.close();
     }

@@ -13,6 +13,7 @@ import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.NumberStreams;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.column.Vectors;
@@ -194,7 +195,8 @@ final class PartCursor implements AutoCloseable {
   }
 
   /** Reads {@code count} rows from row {@code first} of a granule on, if it {@link #skipsRows}. */
-  void readRows(String column, DataType wanted, int granule, int first, int count, FieldVector to)
+  void readRows(
+      String column, DataType wanted, int granule, int first, int count, FieldVector to, int at)
       throws IOException {
     Column opened = opened(column, wanted);
     ColumnReader reader = opened.reader.orElseThrow();
@@ -202,7 +204,7 @@ final class PartCursor implements AutoCloseable {
       opened.nextGranule = -1;
       reader.seek(granule);
       reader.encoding.skip(reader, first);
-      reader.read(count, to, 0);
+      reader.read(count, to, at);
     } catch (EngineException e) {
       throw part.unreadable(column, e);
     }
@@ -219,6 +221,20 @@ final class PartCursor implements AutoCloseable {
     Column opened = opened(column, wanted);
     ColumnReader reader = opened.reader.orElseThrow();
     read(column, opened, from, to, (count, row) -> reader.readCodes(count, codes));
+  }
+
+  /** Whether a column's values lie in its files one after another, at a fixed width. */
+  boolean isPlain(String column, DataType wanted) throws IOException {
+    Column opened = opened(column, wanted);
+    return opened.conversion.isEmpty() && opened.reader.filter(r -> r.encoding.plain()).isPresent();
+  }
+
+  /** Reads granules [from, to) of a column that {@link #isPlain}. */
+  void readNumbers(String column, DataType wanted, int from, int to, NumberStreams numbers)
+      throws IOException {
+    Column opened = opened(column, wanted);
+    ColumnReader reader = opened.reader.orElseThrow();
+    read(column, opened, from, to, (count, row) -> reader.readNumbers(count, numbers));
   }
 
   /** Whether a column can be read without filling in its defaults. */

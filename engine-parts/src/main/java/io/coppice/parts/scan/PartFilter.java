@@ -1,6 +1,8 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.expression.Selector;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -46,13 +48,16 @@ final class PartFilter {
 
   private boolean holds(Selector selector, VirtualColumns.Place place) throws IOException {
     List<FieldVector> vectors = new ArrayList<>();
-    try {
+    try (BatchMemory memory = new BatchMemory(allocator)) {
       for (String column : selector.columns()) {
         vectors.add(virtual.value(column, place, allocator));
       }
       VectorSchemaRoot one =
           new VectorSchemaRoot(vectors.stream().map(FieldVector::getField).toList(), vectors, 1);
-      return filter.orElseThrow().select(selector, one, new int[1], 1, allocator) > 0;
+      return filter
+              .orElseThrow()
+              .select(selector, ColumnBatch.of(one, memory), new int[1], 1, allocator)
+          > 0;
     } catch (EngineException e) {
       // What is wrong is said when rows are asked.
       return true;

@@ -1,6 +1,7 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.expression.Selector;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * A condition on rows as conditions that must all hold, the cheapest first: each is asked of the
@@ -93,7 +93,7 @@ final class RowFilter {
    * many. The batch is borrowed and has the columns that the condition looks at.
    */
   int select(
-      Selector selector, VectorSchemaRoot batch, int[] rows, int count, BufferAllocator allocator) {
+      Selector selector, ColumnBatch batch, int[] rows, int count, BufferAllocator allocator) {
     try {
       return selector.select(batch, rows, count, allocator);
     } catch (EngineException e) {

@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.stream.DirectMemory;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -20,6 +21,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -201,6 +203,13 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
      */
     void add(VectorSchemaRoot batch, BatchSink to, BooleanSupplier stopped) throws IOException;
 
+    /** As {@link #add}, for a sink that {@linkplain BatchSink#takesColumns takes columns}. */
+    @Internal
+    default void addColumns(ColumnBatch piece, BatchSink to, BooleanSupplier stopped)
+        throws IOException {
+      add(piece.toArrow(), to, stopped);
+    }
+
     /**
      * Asked once it is prepared. A stage that needs all batches in one thread gives its rows this
      * way, and reads them {@linkplain Runs#unstaged from the runs}.
@@ -239,6 +248,11 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
 
     /** Begins the work of the stage and the sink on a batch, which is borrowed. */
     default Span giving(VectorSchemaRoot batch) {
+      return () -> {};
+    }
+
+    /** As {@link #giving(VectorSchemaRoot)}. */
+    default Span giving(ColumnBatch piece) {
       return () -> {};
     }
 
@@ -369,13 +383,10 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private S work(int number) {
     List<Step> run = runs.get(number);
     S sink = sinks.get();
-    Map<String, CodedColumn> coded = staged ? Map.of() : sink.coded();
-    List<Field> fields =
-        schema.getFields().stream().filter(f -> !coded.containsKey(f.getName())).toList();
     boolean done = false;
     VectorSchemaRoot root = null;
     try {
-      root = batchOf(fields);
+      root = sink.takesColumns() ? null : batchOf(schema.getFields());
       sink.begin(number);
       GranuleReader reader = free.pollFirst();
       if (reader == null) {
@@ -386,12 +397,10 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
         for (Step step : run) {
           if (step.task() == null) {
             compute(step.computed(), sink);
-            continue;
-          }
-          for (GranuleReader.Task slice : step.task().slices(sink.batchRows())) {
-            if (!stopped && !sink.full() && fill(reader, slice, root, coded) > 0) {
-              give(root, sink);
-            }
+          } else if (root == null) {
+            giveColumns(reader, step.task(), sink);
+          } else {
+            giveVectors(reader, step.task(), root, sink);
           }
         }
       } finally {
@@ -419,15 +428,64 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     }
   }
 
-  private int fill(
-      GranuleReader reader,
-      GranuleReader.Task task,
-      VectorSchemaRoot root,
-      Map<String, CodedColumn> coded)
+  private void giveColumns(GranuleReader reader, GranuleReader.Task task, S sink)
       throws IOException {
-    try (Span reading = observer.reading()) {
-      return reader.fill(task, root, coded);
+    // The files of a remote part are fetched for a whole task.
+    for (GranuleReader.Task piece : task.part().remote() ? List.of(task) : task.bySegment()) {
+      if (stopped || sink.full()) {
+        return;
+      }
+      try (Span reading = observer.reading()) {
+        reader.read(piece, schema, batch -> give(batch, sink));
+      }
     }
+    sink.endBatch();
+  }
+
+  private void give(ColumnBatch piece, S sink) throws IOException {
+    try (Span giving = observer.giving(piece)) {
+      if (staged) {
+        stage.addColumns(piece, sink, () -> stopped);
+      } else {
+        sink.addColumns(piece);
+      }
+    }
+  }
+
+  private void giveVectors(
+      GranuleReader reader, GranuleReader.Task task, VectorSchemaRoot root, S sink)
+      throws IOException {
+    for (GranuleReader.Task slice : task.slices(sink.batchRows())) {
+      if (stopped || sink.full()) {
+        return;
+      }
+      int rows;
+      try (Span reading = observer.reading()) {
+        rows = reader.fill(slice, root);
+      }
+      if (rows > 0) {
+        give(staged ? root : withoutCoded(root, sink.coded()), sink);
+      }
+    }
+  }
+
+  /** Gives a sink the columns that it takes apart, and returns the others. */
+  private static VectorSchemaRoot withoutCoded(
+      VectorSchemaRoot batch, Map<String, CodedColumn> coded) {
+    if (coded.isEmpty()) {
+      return batch;
+    }
+    List<FieldVector> others = new ArrayList<>();
+    for (FieldVector vector : batch.getFieldVectors()) {
+      CodedColumn column = coded.get(vector.getName());
+      if (column == null) {
+        others.add(vector);
+      } else {
+        column.begin(batch.getRowCount());
+        column.values(vector, batch.getRowCount());
+      }
+    }
+    return GranuleColumns.view(others, batch.getRowCount());
   }
 
   private void give(VectorSchemaRoot batch, S sink) throws IOException {

@@ -10,6 +10,7 @@ import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.arrow.JsonTextBatch;
+import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.search.TextIndexes;
@@ -97,6 +98,8 @@ public final class Scan {
     private Surroundings surroundings = Surroundings.system();
     private MarkCache marks;
     private FrameCache frames = FrameCache.NONE;
+    private Optional<ColumnCache> cachedColumns = Optional.empty();
+    private boolean usingCachedColumns = true;
     private Optional<ConditionCache> conditions = Optional.empty();
     private boolean usingConditions;
     private AutoCloseable lease = () -> {};
@@ -144,6 +147,8 @@ public final class Scan {
       copy.surroundings = surroundings;
 
       copy.frames = frames;
+      copy.cachedColumns = cachedColumns;
+      copy.usingCachedColumns = usingCachedColumns;
       copy.conditions = conditions;
       copy.usingConditions = usingConditions;
       copy.lease = lease;
@@ -435,6 +440,20 @@ public final class Scan {
   /** Shares a cache of decompressed data with other scans. Without it, nothing is kept. */
   public Scan frameCache(FrameCache cache) {
     return with(w -> w.frames = cache);
+  }
+
+  /** Shares a cache of decoded columns with other scans. */
+  @Internal
+  public Scan columnCache(ColumnCache cache) {
+    return with(w -> w.cachedColumns = Optional.of(cache));
+  }
+
+  /**
+   * Whether columns are taken from the engine's cache of columns, and put there, as with {@code
+   * use_columns_cache}. It is on by default. The rows are the same either way.
+   */
+  public Scan usingColumnCache(boolean on) {
+    return with(w -> w.usingCachedColumns = on);
   }
 
   /** Shares a cache of conditions with other scans, for {@link #usingConditionCache}. */
@@ -810,6 +829,12 @@ public final class Scan {
       }
       observerOfChoice().ifPresent(one -> one.chose(work.report(), work.cachedGranules()));
       FrameCache frames = wishes.frames.forScan(work.report().granulesAfterIndexes());
+      ColumnCache columns =
+          wishes
+              .cachedColumns
+              .filter(cache -> wishes.usingCachedColumns && cache.limitBytes() > 0)
+              .orElse(null);
+      long number = columns == null ? 0 : columns.beginScan();
       Optional<ScanPrefetch> prefetch = ScanPrefetch.of(work.tasks(), plans, wishes.marks);
       T result =
           then.apply(
@@ -827,6 +852,8 @@ public final class Scan {
                           !wishes.deleted,
                           wishes.marks,
                           frames,
+                          columns,
+                          number,
                           prefetch,
                           wishes.observer,
                           child),
@@ -838,6 +865,8 @@ public final class Scan {
                           false,
                           wishes.marks,
                           frames,
+                          columns,
+                          number,
                           prefetch,
                           wishes.observer,
                           child),

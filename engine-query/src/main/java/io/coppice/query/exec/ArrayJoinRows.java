@@ -199,6 +199,11 @@ public final class ArrayJoinRows implements Rows {
   }
 
   @Override
+  public boolean resumes() {
+    return from.resumes();
+  }
+
+  @Override
   public void close() throws IOException {
     Vectors.close(made);
     made.clear();

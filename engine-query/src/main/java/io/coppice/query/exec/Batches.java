@@ -1,7 +1,11 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -86,5 +90,16 @@ public final class Batches {
         Vectors.close(taken);
       }
     }
+  }
+
+  /** The columns of expressions over a batch. Equal expressions are computed once. */
+  static List<BatchColumn> evaluate(
+      List<TypedExpression> expressions, ColumnBatch batch, BatchMemory memory) {
+    TypedExpression.Batch values = new TypedExpression.Batch(batch, memory);
+    List<BatchColumn> columns = new ArrayList<>(expressions.size());
+    for (TypedExpression expression : expressions) {
+      columns.add(expression.column(values));
+    }
+    return columns;
   }
 }

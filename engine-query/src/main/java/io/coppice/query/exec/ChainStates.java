@@ -40,7 +40,7 @@ final class ChainStates implements GroupRows.States {
         partition();
         return many.next().orElseThrow();
       }
-      few.add(rows.batch());
+      few.add(rows);
     }
     return handOver();
   }

@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
@@ -20,7 +19,6 @@ final class Evaluation implements AutoCloseable {
   private final TypedExpression.Batch values;
   private final BufferAllocator allocator;
   private final Map<String, FieldVector> made = new HashMap<>();
-  private final Map<String, CodedInput> coded = new HashMap<>();
 
   Evaluation(VectorSchemaRoot batch, BufferAllocator allocator) {
     this.batch = batch;
@@ -28,22 +26,9 @@ final class Evaluation implements AutoCloseable {
     this.allocator = allocator;
   }
 
-  /** Adds a column that the batch lacks. */
-  void add(String name, CodedInput column) {
-    coded.put(name, column);
-    values.addCodes(name, column.dictionary(), column.rows().codes());
-  }
-
   FieldVector of(TypedExpression expression) {
     if (expression instanceof TypedExpression.ColumnReference column) {
-      CodedInput codes = coded.get(column.name());
-      return codes == null
-          ? batch.getVector(column.name())
-          : made.computeIfAbsent(
-              column.text(),
-              text ->
-                  Gather.take(
-                      codes.rows().values(), codes.rows().codes(), batch.getRowCount(), allocator));
+      return batch.getVector(column.name());
     }
     FieldVector vector = made.get(expression.text());
     if (vector == null) {

@@ -1,100 +1,89 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Groups;
-import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * {@link Groups} of which some keys may be {@linkplain DictionaryKey numbers of values}. Confined
- * to one thread at a time.
+ * {@link Groups} for the columns of batches. A key that first comes with a dictionary is replaced
+ * by {@link KeyNumbers}. If all keys are integers then, {@link DirectGroups} may spare the hash
+ * table. Confined to one thread at a time.
  */
 final class GroupKeys implements AutoCloseable {
-  private final Grouping grouping;
+  private final List<DataType> types;
   private final BufferAllocator allocator;
 
   /** Null for a key that is grouped by its values. */
-  private final DictionaryKey[] dictionaries;
+  private final KeyNumbers[] numbered;
 
   private Groups groups;
 
-  /** Null unless every key has a dictionary. */
-  private GroupsByCodes byCodes;
+  /** Null unless all keys are grouped as integers. */
+  private DirectGroups direct;
 
   GroupKeys(Grouping grouping, BufferAllocator allocator) {
-    this.grouping = grouping;
+    this.types = grouping.keyTypes();
     this.allocator = allocator;
-    this.dictionaries = new DictionaryKey[grouping.keyTypes().size()];
-    this.groups = new Groups(grouping.keyTypes(), allocator);
+    this.numbered = new KeyNumbers[types.size()];
+    begin();
   }
 
-  /** Groups the functions of these columns by numbers of their values. Called without groups. */
-  void useDictionaries(Map<String, CodedInput> columns) {
-    List<DataType> types = new ArrayList<>(grouping.keyTypes());
-    for (int key = 0; key < dictionaries.length; key++) {
-      TypedExpression expression = grouping.keys().get(key);
-      CodedInput column = expression.dictionaryColumn().map(columns::get).orElse(null);
-      if (column != null) {
-        dictionaries[key] = new DictionaryKey(expression, column, allocator);
-        types.set(key, DictionaryKey.TYPE);
+  private void begin() {
+    List<DataType> grouped = new ArrayList<>(types);
+    for (int key = 0; key < numbered.length; key++) {
+      grouped.set(key, numbered[key] == null ? types.get(key) : KeyNumbers.TYPE);
+    }
+    groups = new Groups(grouped, allocator);
+    direct = grouped.stream().allMatch(DirectGroups::takes) ? new DirectGroups(grouped) : null;
+  }
+
+  /** As {@link Groups#of}. */
+  int[] of(List<BatchColumn> keys, int rows, int most, BatchMemory memory) {
+    if (count() == 0) {
+      chooseNumbered(keys);
+    }
+    List<BatchColumn> grouped = new ArrayList<>(keys);
+    boolean vectors = true;
+    for (int key = 0; key < numbered.length; key++) {
+      if (numbered[key] != null) {
+        grouped.set(key, numbered[key].of(keys.get(key), memory));
+      }
+      vectors &= keys.get(key).isVector();
+    }
+    DirectGroups.Lookup lookup = (some, count) -> groups.of(BatchColumn.vectors(some), count, most);
+    int[] found = direct == null || vectors ? null : direct.of(grouped, rows, lookup);
+    return found != null ? found : lookup.of(grouped, rows);
+  }
+
+  private void chooseNumbered(List<BatchColumn> keys) {
+    boolean changed = false;
+    for (int key = 0; key < numbered.length; key++) {
+      if (numbered[key] == null
+          && !DirectGroups.takes(types.get(key))
+          && keys.get(key).coded() != null) {
+        numbered[key] = new KeyNumbers(types.get(key), allocator);
+        changed = true;
       }
     }
-    groups.close();
-    groups = new Groups(types, allocator);
-    if (Arrays.stream(dictionaries).allMatch(Objects::nonNull)) {
-      byCodes = new GroupsByCodes(dictionaries);
+    if (changed) {
+      groups.close();
+      begin();
     }
-  }
-
-  /** Whether a key of the present batch can be had from the codes of its column. */
-  boolean translates(int key) {
-    return dictionaries[key] != null && dictionaries[key].translates();
-  }
-
-  /** As {@link Groups#of}; a key may be null if it {@link #translates}. */
-  int[] of(List<FieldVector> keys, int rows, int most) {
-    if (byCodes == null || keys.stream().anyMatch(Objects::nonNull)) {
-      return lookUp(keys, rows, most);
-    }
-    int[] found = byCodes.find(rows);
-    if (found == null) {
-      int before = count();
-      found = lookUp(keys, rows, most);
-      if (count() == before && before <= most) {
-        byCodes.note(found, rows);
-      }
-    }
-    return found;
-  }
-
-  private int[] lookUp(List<FieldVector> keys, int rows, int most) {
-    List<FieldVector> vectors = new ArrayList<>(keys);
-    for (int key = 0; key < dictionaries.length; key++) {
-      DictionaryKey dictionary = dictionaries[key];
-      if (dictionary != null) {
-        vectors.set(
-            key,
-            keys.get(key) == null
-                ? dictionary.ofCodes(rows)
-                : dictionary.ofValues(keys.get(key), rows));
-      }
-    }
-    return groups.of(vectors, rows, most);
   }
 
   /** The values of the keys, a row a group; readable until the next call of any method. */
   List<FieldVector> keys() {
     List<FieldVector> vectors = new ArrayList<>(groups.keys());
-    for (int key = 0; key < dictionaries.length; key++) {
-      if (dictionaries[key] != null) {
-        vectors.set(key, dictionaries[key].decode(vectors.get(key), count()));
+    for (int key = 0; key < numbered.length; key++) {
+      if (numbered[key] != null) {
+        vectors.set(key, numbered[key].decode(vectors.get(key), count()));
       }
     }
     return vectors;
@@ -105,9 +94,9 @@ final class GroupKeys implements AutoCloseable {
   }
 
   long heapBytes() {
-    long bytes = groups.heapBytes();
-    for (DictionaryKey dictionary : dictionaries) {
-      bytes += dictionary == null ? 0 : dictionary.heapBytes();
+    long bytes = groups.heapBytes() + (direct == null ? 0 : direct.heapBytes());
+    for (KeyNumbers numbers : numbered) {
+      bytes += numbers == null ? 0 : numbers.heapBytes();
     }
     return bytes;
   }
@@ -115,23 +104,15 @@ final class GroupKeys implements AutoCloseable {
   /** Forgets all groups and keeps the memory. */
   void clear() {
     groups.clear();
-    if (byCodes != null) {
-      byCodes.clear();
+    if (direct != null) {
+      direct.clear();
     }
-    eachDictionary(DictionaryKey::clear);
-  }
-
-  private void eachDictionary(Consumer<DictionaryKey> action) {
-    for (DictionaryKey dictionary : dictionaries) {
-      if (dictionary != null) {
-        action.accept(dictionary);
-      }
-    }
+    Arrays.stream(numbered).filter(Objects::nonNull).forEach(KeyNumbers::clear);
   }
 
   @Override
   public void close() {
     groups.close();
-    eachDictionary(DictionaryKey::close);
+    Arrays.stream(numbered).filter(Objects::nonNull).forEach(KeyNumbers::close);
   }
 }

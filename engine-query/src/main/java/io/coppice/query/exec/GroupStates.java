@@ -1,17 +1,17 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.aggregate.Threads;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.CodedColumn;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -33,24 +33,14 @@ public final class GroupStates implements BatchSink {
   /** Or more than this by the last of those batches, if most rows have a group of their own. */
   private static final int FEWEST_UNREPEATED = 6_000;
 
-  /** The vectors of a batch of this size stay in a core's cache from the scan to the states. */
-  private static final int CACHED_ROWS = 1 << 14;
-
-  /** More groups, or larger states, push a batch out of the cache anyway. */
-  private static final int CACHED_GROUPS = 1 << 12;
-
-  private static final long CACHED_BYTES = 1 << 20;
-
-  private static final int FEW_GROUPS = 64;
-
   private final Grouping grouping;
   private final BufferAllocator allocator;
   private final GroupKeys groups;
   private final Reserved reserved;
+  private final BatchMemory memory;
   private final List<Aggregator> states = new ArrayList<>();
   private final List<FieldVector> results = new ArrayList<>();
-  private final Map<String, CodedInput> codedInputs = new HashMap<>();
-  private Map<String, CodedColumn> coded;
+
   private List<FieldVector> finished;
   private Threads threads = Threads.NONE;
   private long looseBytes = MAX_LOOSE_BYTES;
@@ -59,6 +49,7 @@ public final class GroupStates implements BatchSink {
   private long mostBytes = Long.MAX_VALUE;
   private boolean onTrial;
   private int trialBatch = TRIAL_GROUPS.length;
+  private long rowsBeforeBatch;
   private boolean full;
   private long rowCount;
 
@@ -72,6 +63,7 @@ public final class GroupStates implements BatchSink {
     this.grouping = grouping;
     this.allocator = parent.newChildAllocator("groups", 0, Long.MAX_VALUE);
     this.reserved = new Reserved(allocator, "GROUP BY");
+    this.memory = new BatchMemory(allocator);
     this.groups = grouping.keyed() ? new GroupKeys(grouping, allocator) : null;
     for (GroupRows.Aggregate aggregate : grouping.aggregates()) {
       states.add(aggregate.function().create(allocator));
@@ -101,33 +93,8 @@ public final class GroupStates implements BatchSink {
 
   @Override
   public void begin(int run) {
+    rowsBeforeBatch = rowCount;
     trialBatch = onTrial && run < TRIAL_RUNS ? 0 : TRIAL_GROUPS.length;
-  }
-
-  /** To be asked before the first rows, if at all. A batch may then lack these columns. */
-  @Override
-  public Map<String, CodedColumn> coded() {
-    if (coded == null) {
-      coded = new HashMap<>();
-      grouping
-          .dictionaryColumns()
-          .forEach((name, type) -> codedInputs.put(name, new CodedInput(name, type, allocator)));
-      codedInputs.forEach((name, column) -> coded.put(name, column.rows()));
-      if (groups != null && !coded.isEmpty()) {
-        groups.useDictionaries(codedInputs);
-      }
-    }
-    return coded;
-  }
-
-  /** The trial counts the groups of whole batches. */
-  @Override
-  public int batchRows() {
-    return trialBatch < TRIAL_GROUPS.length
-            || count() > CACHED_GROUPS
-            || (count() > FEW_GROUPS && heapBytes > CACHED_BYTES)
-        ? Integer.MAX_VALUE
-        : CACHED_ROWS;
   }
 
   /** Whether it has given up; its states are then of no use. */
@@ -137,44 +104,74 @@ public final class GroupStates implements BatchSink {
   }
 
   @Override
+  public boolean takesColumns() {
+    return true;
+  }
+
+  @Override
   public void add(VectorSchemaRoot rows) {
-    try (Evaluation evaluation = new Evaluation(rows, allocator)) {
-      boolean apart = codedInputs.keySet().stream().anyMatch(name -> rows.getVector(name) == null);
-      if (apart) {
-        codedInputs.forEach(evaluation::add);
-      }
-      add(
-          grouping.evaluate(evaluation, key -> !apart || !groups.translates(key)),
-          rows.getRowCount());
+    addColumns(ColumnBatch.of(rows, memory));
+    endBatch();
+  }
+
+  /** Adds the present batch of a chain. */
+  void add(Rows rows) {
+    addColumns(rows.columnBatch(memory));
+  }
+
+  @Override
+  public void addColumns(ColumnBatch piece) {
+    try {
+      addInputs(Batches.evaluate(grouping.inputs(), piece, memory), piece.rows());
+    } finally {
+      memory.release();
     }
     full |= sizeBytes() > mostBytes;
   }
 
   /** Adds rows, given as the vectors of the {@linkplain Grouping#inputs inputs}. */
   void add(List<FieldVector> inputs, int rows) {
-    int most = mostGroups(rowCount + rows);
+    try {
+      addInputs(BatchColumn.of(inputs, rows, memory), rows);
+    } finally {
+      memory.release();
+    }
+  }
+
+  private void addInputs(List<BatchColumn> inputs, int rows) {
+    int most = trialBatch < TRIAL_GROUPS.length ? TRIAL_GROUPS[trialBatch] : Integer.MAX_VALUE;
     int[] of =
-        groups == null ? Aggregator.oneGroup(rows) : groups.of(grouping.keys(inputs), rows, most);
+        groups == null
+            ? Aggregator.oneGroup(rows)
+            : groups.of(grouping.keys(inputs), rows, most, memory);
     if (count() > most) {
       full = true;
       return;
     }
     for (int i = 0; i < states.size(); i++) {
-      states.get(i).add(grouping.arguments(i, inputs), of, rows, count());
+      states.get(i).addColumns(grouping.arguments(i, inputs), of, rows, count());
     }
     rowCount += rows;
     reserve();
   }
 
-  /** How many groups the next batch may leave, with which there are so many rows. */
-  private int mostGroups(long rows) {
-    if (trialBatch == TRIAL_GROUPS.length) {
-      return Integer.MAX_VALUE;
+  /** The trial counts the groups of whole batches that have rows. */
+  @Override
+  public void endBatch() {
+    if (trialBatch < TRIAL_GROUPS.length && rowCount != rowsBeforeBatch) {
+      full |=
+          ++trialBatch == TRIAL_GROUPS.length
+              && count() > Math.max(FEWEST_UNREPEATED, rowCount / 2);
     }
-    int most = TRIAL_GROUPS[trialBatch++];
-    return trialBatch < TRIAL_GROUPS.length
-        ? most
-        : (int) Math.min(most, Math.max(FEWEST_UNREPEATED, rows / 2));
+    rowsBeforeBatch = rowCount;
+  }
+
+  private int[] groupsOf(List<FieldVector> keys, int rows) {
+    try {
+      return groups.of(BatchColumn.of(keys, rows, memory), rows, Integer.MAX_VALUE, memory);
+    } finally {
+      memory.release();
+    }
   }
 
   /** Adds the groups of rows that come behind; {@code later} stays as it is. */
@@ -185,8 +182,7 @@ public final class GroupStates implements BatchSink {
 
   /** Adds the groups of other states under these keys, a row for each. */
   void add(List<FieldVector> keys, GroupStates later) {
-    int[] of =
-        groups == null ? Aggregator.oneGroup(1) : groups.of(keys, later.count(), Integer.MAX_VALUE);
+    int[] of = groups == null ? Aggregator.oneGroup(1) : groupsOf(keys, later.count());
     // What is merged needs an entry for each group, and no more.
     merge(later, Arrays.copyOf(of, later.count()));
   }
@@ -199,7 +195,7 @@ public final class GroupStates implements BatchSink {
   void add(GroupStates other, int[] chosen, int[] mapping) {
     List<FieldVector> keys = Batches.take(other.keys(), chosen, chosen.length, allocator);
     try {
-      int[] of = groups.of(keys, chosen.length, Integer.MAX_VALUE);
+      int[] of = groupsOf(keys, chosen.length);
       for (int i = 0; i < chosen.length; i++) {
         mapping[chosen[i]] = of[i];
       }
@@ -322,7 +318,7 @@ public final class GroupStates implements BatchSink {
     if (groups != null) {
       groups.close();
     }
-    codedInputs.values().forEach(CodedInput::close);
+    memory.close();
     reserved.close();
     allocator.close();
   }

@@ -131,6 +131,11 @@ public final class GroupingSetRows implements Rows {
   }
 
   @Override
+  public boolean resumes() {
+    return from.resumes();
+  }
+
+  @Override
   public void close() throws IOException {
     release();
     from.close();

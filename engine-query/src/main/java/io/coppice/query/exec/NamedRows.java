@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +58,17 @@ public final class NamedRows implements Rows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return from.rowsBeforeLimit();
+  }
+
+  @Override
+  public ColumnBatch columnBatch(BatchMemory memory) {
+    ColumnBatch batch = from.columnBatch(memory);
+    return batch.with(schema, batch.columns(), batch.rows());
+  }
+
+  @Override
+  public boolean resumes() {
+    return from.resumes();
   }
 
   @Override

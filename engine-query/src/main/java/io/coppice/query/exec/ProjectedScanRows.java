@@ -3,30 +3,26 @@ package io.coppice.query.exec;
 import io.coppice.base.check.Check;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
-import io.coppice.language.type.DataType;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.CodedColumn;
 import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.ScanReport;
 import java.io.IOException;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
-import org.apache.arrow.vector.util.TransferPair;
 
 /**
  * Columns computed from a table's scan, by the threads that read it. The batches and their order
- * are those of {@link ProjectRows} over the scan. Functions of a LowCardinality column are computed
- * on its dictionary.
+ * are those of {@link ProjectRows} over the scan.
  */
 public final class ProjectedScanRows implements Rows {
   private final List<OutputColumn> columns;
@@ -34,7 +30,7 @@ public final class ProjectedScanRows implements Rows {
   private final Schema schema;
   private final ReadProgress read;
   private final BufferAllocator allocator;
-  private final Map<String, DataType> dictionaryColumns = new HashMap<>();
+
   private Runs<BatchSink> scan;
   private Runs<Projected> runs;
   private ScanReport counted;
@@ -55,12 +51,6 @@ public final class ProjectedScanRows implements Rows {
     this.schema = Batches.schema(columns);
     this.read = read;
     this.allocator = allocator;
-    expressions.forEach(expression -> Grouping.addDictionaryColumns(expression, dictionaryColumns));
-    for (TypedExpression expression : expressions) {
-      if (expression instanceof TypedExpression.ColumnReference column) {
-        dictionaryColumns.remove(column.name()); // its values are wanted anyway
-      }
-    }
   }
 
   /**
@@ -121,47 +111,49 @@ public final class ProjectedScanRows implements Rows {
 
   /** The results of a run, which has one batch at most. */
   private final class Projected implements BatchSink {
-    private final Map<String, CodedInput> inputs = new HashMap<>();
-    private final Map<FieldVector, FieldVector> owned = new IdentityHashMap<>();
+    private List<FieldVector> vectors = List.of();
+    private int filled;
     private VectorSchemaRoot batch;
 
     @Override
-    public Map<String, CodedColumn> coded() {
-      Map<String, CodedColumn> coded = new HashMap<>();
-      dictionaryColumns.forEach(
-          (name, type) ->
-              coded.put(
-                  name,
-                  inputs
-                      .computeIfAbsent(name, any -> new CodedInput(name, type, allocator))
-                      .rows()));
-      return coded;
+    public boolean takesColumns() {
+      return true;
     }
 
     @Override
     public void add(VectorSchemaRoot rows) {
-      Check.invariant(batch == null, "a run of one batch has two");
-      try (Cancellation.Binding statement = read.cancellation().bind();
-          Evaluation evaluation = new Evaluation(rows, allocator)) {
-        inputs.forEach(evaluation::add);
-        List<FieldVector> vectors = evaluation.of(expressions);
-        vectors.replaceAll(vector -> owned.computeIfAbsent(vector, this::takeOver));
-        batch = Batches.of(schema, vectors, rows.getRowCount());
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        addColumns(ColumnBatch.of(rows, memory));
       }
+      endBatch();
     }
 
-    private FieldVector takeOver(FieldVector vector) {
-      TransferPair pair = vector.makeTransferPair(Vectors.emptyLike(vector, allocator));
-      pair.transfer();
-      return (FieldVector) pair.getTo();
+    @Override
+    public void addColumns(ColumnBatch piece) {
+      Check.invariant(batch == null, "a run of one batch has two");
+      vectors = filled == 0 ? Batches.vectors(columns, allocator) : vectors;
+      try (Cancellation.Binding statement = read.cancellation().bind();
+          BatchMemory memory = new BatchMemory(allocator)) {
+        List<BatchColumn> results = Batches.evaluate(expressions, piece, memory);
+        for (int i = 0; i < results.size(); i++) {
+          results.get(i).appendTo(vectors.get(i), filled);
+        }
+      }
+      filled += piece.rows();
+    }
+
+    @Override
+    public void endBatch() {
+      if (filled > 0) {
+        vectors.forEach(vector -> Vectors.finish(vector, filled));
+        batch = Batches.of(schema, vectors, filled);
+      }
     }
 
     @Override
     public void close() {
-      Vectors.close(List.copyOf(owned.values()));
-      owned.clear();
-      inputs.values().forEach(CodedInput::close);
-      inputs.clear();
+      Vectors.close(vectors);
+      vectors = List.of();
     }
   }
 }

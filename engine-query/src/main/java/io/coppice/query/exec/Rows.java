@@ -1,5 +1,8 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Internal;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.InMemorySize;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -19,6 +22,22 @@ public interface Rows extends AutoCloseable {
 
   /** The batch moved to; it stays owned here and is valid until the next call of next. */
   VectorSchemaRoot batch();
+
+  /**
+   * The same rows as columns. An operator that works on those gives its own, and nothing is copied.
+   *
+   * @param memory the caller's, for what is made of the vectors of any other operator
+   */
+  @Internal
+  default ColumnBatch columnBatch(BatchMemory memory) {
+    return ColumnBatch.of(batch(), memory);
+  }
+
+  /** Whether it goes on behind its end, once the rows at the start of its chain go on. */
+  @Internal
+  default boolean resumes() {
+    return false;
+  }
 
   /** The size of the present batch, as ClickHouse would hold it in memory. */
   default long batchBytes() {

@@ -1,5 +1,7 @@
 package io.coppice.query.physical;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.profile.Meter;
@@ -58,6 +60,16 @@ public final class MeasuredRows implements Rows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return from.rowsBeforeLimit();
+  }
+
+  @Override
+  public ColumnBatch columnBatch(BatchMemory memory) {
+    return from.columnBatch(memory);
+  }
+
+  @Override
+  public boolean resumes() {
+    return from.resumes();
   }
 
   @Override

@@ -4,6 +4,8 @@ import io.coppice.base.check.Check;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.RewrittenStates;
@@ -22,11 +24,14 @@ import io.coppice.query.profile.Meter;
 import io.coppice.query.source.RowsWithResource;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -164,8 +169,14 @@ final class Pipeline implements Source {
     return context.joinResources().threshold().bytes() < AMPLE_BYTES ? 1 : 4;
   }
 
+  /** Takes the present batch of a chain. */
+  private interface Output {
+    void take(Rows rows) throws IOException;
+  }
+
   private final class Stage implements Runs.Stage {
     private final List<OutputColumn> scanned = read.columns();
+    private final Deque<Chain> idle = new ConcurrentLinkedDeque<>();
 
     @Override
     public void prepare() throws IOException {
@@ -204,23 +215,67 @@ final class Pipeline implements Source {
     @Override
     public void add(VectorSchemaRoot batch, BatchSink to, BooleanSupplier stopped)
         throws IOException {
-      Runnable check =
-          () -> {
-            context.read().cancellation().check();
-            if (stopped.getAsBoolean()) {
-              throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "the scan was stopped");
-            }
-          };
-      try (Rows rows = over(new LentRows(scanned, batch), Workers.NONE, check)) {
-        while (!to.full() && rows.next()) {
-          to.add(rows.batch());
+      run(input -> input.lend(batch), to, stopped, rows -> to.add(rows.batch()));
+    }
+
+    @Override
+    public void addColumns(ColumnBatch piece, BatchSink to, BooleanSupplier stopped)
+        throws IOException {
+      try (BatchMemory memory = new BatchMemory(context.allocator())) {
+        run(
+            input -> input.lend(piece),
+            to,
+            stopped,
+            rows -> {
+              to.addColumns(rows.columnBatch(memory));
+              memory.release();
+            });
+      }
+    }
+
+    /** Runs the operators over one batch. Those that can go on are kept for another. */
+    private void run(Consumer<LentRows> lend, BatchSink to, BooleanSupplier stopped, Output output)
+        throws IOException {
+      Chain chain = idle.pollFirst();
+      chain = chain != null ? chain : new Chain();
+      boolean kept = false;
+      try {
+        chain.stopped = stopped;
+        lend.accept(chain.input);
+        while (!to.full() && chain.rows.next()) {
+          output.take(chain.rows);
+        }
+        kept = !to.full() && chain.rows.resumes();
+      } finally {
+        if (kept) {
+          idle.addFirst(chain);
+        } else {
+          chain.rows.close();
+        }
+      }
+    }
+
+    /** The operators, for one thread at a time. */
+    private final class Chain {
+      final LentRows input = new LentRows(scanned, null);
+      final Rows rows = over(input, Workers.NONE, this::check);
+      BooleanSupplier stopped;
+
+      private void check() {
+        context.read().cancellation().check();
+        if (stopped.getAsBoolean()) {
+          throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "the scan was stopped");
         }
       }
     }
 
     @Override
     public void close() throws IOException {
-      release();
+      List<AutoCloseable> owned = new ArrayList<>();
+      idle.forEach(chain -> owned.add(chain.rows));
+      idle.clear();
+      owned.add(Pipeline.this::release);
+      Closing.all(owned);
     }
   }
 

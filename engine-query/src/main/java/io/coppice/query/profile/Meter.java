@@ -1,5 +1,6 @@
 package io.coppice.query.profile;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
@@ -241,6 +242,12 @@ public final class Meter {
           @Override
           public Span giving(VectorSchemaRoot batch) {
             gave(batch);
+            return consumer.enter();
+          }
+
+          @Override
+          public Span giving(ColumnBatch piece) {
+            gave(piece.toArrow());
             return consumer.enter();
           }
 

@@ -132,6 +132,8 @@ final class SystemCommands {
           command("SYSTEM DROP UNCOMPRESSED CACHE", c -> c.engine.clearUncompressedCache());
       case CLEAR_QUERY_CONDITION_CACHE ->
           command("SYSTEM DROP QUERY CONDITION CACHE", c -> c.engine.clearConditionCache());
+      case CLEAR_COLUMNS_CACHE ->
+          command("SYSTEM DROP UNCOMPRESSED CACHE", c -> c.engine.columnCache().clear());
       case CLEAR_FILESYSTEM_CACHE ->
           command("SYSTEM DROP FILESYSTEM CACHE", c -> c.engine.objectStorage().clearCaches());
 

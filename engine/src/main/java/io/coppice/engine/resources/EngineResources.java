@@ -17,6 +17,7 @@ import io.coppice.engine.disks.Disks;
 import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.DirectoryLock;
+import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.scan.ConditionCache;
 import io.coppice.parts.scan.FrameCache;
 import io.coppice.parts.scan.MarkCache;
@@ -42,6 +43,7 @@ public final class EngineResources {
   private static final long MARK_CACHE_BYTES = Math.min(64L << 20, Heap.budgetBytes() / 8);
   private static final long FRAME_CACHE_BYTES = Math.min(128L << 20, Heap.budgetBytes() / 16);
 
+  private static final long COLUMN_CACHE_BYTES = Math.min(1L << 30, Heap.budgetBytes() / 4);
   private static final int MOVE_THREADS = 8;
 
   private final EngineConfig config;
@@ -62,6 +64,7 @@ public final class EngineResources {
   private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES);
   private final FrameCache frames = new FrameCache(FRAME_CACHE_BYTES);
   private final ConditionCache conditions = new ConditionCache(FRAME_CACHE_BYTES / 4);
+  private final ColumnCache columns;
   private final ExecutorService workers;
   private final ExecutorService syncs;
   private final ScheduledExecutorService housekeeping;
@@ -115,6 +118,8 @@ public final class EngineResources {
     allocator = memory.newChildAllocator("statements", 0, config.memoryBytes());
     backgroundAllocator = memory.newChildAllocator("background", 0, config.memoryBytes());
     pool = pooled.pool();
+    columns = new ColumnCache(COLUMN_CACHE_BYTES, memory::getHeadroom);
+    pool.beforeGrowing(columns::shrink);
     workers = Executors.newFixedThreadPool(config.threads(), task -> thread(task, "coppice-work"));
     syncs = Executors.newCachedThreadPool(task -> thread(task, "coppice-sync"));
     housekeeping =
@@ -140,6 +145,7 @@ public final class EngineResources {
             .filter(any -> !config.readOnly())
             .map(given -> new Replication(given, config));
     distribution = distributing.apply(this);
+    Heap.add(columns);
   }
 
   private Disks openDisks() throws IOException {
@@ -210,6 +216,10 @@ public final class EngineResources {
     return conditions;
   }
 
+  public ColumnCache columns() {
+    return columns;
+  }
+
   public FrameCache frames() {
     return frames;
   }
@@ -271,6 +281,7 @@ public final class EngineResources {
   public void limitMemory(long bytes) {
     List.of(memory, allocator, backgroundAllocator).forEach(one -> one.setLimit(bytes));
     pool.setBudget(bytes);
+    columns.shrink();
   }
 
   public long takenBytes() {
@@ -295,6 +306,8 @@ public final class EngineResources {
 
   /** Stops the threads and frees the memory and the directory. */
   public void close() {
+    Heap.remove(columns);
+    columns.setLimitBytes(0);
     distribution.close();
     replication.ifPresent(Replication::close);
     moves.close();

@@ -29,6 +29,7 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
   private final AtomicLong held = new AtomicLong();
   private final Deque<Long>[] free;
   private volatile boolean closed;
+  private volatile Runnable growing = () -> {};
 
   /**
    * @param budget bytes that allocations and kept buffers may take together
@@ -45,6 +46,11 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
   /** Follows a change of the allocator's limit. */
   public void setBudget(long bytes) {
     budget = bytes;
+  }
+
+  /** Names what makes room for memory that the allocator has granted, before that is taken. */
+  public void beforeGrowing(Runnable action) {
+    growing = action;
   }
 
   /** An allocator of up to {@code budget} bytes over a pool, which the caller closes behind it. */
@@ -74,6 +80,7 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
 
   @Override
   public AllocationManager create(BufferAllocator accounting, long sizeBytes) {
+    growing.run();
     long address = 0;
     int shift = shift(sizeBytes);
     if (shift > 0) {

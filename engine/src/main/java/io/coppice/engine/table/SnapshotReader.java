@@ -45,6 +45,7 @@ public final class SnapshotReader {
         .table(present.definition())
         .markCache(resources.marks())
         .frameCache(resources.frames())
+        .columnCache(resources.columns())
         .conditionCache(resources.conditions())
         .on(resources.workers(), resources.config().threads());
   }

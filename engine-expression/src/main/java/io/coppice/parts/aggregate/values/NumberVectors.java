@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
@@ -90,12 +91,12 @@ public final class NumberVectors {
 
   /** Reads floats or integers as doubles. Integers pass through {@code spare}. */
   public static void asDoubles(
-      FieldVector vector, DataType type, int first, int size, long[] spare, double[] to) {
+      NumberBuffer numbers, DataType type, int first, int size, long[] spare, double[] to) {
     if (type.isFloat()) {
-      doubles(vector, first, size, to);
+      numbers.read(first, to, size);
       return;
     }
-    longs(vector, type, first, size, spare);
+    numbers.read(first, spare, size);
     boolean unsigned = type == PlainType.UINT64;
     for (int i = 0; i < size; i++) {
       to[i] = unsigned ? unsigned(spare[i]) : (double) spare[i];

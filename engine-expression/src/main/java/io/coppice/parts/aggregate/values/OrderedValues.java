@@ -3,9 +3,9 @@ package io.coppice.parts.aggregate.values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Numbers and times of up to 64 bits as longs that are in the order of the values. Confined to one
@@ -33,12 +33,12 @@ public final class OrderedValues {
   }
 
   /** Takes the values of rows; {@link #get} gives them. */
-  public void read(FieldVector vector, int rows) {
-    read(vector, 0, rows);
+  public void read(BatchColumn column, int rows) {
+    read(column, 0, rows);
   }
 
   /** Reads the rows from {@code first} on, which are then counted from 0. */
-  public void read(FieldVector vector, int first, int rows) {
+  public void read(BatchColumn column, int first, int rows) {
     if (longs.length < rows) {
       longs = Heap.longs(rows);
     }
@@ -46,12 +46,12 @@ public final class OrderedValues {
       if (doubles.length < rows) {
         doubles = Heap.doubles(rows);
       }
-      NumberVectors.doubles(vector, first, rows, doubles);
+      column.numbers(type).read(first, doubles, rows);
       for (int row = 0; row < rows; row++) {
         longs[row] = ordered(Double.doubleToRawLongBits(doubles[row]));
       }
     } else {
-      NumberVectors.longs(vector, type, first, rows, longs);
+      column.numbers(type).read(first, longs, rows);
       for (int row = 0; flip != 0 && row < rows; row++) {
         longs[row] ^= flip;
       }
@@ -62,8 +62,8 @@ public final class OrderedValues {
    * Reads rows as keys. The least key is that of the least value, or of the greatest. NaN has the
    * greatest key, and both zeros have one.
    */
-  public long[] ranks(FieldVector vector, int first, int rows, boolean greatest) {
-    read(vector, first, rows);
+  public long[] ranks(BatchColumn column, int first, int rows, boolean greatest) {
+    read(column, first, rows);
     long[] keys = longs;
     long order = greatest ? -1 : 0;
     if (floating) {

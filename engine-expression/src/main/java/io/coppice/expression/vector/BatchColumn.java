@@ -1,0 +1,288 @@
+package io.coppice.expression.vector;
+
+import io.coppice.expression.scalar.Types;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.RowRuns;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
+import io.coppice.parts.table.ArrowMapping;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.arrow.vector.BaseFixedWidthVector;
+import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.NullVector;
+
+/**
+ * One column of a batch, as operators hand it on. It has the form in which it was made: flat or
+ * constant {@link Values}, {@link CodedValues}, an Arrow vector, or a {@link Selection} of another
+ * column's rows. Any other form is made when it is first asked for, in the {@link BatchMemory} of
+ * the column's maker. So a row that no later operator reads is never copied.
+ *
+ * <p>Valid until that memory is released. Confined to one thread.
+ */
+public final class BatchColumn {
+  /** A run of selected rows that is worth copying as a whole. */
+  private static final int MIN_RUN = 16;
+
+  private final int rows;
+  private final BatchMemory memory;
+
+  /** Null for a vector of unknown type. */
+  private final DataType type;
+
+  private Values values;
+  private CodedValues coded;
+  private FieldVector vector;
+
+  /** Whether the column was made from a vector, so that the vector costs least. */
+  private boolean ofVector;
+
+  /** Null unless the column is some rows of this one. */
+  private BatchColumn source;
+
+  private Selection selection;
+
+  private BatchColumn(DataType type, int rows, BatchMemory memory) {
+    this.type = type;
+    this.rows = rows;
+    this.memory = memory;
+  }
+
+  /** Values with so many rows, or a constant. */
+  public static BatchColumn of(Values values, DataType type, int rows, BatchMemory memory) {
+    BatchColumn column = new BatchColumn(type, rows, memory);
+    column.values = values;
+    return column;
+  }
+
+  public static BatchColumn of(CodedValues values, DataType type, BatchMemory memory) {
+    BatchColumn column = new BatchColumn(type, values.codes().size(), memory);
+    column.coded = values;
+    return column;
+  }
+
+  /** The first rows of a vector, which is borrowed. */
+  public static BatchColumn of(FieldVector vector, int rows, BatchMemory memory) {
+    BatchColumn column = new BatchColumn(null, rows, memory);
+    column.vector = vector;
+    column.ofVector = true;
+    return column;
+  }
+
+  /** The first rows of each of some vectors, which are borrowed. */
+  public static List<BatchColumn> of(List<FieldVector> vectors, int rows, BatchMemory memory) {
+    List<BatchColumn> columns = new ArrayList<>(vectors.size());
+    for (FieldVector vector : vectors) {
+      columns.add(of(vector, rows, memory));
+    }
+    return columns;
+  }
+
+  /** The {@link #vector} of each column. */
+  public static List<FieldVector> vectors(List<BatchColumn> columns) {
+    List<FieldVector> vectors = new ArrayList<>(columns.size());
+    for (BatchColumn column : columns) {
+      vectors.add(column.vector());
+    }
+    return vectors;
+  }
+
+  public int rows() {
+    return rows;
+  }
+
+  /** Some of the rows. Nothing is copied until their values are asked for. */
+  public BatchColumn pick(Selection wanted) {
+    return pick(wanted, type, memory);
+  }
+
+  /** As {@link #pick(Selection)}, in the memory of another operator. */
+  public BatchColumn pick(Selection wanted, BatchMemory into) {
+    return pick(wanted, type, into);
+  }
+
+  /** As {@link #pick(Selection, BatchMemory)}, as a type that may add Nullable to the column's. */
+  public BatchColumn pick(Selection wanted, DataType as, BatchMemory into) {
+    BatchColumn picked = new BatchColumn(as, wanted.count(), into);
+    picked.source = this;
+    picked.selection = wanted;
+    picked.ofVector = ofVector;
+    return picked;
+  }
+
+  /** Selects from the first column that has its rows, so that no step between is copied. */
+  private void shorten() {
+    while (source.source != null
+        && source.values == null
+        && source.coded == null
+        && source.vector == null) {
+      Selection first = source.selection;
+      selection = memory.lendingTo(() -> selection.behind(first));
+      source = source.source;
+    }
+  }
+
+  /** The column as a dictionary and codes; null if it is not held so. */
+  public CodedValues coded() {
+    if (coded == null && source != null && source.isCoded()) {
+      shorten();
+      CodedValues all = source.coded();
+      coded =
+          new CodedValues(all.dictionary(), memory.lendingTo(() -> all.codes().pick(selection)));
+    }
+    return coded;
+  }
+
+  private boolean isCoded() {
+    return coded != null || (source != null && source.isCoded());
+  }
+
+  /** Whether {@link #vector} costs less than {@link #values}. */
+  public boolean isVector() {
+    return ofVector && values == null;
+  }
+
+  /**
+   * The value of each row, or a constant.
+   *
+   * @param as the column's type, which a vector does not tell
+   */
+  public Values values(DataType as) {
+    if (values == null) {
+      values = memory.lendingTo(() -> makeValues(as));
+    }
+    return values;
+  }
+
+  private Values makeValues(DataType as) {
+    if (coded() != null) {
+      return coded.decode();
+    }
+    if (source != null) {
+      shorten();
+    }
+    if (source == null || (source.isVector() && !picksValues(as))) {
+      FieldVector own = vector();
+      int count = Math.min(rows, own.getValueCount());
+      Values read = ArrowValues.readNarrow(own, as, count);
+      // An aggregate function asks for its type without Nullable, and others share the values.
+      return as.nullable() || !own.getField().isNullable()
+          ? read
+          : read.withNulls(ArrowValues.nulls(own, count));
+    }
+    Values all = source.values(as);
+    return all.constant() ? all : all.pick(selection.rows(), rows);
+  }
+
+  /** Numbers are converted so quickly that it pays to convert all, unless few are selected. */
+  private boolean picksValues(DataType as) {
+    return rows >= source.rows / 4 && as.bare().widthBytes() > 0 && !Types.bytes(as.bare());
+  }
+
+  /** The numbers of a column of integers or floats of up to 64 bits. */
+  public NumberBuffer numbers(DataType as) {
+    return values(as) instanceof Values.Longs longs
+        ? longs.buffer()
+        : ((Values.Doubles) values).buffer();
+  }
+
+  /** Which rows are NULL, or null if none is. Not to be changed. */
+  public boolean[] nulls() {
+    if (isVector() || type == null) {
+      return values != null ? NullFlags.of(values, rows) : ArrowValues.nulls(vector(), rows);
+    }
+    if (values == null && coded() != null && coded.dictionary().nulls() == null) {
+      return null;
+    }
+    return NullFlags.of(values(type), rows);
+  }
+
+  /** Whether the type is Nothing, of which every row is NULL. */
+  public boolean isNothing() {
+    if (type != null) {
+      return type.bare() == PlainType.NOTHING;
+    }
+    return source != null ? source.isNothing() : vector instanceof NullVector;
+  }
+
+  /** The column as an Arrow vector, which is borrowed. Its name may be any. */
+  public FieldVector vector() {
+    if (vector == null) {
+      FieldVector made = memory.own(emptyVector());
+      if (ofVector || made instanceof BaseFixedWidthVector || hasStringsOfRows(made)) {
+        appendTo(made, 0);
+        Vectors.finish(made, rows);
+      } else {
+        ResultVectors.write(values(type), type, made, rows);
+      }
+      vector = made;
+    }
+    return vector;
+  }
+
+  private boolean hasStringsOfRows(FieldVector to) {
+    return to instanceof BaseVariableWidthVector && !values(type).constant();
+  }
+
+  /** Gets ready for {@link #vector}, and tells whether any thread may then call that. */
+  public boolean prepareVector() {
+    if (vector != null || !ofVector) {
+      return false;
+    }
+    shorten();
+    source.vector();
+    return true;
+  }
+
+  private FieldVector emptyVector() {
+    if (type != null) {
+      return ArrowMapping.field("value", type).createVector(memory.allocator());
+    }
+    return source != null ? source.emptyVector() : Vectors.emptyLike(vector, memory.allocator());
+  }
+
+  /** Puts the rows at row {@code at} of a vector that is being filled. */
+  public void appendTo(FieldVector to, int at) {
+    if (vector != null) {
+      Gather.appendRange(vector, 0, rows, to, at);
+    } else if (!ofVector) {
+      memory.lendingTo(
+          () -> {
+            ResultVectors.append(values(type), type, to, at, rows);
+            return to;
+          });
+    } else if (rows > 0) {
+      shorten();
+      gather(source.vector(), to, at);
+    }
+  }
+
+  private void gather(FieldVector from, FieldVector to, int at) {
+    RowRuns runs = selection.ascends() ? longRuns(selection.rows()) : null;
+    if (runs == null) {
+      Gather.append(from, selection.rows(), 0, rows, to, at);
+    } else {
+      runs.copy(new FieldVector[] {from}, to, at);
+    }
+  }
+
+  /** The selected rows as runs of neighbours; null if those are short. */
+  private RowRuns longRuns(int[] selected) {
+    RowRuns runs = new RowRuns();
+    for (int first = 0; first < rows; ) {
+      int end = first + 1;
+      while (end < rows && selected[end] == selected[end - 1] + 1) {
+        end++;
+      }
+      runs.add(0, selected[first], end - first);
+      if (runs.size() > MIN_RUN + end / MIN_RUN) {
+        return null;
+      }
+      first = end;
+    }
+    return runs;
+  }
+}

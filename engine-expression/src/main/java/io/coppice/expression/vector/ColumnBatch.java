@@ -1,0 +1,55 @@
+package io.coppice.expression.vector;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
+
+/**
+ * Rows as they pass between the operators of a query: a {@link BatchColumn} for each field of a
+ * schema. Valid until its maker moves to the next batch. Confined to one thread.
+ *
+ * @param results what the thread has computed of dictionaries, also for earlier batches
+ */
+public record ColumnBatch(
+    Schema schema, List<BatchColumn> columns, int rows, DictionaryResults results) {
+  /** The vectors of an Arrow batch, which are borrowed. */
+  public static ColumnBatch of(VectorSchemaRoot batch, BatchMemory memory) {
+    return new ColumnBatch(
+        batch.getSchema(),
+        BatchColumn.of(batch.getFieldVectors(), batch.getRowCount(), memory),
+        batch.getRowCount(),
+        new DictionaryResults());
+  }
+
+  /** The first column of a name, or null. */
+  public BatchColumn column(String name) {
+    List<Field> fields = schema.getFields();
+    for (int i = 0; i < fields.size(); i++) {
+      if (fields.get(i).getName().equals(name)) {
+        return columns.get(i);
+      }
+    }
+    return null;
+  }
+
+  /** Other columns that the same thread has made from these. */
+  public ColumnBatch with(Schema other, List<BatchColumn> others, int rowCount) {
+    return new ColumnBatch(other, others, rowCount, results);
+  }
+
+  /** Some of the rows. Nothing is copied until their values are asked for. */
+  public ColumnBatch pick(Selection selection, BatchMemory memory) {
+    List<BatchColumn> picked = new ArrayList<>(columns.size());
+    for (BatchColumn column : columns) {
+      picked.add(column.pick(selection, memory));
+    }
+    return with(schema, picked, selection.count());
+  }
+
+  /** The rows in Arrow vectors, which are borrowed. */
+  public VectorSchemaRoot toArrow() {
+    return new VectorSchemaRoot(schema, BatchColumn.vectors(columns), rows);
+  }
+}

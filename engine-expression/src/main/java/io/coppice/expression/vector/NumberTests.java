@@ -1,0 +1,156 @@
+package io.coppice.expression.vector;
+
+import static io.coppice.expression.vector.NumberBuffer.FLAGS;
+import static io.coppice.expression.vector.NumberBuffer.FLOAT32;
+import static io.coppice.expression.vector.NumberBuffer.INT16;
+import static io.coppice.expression.vector.NumberBuffer.INT32;
+import static io.coppice.expression.vector.NumberBuffer.INT8;
+import static io.coppice.expression.vector.NumberBuffer.UINT16;
+import static io.coppice.expression.vector.NumberBuffer.UINT32;
+import static io.coppice.expression.vector.NumberBuffer.UINT8;
+
+import io.coppice.parts.expression.Values;
+
+/**
+ * Narrows a selection of rows by their numbers, with a loop for each width. Each method keeps the
+ * rows that pass at the start of {@code rows}, and returns how many those are. Stateless.
+ */
+public final class NumberTests {
+  private NumberTests() {}
+
+  /**
+   * Keeps the integers from one up to another, wrapping round at 64 bits, or else all others. The
+   * known bounds may decide without a look at any row.
+   */
+  public static int between(
+      NumberBuffer numbers, long from, long to, boolean others, int[] rows, int count) {
+    long span = to - from;
+    if (span == -1) {
+      return others ? 0 : count;
+    }
+    if (span < 0) { // more than half of all numbers: the loops take the rest
+      return between(numbers, to + 1, from - 1, !others, rows, count);
+    }
+    Bounds bounds = numbers.knownBounds();
+    long first = bounds.min() - from;
+    long last = bounds.max() - from;
+    if (Long.compareUnsigned(first, last) <= 0 && outside(first, span) == outside(last, span)) {
+      return (outside(first, span) == 1) == others ? count : 0;
+    }
+    long low = from - numbers.base;
+    int flip = others ? 0 : 1;
+    return switch (numbers.layout) {
+      case INT8, UINT8 -> between(numbers.bytes, numbers.mask(), low, span, flip, rows, count);
+      case INT16, UINT16 -> between(numbers.shorts, numbers.mask(), low, span, flip, rows, count);
+      case INT32, UINT32 -> between(numbers.ints, numbers.mask(), low, span, flip, rows, count);
+      case FLAGS -> flagged(numbers.flags, (outside(1 - from, span) ^ flip) == 1, rows, count);
+      default -> between(numbers.longs, -1, low, span, flip, rows, count);
+    };
+  }
+
+  /** Keeps the floats between two, both included, or else all others and NaN. */
+  public static int between(
+      NumberBuffer numbers, double low, double high, boolean others, int[] rows, int count) {
+    if (numbers.constant()) {
+      return (numbers.doubles[0] >= low && numbers.doubles[0] <= high) != others ? count : 0;
+    }
+    return numbers.layout == FLOAT32
+        ? between(numbers.floats, low, high, others, rows, count)
+        : between(numbers.doubles, low, high, others, rows, count);
+  }
+
+  /** Keeps the rows whose flag is the wanted one. */
+  public static int flagged(boolean[] flags, boolean wanted, int[] rows, int count) {
+    int flip = wanted ? 0 : 1;
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += (flags[row] ? 1 : 0) ^ flip;
+    }
+    return kept;
+  }
+
+  /** Keeps the rows in which a column is not NULL. */
+  public static int withoutNulls(Values values, int[] rows, int count) {
+    if (values.nulls() == null) {
+      return count;
+    }
+    return values.constant()
+        ? values.isNull(0) ? 0 : count
+        : flagged(values.nulls(), false, rows, count);
+  }
+
+  /** 1 unless {@code x} is in [0, span], without a branch. */
+  private static int outside(long x, long span) {
+    return (int) ((x | span - x) >>> 63);
+  }
+
+  private static int between(
+      byte[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += outside((values[row] & mask) - low, span) ^ flip;
+    }
+    return kept;
+  }
+
+  private static int between(
+      short[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += outside((values[row] & mask) - low, span) ^ flip;
+    }
+    return kept;
+  }
+
+  private static int between(
+      int[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += outside((values[row] & mask) - low, span) ^ flip;
+    }
+    return kept;
+  }
+
+  private static int between(
+      long[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += outside((values[row] & mask) - low, span) ^ flip;
+    }
+    return kept;
+  }
+
+  @SuppressWarnings("ShortCircuitBoolean") // a branch would be mispredicted
+  private static int between(
+      float[] values, double low, double high, boolean others, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += (values[row] >= low & values[row] <= high) != others ? 1 : 0;
+    }
+    return kept;
+  }
+
+  @SuppressWarnings("ShortCircuitBoolean") // a branch would be mispredicted
+  private static int between(
+      double[] values, double low, double high, boolean others, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += (values[row] >= low & values[row] <= high) != others ? 1 : 0;
+    }
+    return kept;
+  }
+}

@@ -1,0 +1,221 @@
+package io.coppice.expression.vector;
+
+import java.util.Arrays;
+
+/**
+ * The place in a dictionary of each row's value. It is either a code for each row, or runs: the
+ * rows of run {@code i} have the code {@code i}. Immutable.
+ */
+public final class RowCodes {
+  private final int size;
+
+  /** Null for runs. None is negative, and they have no base. */
+  private final NumberBuffer codes;
+
+  /** The row before which each run ends, or null. A run may be empty. */
+  private final int[] runEnds;
+
+  private RowCodes(int size, NumberBuffer codes, int[] runEnds) {
+    this.size = size;
+    this.codes = codes;
+    this.runEnds = runEnds;
+  }
+
+  /** The first codes of an array, which is borrowed. */
+  public static RowCodes of(int[] codes, int size) {
+    return new RowCodes(size, NumberBuffer.of(codes, size), null);
+  }
+
+  /** Runs, one at least, that end before these rows. */
+  public static RowCodes ofRuns(int[] ends) {
+    return new RowCodes(ends[ends.length - 1], null, ends);
+  }
+
+  /** How many rows there are. */
+  public int size() {
+    return size;
+  }
+
+  /** The row before which each run ends, or null if the rows are not in runs. */
+  public int[] runEnds() {
+    return runEnds;
+  }
+
+  /** The code of each row, in an array that may be longer. Not to be changed. */
+  public int[] ints() {
+    if (codes != null && codes.ints != null) {
+      return codes.ints;
+    }
+    int[] all = ScratchArrays.ints(size);
+    if (runEnds != null) {
+      for (int run = 0; run < runEnds.length; run++) {
+        Arrays.fill(all, runStart(run), runEnds[run], run);
+      }
+    } else if (codes.bytes != null) {
+      widen(codes.bytes, all, size);
+    } else {
+      widen(codes.shorts, all, size);
+    }
+    return all;
+  }
+
+  private int runStart(int run) {
+    return run == 0 ? 0 : runEnds[run - 1];
+  }
+
+  private static void widen(byte[] from, int[] to, int count) {
+    for (int i = 0; i < count; i++) {
+      to[i] = from[i] & 0xFF;
+    }
+  }
+
+  private static void widen(short[] from, int[] to, int count) {
+    for (int i = 0; i < count; i++) {
+      to[i] = from[i] & 0xFFFF;
+    }
+  }
+
+  /** The codes of some rows. Runs stay runs if the rows ascend. */
+  RowCodes pick(Selection selection) {
+    int[] rows = selection.rows();
+    int count = selection.count();
+    if (runEnds == null) {
+      return new RowCodes(count, NumberPicks.of(codes, rows, count), null);
+    }
+    if (runEnds.length > 1 && !selection.ascends()) {
+      return of(ints(), size).pick(selection);
+    }
+    int[] ends = new int[runEnds.length];
+    for (int run = 0; run < ends.length - 1; run++) {
+      ends[run] = firstFrom(runEnds[run], rows, run == 0 ? 0 : ends[run - 1], count);
+    }
+    ends[ends.length - 1] = count;
+    return ofRuns(ends);
+  }
+
+  /** The first place in [from, to) whose row is not below a given one, or {@code to}. */
+  private static int firstFrom(int row, int[] rows, int from, int to) {
+    int low = from;
+    int high = to;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (rows[middle] < row) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  /**
+   * Keeps the rows whose code has a 1 in {@code passing} at the start of {@code rows}, which
+   * ascend. Returns how many those are.
+   */
+  public int select(byte[] passing, int[] rows, int count) {
+    if (runEnds == null) {
+      return codes.bytes != null
+          ? select(codes.bytes, passing, rows, count)
+          : codes.shorts != null
+              ? select(codes.shorts, passing, rows, count)
+              : select(codes.ints, passing, rows, count);
+    }
+    int kept = 0;
+    int from = 0;
+    for (int run = 0; run < runEnds.length; run++) {
+      int to = firstFrom(runEnds[run], rows, from, count);
+      if (passing[run] != 0) {
+        System.arraycopy(rows, from, rows, kept, to - from);
+        kept += to - from;
+      }
+      from = to;
+    }
+    return kept;
+  }
+
+  private static int select(byte[] codes, byte[] passing, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += passing[codes[row] & 0xFF];
+    }
+    return kept;
+  }
+
+  private static int select(short[] codes, byte[] passing, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += passing[codes[row] & 0xFFFF];
+    }
+    return kept;
+  }
+
+  private static int select(int[] codes, byte[] passing, int[] rows, int count) {
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      int row = rows[i];
+      rows[kept] = row;
+      kept += passing[codes[row]];
+    }
+    return kept;
+  }
+
+  /** Adds to {@code sums[row]} the number that {@code byCode} has for the code of each row. */
+  public void addLookedUp(int[] byCode, int[] sums) {
+    if (runEnds != null) {
+      for (int run = 0; run < runEnds.length; run++) {
+        add(byCode[run], sums, runStart(run), runEnds[run]);
+      }
+    } else if (codes.bytes != null) {
+      addLookedUp(codes.bytes, byCode, sums, size);
+    } else if (codes.shorts != null) {
+      addLookedUp(codes.shorts, byCode, sums, size);
+    } else {
+      addLookedUp(codes.ints, byCode, sums, size);
+    }
+  }
+
+  private static void add(int number, int[] sums, int from, int to) {
+    for (int i = from; i < to; i++) {
+      sums[i] += number;
+    }
+  }
+
+  private static void addLookedUp(byte[] codes, int[] byCode, int[] sums, int count) {
+    for (int i = 0; i < count; i++) {
+      sums[i] += byCode[codes[i] & 0xFF];
+    }
+  }
+
+  private static void addLookedUp(short[] codes, int[] byCode, int[] sums, int count) {
+    for (int i = 0; i < count; i++) {
+      sums[i] += byCode[codes[i] & 0xFFFF];
+    }
+  }
+
+  private static void addLookedUp(int[] codes, int[] byCode, int[] sums, int count) {
+    for (int i = 0; i < count; i++) {
+      sums[i] += byCode[codes[i]];
+    }
+  }
+
+  /** A copy in new arrays, as narrow as the codes of so many values can be. */
+  RowCodes narrowed(int valueCount) {
+    if (runEnds != null) {
+      return this;
+    }
+    int layout =
+        valueCount <= 1 << 8
+            ? NumberBuffer.UINT8
+            : valueCount <= 1 << 16 ? NumberBuffer.UINT16 : NumberBuffer.INT32;
+    return new RowCodes(size, Loops.copy(codes, NumberBuffer.allocate(layout, size)), null);
+  }
+
+  /** The heap that the codes take. */
+  long sizeBytes() {
+    return runEnds != null ? 4L * runEnds.length : (long) size * codes.widthBytes();
+  }
+}

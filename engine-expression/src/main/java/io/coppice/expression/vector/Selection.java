@@ -1,0 +1,70 @@
+package io.coppice.expression.vector;
+
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/**
+ * Some rows of a batch, in the order in which they are wanted. The array of their numbers is
+ * borrowed, and must not change while columns use it. Confined to one thread.
+ */
+public final class Selection {
+  /** The numbers of the rows of a usual batch. Never changed. */
+  private static final int[] FIRST_ROWS = IntStream.range(0, 1 << 14).toArray();
+
+  private final int[] rows;
+  private final int count;
+  private final boolean ascends;
+
+  /** For each selection that this one was applied behind, the two as one. */
+  private final Map<Selection, Selection> composed = new IdentityHashMap<>(2);
+
+  private Selection(int[] rows, int count, boolean ascends) {
+    this.rows = rows;
+    this.count = count;
+    this.ascends = ascends;
+  }
+
+  /** Rows in any order. */
+  public static Selection of(int[] rows, int count) {
+    return new Selection(rows, count, false);
+  }
+
+  /** Rows of which none is below the one before it. */
+  public static Selection ascending(int[] rows, int count) {
+    return new Selection(rows, count, true);
+  }
+
+  /** Puts the numbers from 0 up to {@code count} at the start of an array. */
+  public static int[] fillWithAll(int[] rows, int count) {
+    System.arraycopy(FIRST_ROWS, 0, rows, 0, Math.min(count, FIRST_ROWS.length));
+    for (int row = FIRST_ROWS.length; row < count; row++) {
+      rows[row] = row;
+    }
+    return rows;
+  }
+
+  /** The numbers of the rows. The array may be longer than {@link #count}. */
+  public int[] rows() {
+    return rows;
+  }
+
+  public int count() {
+    return count;
+  }
+
+  boolean ascends() {
+    return ascends;
+  }
+
+  /** These rows of the rows that another selection has taken, numbered as that one's source. */
+  Selection behind(Selection first) {
+    Selection both = composed.get(first);
+    if (both == null) {
+      int[] picked = NumberPicks.of(NumberBuffer.of(first.rows, first.count), rows, count).ints;
+      both = new Selection(picked, count, ascends && first.ascends);
+      composed.put(first, both);
+    }
+    return both;
+  }
+}
