@@ -200,6 +200,18 @@ public final class BatchColumn {
     return NullFlags.of(values(type), rows);
   }
 
+  /** About the size of a row in a vector. Nothing is copied to tell it. */
+  public double rowBytes() {
+    if (vector != null) {
+      return (double) Integer.toUnsignedLong(vector.getBufferSize()) / Math.max(1, rows);
+    }
+    if (source != null) {
+      return source.rowBytes();
+    }
+    Values held = values != null ? values : coded.dictionary();
+    return (double) ValueSizes.ofContent(held) / Math.max(1, held.size());
+  }
+
   /** Whether the type is Nothing, of which every row is NULL. */
   public boolean isNothing() {
     if (type != null) {

@@ -25,13 +25,23 @@ public record ColumnBatch(
 
   /** The first column of a name, or null. */
   public BatchColumn column(String name) {
+    int place = place(name);
+    return place < 0 ? null : columns.get(place);
+  }
+
+  /** The first field of a name, which must be there. */
+  public Field field(String name) {
+    return schema.getFields().get(place(name));
+  }
+
+  private int place(String name) {
     List<Field> fields = schema.getFields();
     for (int i = 0; i < fields.size(); i++) {
       if (fields.get(i).getName().equals(name)) {
-        return columns.get(i);
+        return i;
       }
     }
-    return null;
+    return -1;
   }
 
   /** Other columns that the same thread has made from these. */

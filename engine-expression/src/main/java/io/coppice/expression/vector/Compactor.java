@@ -32,6 +32,13 @@ public final class Compactor {
         });
   }
 
+  /** As {@link #of(Values)}, for rows that are read in any order. */
+  public CompactColumn withoutRuns(Values values) {
+    return values instanceof Values.Longs
+        ? ScratchArrays.unlent(() -> new CompactColumn(copy(values), null))
+        : of(values);
+  }
+
   /** A copy of the codes. The dictionary is shared, so its arrays must not be lent. */
   public static CompactColumn of(CodedValues column) {
     int[] ends = column.codes().runEnds() == null ? runEnds(column.codes()) : null;

@@ -83,4 +83,18 @@ public final class ValueSizes {
   static long ofRows(DataType type, int rows) {
     return (long) rows * (Types.big(type.bare()) ? BIG_BYTES : Long.BYTES);
   }
+
+  /** As {@link #of}, without the room that is left in arrays. */
+  static long ofContent(Values values) {
+    if (values instanceof Values.Strings strings) {
+      return strings.end() + 4L * strings.size();
+    }
+    if (values instanceof Values.Lists lists) {
+      return 4L * lists.size() + ofContent(lists.elements);
+    }
+    if (values instanceof Values.Tuples tuples) {
+      return tuples.elements.stream().mapToLong(ValueSizes::ofContent).sum();
+    }
+    return (long) values.size() * (values instanceof Values.Bigs ? 32 : Long.BYTES);
+  }
 }

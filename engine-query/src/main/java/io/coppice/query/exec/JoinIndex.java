@@ -79,6 +79,10 @@ final class JoinIndex {
     this.unique = Arrays.stream(next).allMatch(following -> following <= 0);
   }
 
+  JoinKeys keys() {
+    return keys;
+  }
+
   /** Whether each chain has one row. */
   boolean unique() {
     return unique;

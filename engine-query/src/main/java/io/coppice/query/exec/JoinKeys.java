@@ -1,5 +1,10 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.base.check.Check;
+import io.coppice.language.type.DataType;
+import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.base.bytes.Memory;
 import io.coppice.parts.aggregate.KeyHashes;
 import io.coppice.parts.column.ValueComparator;
@@ -34,6 +39,12 @@ final class JoinKeys {
   /** The float columns whose NaN matches nothing. */
   private final List<FloatingPointVector> ordered;
 
+  /** Null unless the keys are integers on the heap, which {@link #fixed} has the widths of. */
+  private final List<NumberBuffer> integers;
+
+  /** For such keys, the rows that have a NULL, or null. */
+  private final boolean[] nulls;
+
   private final boolean exact;
   private final boolean nothing;
 
@@ -46,6 +57,8 @@ final class JoinKeys {
    */
   JoinKeys(List<FieldVector> vectors, List<Boolean> nullSafe, List<FieldVector> others) {
     this.vectors = vectors;
+    this.integers = null;
+    this.nulls = null;
     this.fixed = new Fixed[vectors.size()];
     List<FieldVector> strict = new ArrayList<>(others);
     int bytes = 0;
@@ -74,6 +87,28 @@ final class JoinKeys {
             .toArray();
   }
 
+  private JoinKeys(Fixed[] widths, List<NumberBuffer> integers, boolean[] nulls) {
+    this.vectors = List.of();
+    this.fixed = widths;
+    this.integers = integers;
+    this.nulls = nulls;
+    this.required = new long[0];
+    this.ordered = List.of();
+    this.exact = true;
+    this.nothing = false;
+  }
+
+  /** The keys of other rows, which are integers of the types of these {@link #exact} ones. */
+  JoinKeys like(List<BatchColumn> keys, List<DataType> types) {
+    List<NumberBuffer> numbers = new ArrayList<>();
+    boolean[] missing = null;
+    for (BatchColumn key : keys) {
+      numbers.add(key.numbers(types.get(numbers.size())));
+      missing = NullFlags.either(missing, key.nulls());
+    }
+    return new JoinKeys(fixed, numbers, missing);
+  }
+
   /** Whether equal words mean equal keys. */
   boolean exact() {
     return exact;
@@ -81,7 +116,7 @@ final class JoinKeys {
 
   /** Whether some row may be {@link #absent}. */
   boolean anyAbsent() {
-    return nothing || required.length > 0 || !ordered.isEmpty();
+    return nothing || nulls != null || required.length > 0 || !ordered.isEmpty();
   }
 
   /** Whether a row matches nothing, because of a NULL, or a NaN in the inequality of ASOF. */
@@ -96,7 +131,7 @@ final class JoinKeys {
         return true;
       }
     }
-    return nothing;
+    return nothing || (nulls != null && nulls[row]);
   }
 
   /** Puts the words of at most {@link #BLOCK} rows into {@code to}, from {@code at} on. */
@@ -105,9 +140,27 @@ final class JoinKeys {
       System.arraycopy(hashes.of(vectors, first, size), 0, to, at, size);
       return;
     }
+    if (integers != null) {
+      Check.argument(at == 0, "words of a probe at %d", at);
+      wordsOfIntegers(first, size, to);
+      return;
+    }
     Arrays.fill(to, at, at + size, 0);
     for (Fixed key : fixed) {
       append(key.address() + (long) first * key.width(), key.width(), size, to, at);
+    }
+  }
+
+  private void wordsOfIntegers(int first, int size, long[] to) {
+    for (int key = 0; key < fixed.length; key++) {
+      int bits = 8 * fixed[key].width();
+      long mask = -1L >>> 64 - bits;
+      long[] values = key == 0 ? to : new long[size];
+      integers.get(key).read(first, values, size);
+      long earlier = key == 0 ? 0 : -1;
+      for (int i = 0; i < size; i++) {
+        to[i] = to[i] << bits & earlier | values[i] & mask;
+      }
     }
   }
 

@@ -1,5 +1,17 @@
 package io.coppice.query.exec;
 
+import java.util.Arrays;
+import org.apache.arrow.vector.types.pojo.ArrowType;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CodedValues;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.language.type.DataType;
+import io.coppice.expression.vector.DictionaryResults;
+import java.util.Optional;
+import io.coppice.expression.vector.Selection;
+import java.io.UncheckedIOException;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.language.statement.Join;
@@ -38,12 +50,15 @@ public final class JoinRows implements Rows {
   private final int batchRows;
   private final Schema schema;
   private final Map<String, Integer> stored = new HashMap<>();
-  private final List<FieldVector> made = Collections.synchronizedList(new ArrayList<>());
+  /** Of the present left batch, and of the present output. */
+  private final BatchMemory leftMemory;
+
+  private final BatchMemory memory;
   private final boolean leftOnce;
   private final boolean rightOnce;
 
   /** The present left batch; null before the first, and behind the last. */
-  private VectorSchemaRoot left;
+  private ColumnBatch left;
 
   private int leftRows;
 
@@ -64,6 +79,11 @@ public final class JoinRows implements Rows {
   private boolean ended;
   private int unmatchedRight;
   private SpilledJoinRows spilled;
+
+  /** How many of the listed pairs are the present batch, and that batch once it is asked for. */
+  private int given;
+
+  private ColumnBatch columns;
   private VectorSchemaRoot batch;
 
   /**
@@ -84,6 +104,8 @@ public final class JoinRows implements Rows {
     this.workers = workers;
     this.check = check;
     this.allocator = allocator;
+    this.leftMemory = new BatchMemory(allocator);
+    this.memory = new BatchMemory(allocator);
     this.schema = Batches.schema(spec.columns());
     this.leftOnce = spec.once(Join.Kind.LEFT);
     this.rightOnce = spec.once(Join.Kind.RIGHT);
@@ -114,11 +136,17 @@ public final class JoinRows implements Rows {
       int count = matches(holding(pairs()));
       count = spec.keepsUnmatched(Join.Kind.LEFT) ? withUnmatched(count) : count;
       if (count > 0) {
-        give(count);
+        given = count;
         return true;
       }
     }
+    ended = !resumes();
     return spec.keepsUnmatched(Join.Kind.RIGHT) && nextUnmatchedRight();
+  }
+
+  @Override
+  public boolean resumes() {
+    return from.resumes() && !spec.marksRight() && !table.hasSpilled();
   }
 
   private boolean nextOfPartitions() throws IOException {
@@ -136,24 +164,30 @@ public final class JoinRows implements Rows {
   }
 
   private void nextLeft() throws IOException {
+    leftMemory.release();
     ended = !from.next();
-    left = ended ? null : from.batch();
-    leftRows = ended ? 0 : left.getRowCount();
+    left = ended ? null : from.columnBatch(leftMemory);
+    leftRows = ended ? 0 : left.rows();
     row = 0;
     passed = 0;
     matchedLeft.clear();
     if (leftRows == 0) {
       return;
     }
-    long pairBytes = table.rowBytes() + new Block(left.getFieldVectors(), leftRows).rowBytes();
+    long pairBytes =
+        table.rowBytes()
+            + (long) left.columns().stream().mapToDouble(BatchColumn::rowBytes).sum()
+            + 1;
     mostPairs = (int) Math.max(1, Math.min(Math.max(batchRows, leftRows), BATCH_BYTES / pairBytes));
     if (candidates.length < leftRows) {
       candidates = Heap.ints(leftRows);
     }
-    try (Evaluation values = new Evaluation(left, allocator)) {
-      List<FieldVector> keys = spec.keys().stream().map(key -> values.of(key.left())).toList();
-      List<FieldVector> closest = spec.closest().stream().map(by -> values.of(by.left())).toList();
-      table.find(new JoinKeys(keys, spec.nullSafe(), closest), leftRows, candidates, workers);
+    try (BatchMemory ofKeys = new BatchMemory(allocator)) {
+      TypedExpression.Batch values = new TypedExpression.Batch(left, ofKeys);
+      List<BatchColumn> keys = spec.keys().stream().map(key -> key.left().column(values)).toList();
+      List<FieldVector> closest =
+          spec.closest().stream().map(by -> by.left().column(values).vector()).toList();
+      find(keys, closest, ofKeys);
       if (!closest.isEmpty()) {
         OutputColumn column = new OutputColumn("", spec.closest().get().left().type());
         RowKeys ordered = new RowKeys(List.of(column), List.of(JoinTable.closestOrder(0)), closest);
@@ -163,6 +197,40 @@ public final class JoinRows implements Rows {
         }
       }
     }
+  }
+
+  /** Puts the first partner of each left row into {@link #candidates}. */
+  private void find(List<BatchColumn> keys, List<FieldVector> closest, BatchMemory ofKeys)
+      throws IOException {
+    CodedValues coded = keys.size() == 1 && closest.isEmpty() ? keys.get(0).coded() : null;
+    DictionaryResults.Entry known = left.results().of(table);
+    if (coded != null && known.pays(coded)) {
+      int[] partners = known.result(int[].class, () -> partners(coded.dictionary(), ofKeys));
+      Arrays.fill(candidates, 0, leftRows, 0);
+      coded.codes().addLookedUp(partners, candidates);
+    } else {
+      table.find(probe(keys, closest), leftRows, candidates, workers);
+    }
+  }
+
+  private int[] partners(Values dictionary, BatchMemory ofKeys) {
+    int[] partners = Heap.ints(dictionary.size());
+    BatchColumn key =
+        BatchColumn.of(dictionary, spec.keys().get(0).left().type(), partners.length, ofKeys);
+    try {
+      table.find(probe(List.of(key), List.of()), partners.length, partners, Workers.NONE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return partners;
+  }
+
+  private JoinKeys probe(List<BatchColumn> keys, List<FieldVector> closest) {
+    List<DataType> types = spec.keys().stream().map(key -> key.left().type()).toList();
+    Optional<JoinKeys> own = table.keys().filter(JoinKeys::exact);
+    return own.isPresent() && closest.isEmpty() && types.stream().allMatch(DirectGroups::takes)
+        ? own.get().like(keys, types)
+        : new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), closest);
   }
 
   /** Lists the next pairs with equal keys; returns how many. */
@@ -232,19 +300,33 @@ public final class JoinRows implements Rows {
       return count;
     }
     TypedExpression condition = spec.condition().get();
-    List<Field> fields = new ArrayList<>();
+    List<BatchColumn> read = new ArrayList<>();
+    Selection ofLeft = Selection.ascending(lefts, count);
+    Selection ofRight = Selection.of(rights, count);
     for (String name : condition.columns()) {
-      Field field = source(name).getField();
-      fields.add(new Field(name, field.getFieldType(), field.getChildren()));
+      Integer place = stored.get(name);
+      read.add(
+          place == null
+              ? left.column(name).pick(ofLeft, memory)
+              : table.pick(place, ofRight, spec.stored().get(place).type(), memory));
     }
-    BitSet holds = condition.filter(gathered(new Schema(fields), count));
+    boolean[] holds = condition.truths(left.with(conditionSchema(), read, count), allocator);
     release();
     int kept = 0;
-    for (int i = holds.nextSetBit(0); i >= 0; i = holds.nextSetBit(i + 1)) {
+    for (int i = 0; i < count; i++) {
       lefts[kept] = lefts[i];
-      rights[kept++] = rights[i];
+      rights[kept] = rights[i];
+      kept += holds[i] ? 1 : 0;
     }
     return kept;
+  }
+
+  private Schema conditionSchema() {
+    List<Field> fields = new ArrayList<>();
+    for (String name : spec.condition().orElseThrow().columns()) {
+      fields.add(Field.nullable(name, ArrowType.Null.INSTANCE)); // only the names count
+    }
+    return new Schema(fields);
   }
 
   /** Notes which rows have a partner, and keeps the pairs that the strictness allows. */
@@ -310,29 +392,45 @@ public final class JoinRows implements Rows {
     }
     left = null;
     if (count > 0) {
-      give(count);
+      given = count;
     }
     return count > 0;
   }
 
-  private void give(int count) throws IOException {
-    batch = gathered(schema, count);
-  }
-
-  private FieldVector source(String name) {
-    Integer place = stored.get(name);
-    return place != null ? table.vector(place) : left.getVector(name);
-  }
-
-  /** Some columns of the listed pairs. */
-  private VectorSchemaRoot gathered(Schema wanted, int count) throws IOException {
-    boolean whole = left != null && count == leftRows && eachOnce();
-    FieldVector[] vectors = new FieldVector[wanted.getFields().size()];
-    workers
-        .forValues((long) count * vectors.length)
-        .each(
-            vectors.length, i -> vectors[i] = gathered(wanted.getFields().get(i), i, count, whole));
-    return Batches.of(wanted, List.of(vectors), count);
+  /**
+   * The columns of the listed pairs.
+   *
+   * @param asVectors whether they are wanted as Arrow vectors
+   */
+  private List<BatchColumn> paired(boolean asVectors) {
+    boolean whole = left != null && given == leftRows && eachOnce();
+    Selection ofLeft = Selection.ascending(lefts, given);
+    Selection ofRight = Selection.of(rights, given);
+    List<BatchColumn> all = new ArrayList<>();
+    for (Field field : schema.getFields()) {
+      DataType type = spec.columns().get(all.size()).type();
+      String name =
+          left != null
+              ? field.getName()
+              : spec.filled().getOrDefault(field.getName(), field.getName());
+      Integer place = stored.get(name);
+      if (place != null) {
+        all.add(
+            asVectors
+                ? table.pickVector(place, ofRight, type, memory)
+                : table.pick(place, ofRight, type, memory));
+      } else if (left == null) {
+        FieldVector defaults = memory.own(field.createVector(allocator));
+        Defaults.of(type).appendMissing(defaults, 0, given);
+        Vectors.finish(defaults, given);
+        all.add(BatchColumn.of(defaults, given, memory));
+      } else if (whole && left.field(name).isNullable() == field.isNullable()) {
+        all.add(left.column(name));
+      } else {
+        all.add(left.column(name).pick(ofLeft, type, memory));
+      }
+    }
+    return all;
   }
 
   private boolean eachOnce() {
@@ -344,40 +442,42 @@ public final class JoinRows implements Rows {
     return true;
   }
 
-  private FieldVector gathered(Field field, int place, int count, boolean whole) {
-    String name =
-        left != null
-            ? field.getName()
-            : spec.filled().getOrDefault(field.getName(), field.getName());
-    boolean right = stored.containsKey(name);
-    FieldVector source = right || left != null ? source(name) : null;
-    if (whole && !right && source.getField().isNullable() == field.isNullable()) {
-      return source;
-    }
-    FieldVector vector = field.createVector(allocator);
-    made.add(vector);
-    if (source == null) {
-      Defaults.of(spec.columns().get(place).type()).appendMissing(vector, 0, count);
-    } else {
-      Gather.append(source, right ? rights : lefts, 0, count, vector, 0);
-    }
-    Vectors.finish(vector, count);
-    return vector;
+  private void release() {
+    columns = null;
+    batch = null;
+    memory.release();
   }
 
-  private void release() {
-    Vectors.close(made);
-    made.clear();
+  @Override
+  public ColumnBatch columnBatch(BatchMemory ofVectors) {
+    if (columns == null) {
+      columns =
+          spilled != null || left == null
+              ? ColumnBatch.of(batch(), ofVectors)
+              : left.with(schema, paired(false), given);
+    }
+    return columns;
   }
 
   @Override
   public VectorSchemaRoot batch() {
+    if (batch == null) {
+      List<BatchColumn> all = paired(true);
+      List<BatchColumn> copied = all.stream().distinct().filter(BatchColumn::prepareVector).toList();
+      try {
+        workers.forValues((long) given * copied.size()).each(copied.size(), i -> copied.get(i).vector());
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      batch = Batches.of(schema, BatchColumn.vectors(all), given);
+    }
     return batch;
   }
 
   @Override
   public void close() throws IOException {
     release();
+    leftMemory.release();
     Closing.all(spilled == null ? List.of(from) : List.of(spilled, from));
   }
 }

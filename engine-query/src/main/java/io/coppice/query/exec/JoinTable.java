@@ -1,5 +1,16 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.Compactor;
+import java.util.concurrent.ConcurrentHashMap;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.KeyColumns;
+import java.util.Map;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -39,7 +50,10 @@ public final class JoinTable implements AutoCloseable {
   /** Strings of one column must stay below 2 GiB. */
   private static final long MAX_STRING_BYTES = 1L << 30;
 
+  private static final long MAX_COMPACTED_BYTES = 16 << 20;
+
   private final JoinSpec spec;
+  private final Map<Integer, Optional<CompactColumn>> compacted = new ConcurrentHashMap<>();
   private final GroupResources resources;
   private final int level;
   private final Feed feed;
@@ -275,6 +289,44 @@ public final class JoinTable implements AutoCloseable {
   /** A column, which is borrowed. Its last row is that of default values. */
   public FieldVector vector(int column) {
     return block.vectors().get(column);
+  }
+
+  /** Some rows of a column, as a type that may add Nullable to the column's. */
+  BatchColumn pick(int column, Selection rows, DataType type, BatchMemory memory) {
+    Optional<CompactColumn> compact = compact(column);
+    return compact.isPresent()
+        ? compact.get().pick(rows, type, memory)
+        : pickVector(column, rows, type, memory);
+  }
+
+  /** As {@link #pick}, for rows that are wanted as a vector. */
+  BatchColumn pickVector(int column, Selection rows, DataType type, BatchMemory memory) {
+    return BatchColumn.of(vector(column), block.rows(), memory).pick(rows, type, memory);
+  }
+
+  /** A narrow copy of a small column. It stays in a core's cache, and its codes survive the join. */
+  private Optional<CompactColumn> compact(int column) {
+    return compacted.computeIfAbsent(
+        column,
+        any -> {
+          FieldVector vector = vector(column);
+          long bytes = Integer.toUnsignedLong(vector.getBufferSize());
+          if (bytes > Math.min(MAX_COMPACTED_BYTES, resources.threshold().bytes() / 64)
+              || !KeyColumns.flat(vector)) {
+            return Optional.empty();
+          }
+          DataType type = spec.stored().get(column).type();
+          return Optional.of(
+              new Compactor()
+                  .withoutRuns(
+                      ScratchArrays.unlent(
+                          () -> ArrowValues.readNarrow(vector, type, block.rows()))));
+        });
+  }
+
+  /** The keys of its rows; empty if the join has none. */
+  Optional<JoinKeys> keys() {
+    return Optional.ofNullable(index).map(JoinIndex::keys);
   }
 
   /** Puts the first partner of each row into {@code first}, or {@link JoinIndex#NONE}. */

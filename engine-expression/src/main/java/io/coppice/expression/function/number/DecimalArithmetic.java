@@ -1,5 +1,6 @@
 package io.coppice.expression.function.number;
 
+import io.coppice.expression.vector.Bounds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -183,7 +184,29 @@ final class DecimalArithmetic {
           case MODULO -> (x, y) -> word.cut(x) % word.cut(y);
           default -> (x, y) -> word.fit(Math.floorMod(word.cut(x), Math.absExact(word.cut(y))));
         };
-    return (args, rows) -> Loops.longs(args[0], args[1], PlainType.INT64, operator);
+    Kernel checked = (args, rows) -> Loops.longs(args[0], args[1], PlainType.INT64, operator);
+    return sum || operation == Operation.MULTIPLY
+        ? Overflow.either((args, rows) -> unchecked(operation, word, left, right, args), checked)
+        : checked;
+  }
+
+  /** A sum, difference or product of which the bounds of its operands prove that nothing overflows. */
+  private static Values unchecked(
+      Operation operation, Word word, long left, long right, Values[] args) {
+    Bounds a = word.fit(word.fit(((Values.Longs) args[0]).buffer().bounds()).times(left));
+    Bounds b = word.fit(word.fit(((Values.Longs) args[1]).buffer().bounds()).times(right));
+    long factor = operation == Operation.MINUS ? -right : right;
+    Bounds bounds =
+        word.fit(
+            operation == Operation.MULTIPLY
+                ? a.times(b)
+                : operation == Operation.PLUS ? a.plus(b) : a.minus(b));
+    Values.Longs result =
+        operation == Operation.MULTIPLY
+            ? Loops.longs(args[0], args[1], PlainType.INT64, (x, y) -> x * y)
+            : Loops.longs(args[0], args[1], PlainType.INT64, (x, y) -> x * left + y * factor);
+    result.buffer().within(bounds);
+    return result;
   }
 
   /** The integer of a small decimal, which leaves so many bits of a long unused. */
@@ -197,6 +220,12 @@ final class DecimalArithmetic {
         throw Overflow.error();
       }
       return x;
+    }
+
+    Bounds fit(Bounds bounds) {
+      fit(bounds.min());
+      fit(bounds.max());
+      return bounds;
     }
 
     long times(long x, long factor) {
