@@ -7,14 +7,20 @@ import io.coppice.parts.expression.Values;
 
 /**
  * Walks over columns of numbers in chunks that stay in the processor's first cache. Each of two
- * slots holds a chunk of one column in 64 bits. The results are written from slot 0. Confined to
- * one thread.
+ * slots holds a chunk of one column in 64 bits. The results are written from slot 0.
+ *
+ * <p>A small result of 64 bits is one chunk. Slot 0 is then its own array, and arguments of 64 bits
+ * are read where they lie. Confined to one thread.
  */
 final class Chunks {
   private static final int ROWS = 512;
 
+  /** Arrays of so many rows stay in the second cache. */
+  private static final int WHOLE_ROWS = 1 << 14;
+
   private final NumberBuffer out;
   private final boolean constant;
+  private final boolean whole;
   private final int chunkRows;
   private final long[][] longs = new long[2][];
   private final double[][] doubles = new double[2][];
@@ -23,13 +29,16 @@ final class Chunks {
 
   /** Chunks of all rows of a result. */
   Chunks(NumberBuffer out, boolean constant) {
-    this(out, constant, ROWS);
+    this(out, constant, Integer.MAX_VALUE);
   }
 
   /** Chunks of at most so many rows. */
   Chunks(NumberBuffer out, boolean constant, int chunkRows) {
     Cancellation.spend(out.size);
-    this.chunkRows = Math.min(ROWS, chunkRows);
+    this.whole = out.size <= Math.min(WHOLE_ROWS, chunkRows) && out.widthBytes() == Long.BYTES;
+    this.chunkRows = whole ? out.size : Math.min(ROWS, chunkRows);
+    this.longs[0] = whole ? out.longs : null;
+    this.doubles[0] = whole ? out.doubles : null;
     this.out = out;
     this.constant = constant;
   }
@@ -67,24 +76,27 @@ final class Chunks {
 
   long[] longs(int slot) {
     if (longs[slot] == null) {
-      longs[slot] = new long[count];
+      longs[slot] = ScratchArrays.longs(count);
     }
     return longs[slot];
   }
 
   double[] doubles(int slot) {
     if (doubles[slot] == null) {
-      doubles[slot] = new double[count];
+      doubles[slot] = ScratchArrays.doubles(count);
     }
     return doubles[slot];
   }
 
-  /** A slot, filled with this chunk of a column. */
+  /** This chunk of a column, in a slot or in the column's own array. Not to be changed. */
   long[] longs(int slot, Values values) {
     return longs(slot, ((Values.Longs) values).buffer());
   }
 
   long[] longs(int slot, NumberBuffer numbers) {
+    if (first == 0 && numbers.layout == NumberBuffer.INT64 && numbers.size >= count) {
+      return numbers.longs;
+    }
     if (!kept(slot, numbers)) {
       NumberWidths.read(numbers, first, longs(slot), count);
     }
@@ -100,6 +112,9 @@ final class Chunks {
   }
 
   double[] doubles(int slot, NumberBuffer numbers) {
+    if (first == 0 && numbers.layout == NumberBuffer.FLOAT64 && numbers.size >= count) {
+      return numbers.doubles;
+    }
     if (!kept(slot, numbers)) {
       boolean integers =
           !NumberBuffer.floats(numbers.layout) && numbers.layout != NumberBuffer.DOUBLE_CONSTANT;
@@ -114,11 +129,15 @@ final class Chunks {
   }
 
   void writeLongs() {
-    NumberWidths.write(longs[0], out, first, count);
+    if (!whole) {
+      NumberWidths.write(longs[0], out, first, count);
+    }
   }
 
   void writeDoubles() {
-    NumberWidths.write(doubles[0], out, first, count);
+    if (!whole) {
+      NumberWidths.write(doubles[0], out, first, count);
+    }
   }
 
   Values.Longs longResult() {

@@ -35,15 +35,19 @@ public final class Loops {
     long apply(double x, double y);
   }
 
-  /** The loops. Without {@code out}, the results replace {@code x}. */
+  /** The loops. The results may replace {@code x}. */
   interface Bodies {
-    void longs(long[] x, int count, LongUnaryOperator function);
+    void longs(long[] x, long[] out, int count, LongUnaryOperator function);
 
-    void longs(long[] x, long[] y, int count, LongBinaryOperator function);
+    void longs(long[] x, long[] y, long[] out, int count, LongBinaryOperator function);
 
-    void doubles(double[] x, int count, DoubleUnaryOperator function);
+    void longs(long[] x, long y, long[] out, int count, LongBinaryOperator function);
 
-    void doubles(double[] x, double[] y, int count, DoubleBinaryOperator function);
+    void longs(long x, long[] y, long[] out, int count, LongBinaryOperator function);
+
+    void doubles(double[] x, double[] out, int count, DoubleUnaryOperator function);
+
+    void doubles(double[] x, double[] y, double[] out, int count, DoubleBinaryOperator function);
 
     void ofDoubles(double[] x, long[] out, int count, DoubleToLongFunction function);
 
@@ -66,7 +70,7 @@ public final class Loops {
     Chunks chunk = Chunks.of(type, a);
     Bodies loops = COPIES.of(function, chunk.rows());
     while (chunk.next()) {
-      loops.longs(chunk.longs(0, a), chunk.count(), function);
+      loops.longs(chunk.longs(0, a), chunk.longs(0), chunk.count(), function);
       chunk.writeLongs();
     }
     return chunk.longResult();
@@ -77,7 +81,14 @@ public final class Loops {
     Chunks chunk = Chunks.of(type, a, b);
     Bodies loops = COPIES.of(function, chunk.rows());
     while (chunk.next()) {
-      loops.longs(chunk.longs(0, a), chunk.longs(1, b), chunk.count(), function);
+      long[] out = chunk.longs(0);
+      if (b.constant()) {
+        loops.longs(chunk.longs(0, a), ((Values.Longs) b).get(0), out, chunk.count(), function);
+      } else if (a.constant()) {
+        loops.longs(((Values.Longs) a).get(0), chunk.longs(0, b), out, chunk.count(), function);
+      } else {
+        loops.longs(chunk.longs(0, a), chunk.longs(1, b), out, chunk.count(), function);
+      }
       chunk.writeLongs();
     }
     return chunk.longResult();
@@ -88,7 +99,7 @@ public final class Loops {
     Chunks chunk = Chunks.of(type, a);
     Bodies loops = COPIES.of(function, chunk.rows());
     while (chunk.next()) {
-      loops.doubles(chunk.doubles(0, a), chunk.count(), function);
+      loops.doubles(chunk.doubles(0, a), chunk.doubles(0), chunk.count(), function);
       chunk.writeDoubles();
     }
     return chunk.doubleResult(type);
@@ -100,7 +111,8 @@ public final class Loops {
     Chunks chunk = Chunks.of(type, a, b);
     Bodies loops = COPIES.of(function, chunk.rows());
     while (chunk.next()) {
-      loops.doubles(chunk.doubles(0, a), chunk.doubles(1, b), chunk.count(), function);
+      loops.doubles(
+          chunk.doubles(0, a), chunk.doubles(1, b), chunk.doubles(0), chunk.count(), function);
       chunk.writeDoubles();
     }
     return chunk.doubleResult(type);
@@ -181,30 +193,43 @@ public final class Loops {
     Chunks chunk = Chunks.of(type, NullFlags.column(first, false), yes, no);
     while (chunk.next()) {
       if (type.isFloat()) {
-        select(first, chunk.first(), chunk.doubles(0, yes), chunk.doubles(1, no), chunk.count());
+        select(
+            first,
+            chunk.first(),
+            chunk.doubles(0, yes),
+            chunk.doubles(1, no),
+            chunk.doubles(0),
+            chunk.count());
         chunk.writeDoubles();
       } else {
-        select(first, chunk.first(), chunk.longs(0, yes), chunk.longs(1, no), chunk.count());
+        select(
+            first,
+            chunk.first(),
+            chunk.longs(0, yes),
+            chunk.longs(1, no),
+            chunk.longs(0),
+            chunk.count());
         chunk.writeLongs();
       }
     }
     return type.isFloat() ? chunk.doubleResult(type) : chunk.longResult();
   }
 
-  private static void select(boolean[] flags, int at, long[] x, long[] y, int count) {
+  private static void select(boolean[] flags, int at, long[] x, long[] y, long[] out, int count) {
     for (int i = 0; i < count; i++) {
-      x[i] = Bits.select(flags[at + i] ? 1 : 0, x[i], y[i]);
+      out[i] = Bits.select(flags[at + i] ? 1 : 0, x[i], y[i]);
     }
   }
 
-  private static void select(boolean[] flags, int at, double[] x, double[] y, int count) {
+  private static void select(
+      boolean[] flags, int at, double[] x, double[] y, double[] out, int count) {
     for (int i = 0; i < count; i++) {
       long bits =
           Bits.select(
               flags[at + i] ? 1 : 0,
               Double.doubleToRawLongBits(x[i]),
               Double.doubleToRawLongBits(y[i]));
-      x[i] = Double.longBitsToDouble(bits);
+      out[i] = Double.longBitsToDouble(bits);
     }
   }
 
@@ -235,11 +260,9 @@ public final class Loops {
     }
     for (Chunks chunk = new Chunks(out, false); chunk.next(); ) {
       if (NumberBuffer.floats(out.layout)) {
-        chunk.doubles(0, from);
-        chunk.writeDoubles();
+        NumberWidths.write(chunk.doubles(0, from), out, chunk.first(), chunk.count());
       } else {
-        chunk.longs(0, from);
-        chunk.writeLongs();
+        NumberWidths.write(chunk.longs(0, from), out, chunk.first(), chunk.count());
       }
     }
     return out;

@@ -13,30 +13,45 @@ import java.util.function.LongUnaryOperator;
 /** The loops behind {@link Loops}, which {@link LoopCopies} copies for each function. Stateless. */
 final class NumberLoops implements Loops.Bodies {
   @Override
-  public void longs(long[] x, int count, LongUnaryOperator function) {
+  public void longs(long[] x, long[] out, int count, LongUnaryOperator function) {
     for (int i = 0; i < count; i++) {
-      x[i] = function.applyAsLong(x[i]);
+      out[i] = function.applyAsLong(x[i]);
     }
   }
 
   @Override
-  public void longs(long[] x, long[] y, int count, LongBinaryOperator function) {
+  public void longs(long[] x, long[] y, long[] out, int count, LongBinaryOperator function) {
     for (int i = 0; i < count; i++) {
-      x[i] = function.applyAsLong(x[i], y[i]);
+      out[i] = function.applyAsLong(x[i], y[i]);
     }
   }
 
   @Override
-  public void doubles(double[] x, int count, DoubleUnaryOperator function) {
+  public void longs(long[] x, long y, long[] out, int count, LongBinaryOperator function) {
     for (int i = 0; i < count; i++) {
-      x[i] = function.applyAsDouble(x[i]);
+      out[i] = function.applyAsLong(x[i], y);
     }
   }
 
   @Override
-  public void doubles(double[] x, double[] y, int count, DoubleBinaryOperator function) {
+  public void longs(long x, long[] y, long[] out, int count, LongBinaryOperator function) {
     for (int i = 0; i < count; i++) {
-      x[i] = function.applyAsDouble(x[i], y[i]);
+      out[i] = function.applyAsLong(x, y[i]);
+    }
+  }
+
+  @Override
+  public void doubles(double[] x, double[] out, int count, DoubleUnaryOperator function) {
+    for (int i = 0; i < count; i++) {
+      out[i] = function.applyAsDouble(x[i]);
+    }
+  }
+
+  @Override
+  public void doubles(
+      double[] x, double[] y, double[] out, int count, DoubleBinaryOperator function) {
+    for (int i = 0; i < count; i++) {
+      out[i] = function.applyAsDouble(x[i], y[i]);
     }
   }
 

@@ -41,7 +41,7 @@ class LoopsTest {
     assertThat(copies.of(doubled, LoopCopies.COPY_AFTER_ROWS).getClass())
         .isNotEqualTo(own.getClass());
     long[] values = {1, 2};
-    own.longs(values, 2, negated);
+    own.longs(values, values, 2, negated);
     assertThat(values).containsExactly(-1, -2);
   }
 

@@ -95,7 +95,11 @@ public final class Batches {
   /** The columns of expressions over a batch. Equal expressions are computed once. */
   static List<BatchColumn> evaluate(
       List<TypedExpression> expressions, ColumnBatch batch, BatchMemory memory) {
-    TypedExpression.Batch values = new TypedExpression.Batch(batch, memory);
+    return evaluate(expressions, new TypedExpression.Batch(batch, memory));
+  }
+
+  static List<BatchColumn> evaluate(
+      List<TypedExpression> expressions, TypedExpression.Batch values) {
     List<BatchColumn> columns = new ArrayList<>(expressions.size());
     for (TypedExpression expression : expressions) {
       columns.add(expression.column(values));

@@ -38,6 +38,7 @@ public final class GroupStates implements BatchSink {
   private final GroupKeys groups;
   private final Reserved reserved;
   private final BatchMemory memory;
+  private final GroupOrder order = new GroupOrder();
   private final List<Aggregator> states = new ArrayList<>();
   private final List<FieldVector> results = new ArrayList<>();
 
@@ -122,7 +123,21 @@ public final class GroupStates implements BatchSink {
   @Override
   public void addColumns(ColumnBatch piece) {
     try {
-      addInputs(Batches.evaluate(grouping.inputs(), piece, memory), piece.rows());
+      TypedExpression.Batch values = new TypedExpression.Batch(piece, memory);
+      int[] of = groupsOf(Batches.evaluate(grouping.keys(), values), piece.rows());
+      if (of != null
+          && grouping.takesRowsByGroup()
+          && GroupOrder.pays(of, piece.rows(), count())
+          && piece.columns().stream().noneMatch(BatchColumn::isVector)) {
+        ColumnBatch ordered = piece.pick(order.of(of, piece.rows(), count()), memory);
+        values = new TypedExpression.Batch(ordered, memory);
+        of = order.groups();
+      }
+      for (int i = 0; of != null && i < states.size(); i++) {
+        List<TypedExpression> arguments = grouping.aggregates().get(i).arguments();
+        states.get(i).addColumns(Batches.evaluate(arguments, values), of, piece.rows(), count());
+      }
+      added(piece.rows());
     } finally {
       memory.release();
     }
@@ -132,25 +147,26 @@ public final class GroupStates implements BatchSink {
   /** Adds rows, given as the vectors of the {@linkplain Grouping#inputs inputs}. */
   void add(List<FieldVector> inputs, int rows) {
     try {
-      addInputs(BatchColumn.of(inputs, rows, memory), rows);
+      List<BatchColumn> columns = BatchColumn.of(inputs, rows, memory);
+      int[] of = groupsOf(grouping.keys(columns), rows);
+      for (int i = 0; of != null && i < states.size(); i++) {
+        states.get(i).addColumns(grouping.arguments(i, columns), of, rows, count());
+      }
+      added(rows);
     } finally {
       memory.release();
     }
   }
 
-  private void addInputs(List<BatchColumn> inputs, int rows) {
+  /** The group of each row; null if the trial has found too many. */
+  private int[] groupsOf(List<BatchColumn> keys, int rows) {
     int most = trialBatch < TRIAL_GROUPS.length ? TRIAL_GROUPS[trialBatch] : Integer.MAX_VALUE;
-    int[] of =
-        groups == null
-            ? Aggregator.oneGroup(rows)
-            : groups.of(grouping.keys(inputs), rows, most, memory);
-    if (count() > most) {
-      full = true;
-      return;
-    }
-    for (int i = 0; i < states.size(); i++) {
-      states.get(i).addColumns(grouping.arguments(i, inputs), of, rows, count());
-    }
+    int[] of = groups == null ? Aggregator.oneGroup(rows) : groups.of(keys, rows, most, memory);
+    full |= count() > most;
+    return count() > most ? null : of;
+  }
+
+  private void added(int rows) {
     rowCount += rows;
     reserve();
   }
@@ -166,7 +182,7 @@ public final class GroupStates implements BatchSink {
     rowsBeforeBatch = rowCount;
   }
 
-  private int[] groupsOf(List<FieldVector> keys, int rows) {
+  private int[] groupsOfStates(List<FieldVector> keys, int rows) {
     try {
       return groups.of(BatchColumn.of(keys, rows, memory), rows, Integer.MAX_VALUE, memory);
     } finally {
@@ -182,7 +198,7 @@ public final class GroupStates implements BatchSink {
 
   /** Adds the groups of other states under these keys, a row for each. */
   void add(List<FieldVector> keys, GroupStates later) {
-    int[] of = groups == null ? Aggregator.oneGroup(1) : groupsOf(keys, later.count());
+    int[] of = groups == null ? Aggregator.oneGroup(1) : groupsOfStates(keys, later.count());
     // What is merged needs an entry for each group, and no more.
     merge(later, Arrays.copyOf(of, later.count()));
   }
@@ -195,7 +211,7 @@ public final class GroupStates implements BatchSink {
   void add(GroupStates other, int[] chosen, int[] mapping) {
     List<FieldVector> keys = Batches.take(other.keys(), chosen, chosen.length, allocator);
     try {
-      int[] of = groupsOf(keys, chosen.length);
+      int[] of = groupsOfStates(keys, chosen.length);
       for (int i = 0; i < chosen.length; i++) {
         mapping[chosen[i]] = of[i];
       }

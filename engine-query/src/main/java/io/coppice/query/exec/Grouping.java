@@ -12,12 +12,32 @@ final class Grouping {
   private final List<TypedExpression> inputs = new ArrayList<>();
   private final int[] keyPlaces;
   private final int[][] argumentPlaces;
+  private final boolean byGroup;
 
   Grouping(List<TypedExpression> keys, List<GroupRows.Aggregate> aggregates) {
     this.keys = List.copyOf(keys);
     this.aggregates = List.copyOf(aggregates);
     this.keyPlaces = places(keys);
     this.argumentPlaces = aggregates.stream().map(a -> places(a.arguments())).toArray(int[][]::new);
+    this.byGroup =
+        keyed()
+            && aggregates.size() > 1
+            && aggregates.stream().flatMap(a -> a.arguments().stream()).allMatch(Grouping::isLight);
+  }
+
+  /** Whether an expression has no use for the order of rows, and reads only cheap columns. */
+  private static boolean isLight(TypedExpression expression) {
+    if (expression instanceof TypedExpression.FunctionResult call) {
+      return call.repeatable() && call.arguments().stream().allMatch(Grouping::isLight);
+    }
+    return expression.constantValue().isPresent()
+        || expression.type().bare().widthBytes() > 0
+        || expression.declaredType().storage().isLowCardinality();
+  }
+
+  /** Whether the arguments may be computed for rows in a {@link GroupOrder}. */
+  boolean takesRowsByGroup() {
+    return byGroup;
   }
 
   private int[] places(List<TypedExpression> expressions) {
