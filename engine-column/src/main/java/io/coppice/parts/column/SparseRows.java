@@ -15,6 +15,11 @@ import org.apache.arrow.vector.FieldVector;
  */
 public final class SparseRows implements AutoCloseable {
 
+  /** Narrows a selection of values, as a condition narrows a selection of rows. */
+  public interface Test {
+    int select(FieldVector values, int[] indexes, int count);
+  }
+
   /** The values, and the default behind them. */
   final FieldVector values;
 
@@ -105,6 +110,33 @@ public final class SparseRows implements AutoCloseable {
     for (int i = 0; i < found; i++) {
       to[places[i]] = i;
     }
+  }
+
+  /** Fills a vector with the selected rows, which ascend. */
+  public void gather(int[] selected, int count, FieldVector to) {
+    Gather.append(values, codesOf(selected, count), 0, count, to, 0);
+  }
+
+  /**
+   * Keeps the selected rows that pass a test at the start of {@code selected}, and returns how
+   * many. The default is tested once. If the test throws, the selection is unchanged.
+   */
+  public int select(Test test, int[] selected, int count) {
+    int[] codes = codesOf(selected, count);
+    int[] asked = Arrays.stream(codes).sorted().distinct().toArray();
+    int passed = test.select(values, asked, asked.length);
+    int kept = 0;
+    for (int i = 0; i < count; i++) {
+      selected[kept] = selected[i];
+      kept += Arrays.binarySearch(asked, 0, passed, codes[i]) >= 0 ? 1 : 0;
+    }
+    return kept;
+  }
+
+  private int[] codesOf(int[] selected, int count) {
+    int[] all = indexes(rows);
+    codes(all);
+    return Arrays.stream(selected, 0, count).map(row -> all[row]).toArray();
   }
 
   @Override

@@ -28,12 +28,17 @@ abstract class ColumnRows implements Rows {
   /** The rows that come of one batch of the input; null if there are none. */
   abstract ColumnBatch apply(ColumnBatch input);
 
+  /** Whether no row of what is not read yet will go on. */
+  boolean exhausted() {
+    return false;
+  }
+
   @Override
-  public final boolean next() throws IOException {
+  public boolean next() throws IOException {
     vectors = null;
     do {
       memory.release();
-      if (!from.next()) {
+      if (exhausted() || !from.next()) {
         return false;
       }
       batch = apply(from.columnBatch(memory));
@@ -42,12 +47,12 @@ abstract class ColumnRows implements Rows {
   }
 
   @Override
-  public final ColumnBatch columnBatch(BatchMemory unused) {
+  public ColumnBatch columnBatch(BatchMemory unused) {
     return batch;
   }
 
   @Override
-  public final VectorSchemaRoot batch() {
+  public VectorSchemaRoot batch() {
     if (vectors == null) {
       vectors = batch.toArrow();
     }
@@ -55,12 +60,7 @@ abstract class ColumnRows implements Rows {
   }
 
   @Override
-  public final boolean resumes() {
-    return from.resumes();
-  }
-
-  @Override
-  public final void close() throws IOException {
+  public void close() throws IOException {
     memory.close();
     from.close();
   }

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** So many rows for each value of some columns, after so many: LIMIT BY. */
 public final class LimitByRows extends PickRows {
@@ -36,19 +36,18 @@ public final class LimitByRows extends PickRows {
   }
 
   @Override
-  int pick(VectorSchemaRoot batch, int[] rows) {
-    List<FieldVector> all = batch.getFieldVectors();
+  int pick(ColumnBatch batch, int[] rows) {
     List<FieldVector> vectors = new ArrayList<>();
     for (int key : keys) {
-      vectors.add(all.get(key));
+      vectors.add(batch.columns().get(key).vector());
     }
-    int[] of = groups.of(vectors, rows.length);
+    int[] of = groups.of(vectors, batch.rows());
     if (seen.length < groups.count()) {
       seen = Heap.copyOf(seen, groups.count() * 2);
     }
     reserved.growTo(groups.heapBytes() + 8L * seen.length);
     int count = 0;
-    for (int row = 0; row < rows.length; row++) {
+    for (int row = 0; row < batch.rows(); row++) {
       long before = seen[of[row]]++;
       if (before >= offset && before - offset < limit) {
         rows[count++] = row;

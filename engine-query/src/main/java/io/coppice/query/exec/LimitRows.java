@@ -1,7 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.ColumnBatch;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** So many rows, after so many left out; and the first of the columns. */
 public final class LimitRows extends PickRows {
@@ -24,13 +24,10 @@ public final class LimitRows extends PickRows {
   }
 
   @Override
-  int pick(VectorSchemaRoot batch, int[] rows) {
-    if (left == 0) {
-      return -1;
-    }
-    int first = (int) Math.min(skip, rows.length);
+  int pick(ColumnBatch batch, int[] rows) {
+    int first = (int) Math.min(skip, batch.rows());
     skip -= first;
-    int count = (int) Math.min(left, rows.length - first);
+    int count = (int) Math.min(left, batch.rows() - first);
     left -= count;
     for (int i = 0; i < count; i++) {
       rows[i] = first + i;

@@ -29,6 +29,11 @@ public final class ProjectRows extends ColumnRows {
   }
 
   @Override
+  public boolean resumes() {
+    return from.resumes();
+  }
+
+  @Override
   ColumnBatch apply(ColumnBatch input) {
     return input.with(schema, Batches.evaluate(expressions, input, memory), input.rows());
   }

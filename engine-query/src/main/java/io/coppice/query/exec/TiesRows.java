@@ -1,12 +1,12 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.RowBytes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * So many rows of an order, after so many left out, and behind the last of them those that are
@@ -32,28 +32,30 @@ public final class TiesRows extends PickRows {
   }
 
   @Override
-  int pick(VectorSchemaRoot batch, int[] rows) {
-    if (left == 0 && last == null) {
-      return -1;
-    }
+  boolean exhausted() {
+    return left == 0 && last == null;
+  }
+
+  @Override
+  int pick(ColumnBatch batch, int[] rows) {
     List<FieldVector> vectors = new ArrayList<>();
     for (int key : keys) {
-      vectors.add(batch.getVector(key));
+      vectors.add(batch.columns().get(key).vector());
     }
-    int row = (int) Math.min(skip, rows.length);
+    int row = (int) Math.min(skip, batch.rows());
     skip -= row;
     int count = 0;
-    for (; left > 0 && row < rows.length; row++) {
+    for (; left > 0 && row < batch.rows(); row++) {
       rows[count++] = row;
       left--;
       if (left == 0) {
         last = key(vectors, row);
       }
     }
-    for (; left == 0 && row < rows.length; row++) {
+    for (; left == 0 && row < batch.rows(); row++) {
       if (!Arrays.equals(last, key(vectors, row))) {
         last = null;
-        return count == 0 ? -1 : count;
+        return count;
       }
       rows[count++] = row;
     }
