@@ -308,8 +308,9 @@ public final class Engine implements AutoCloseable {
     return new CachedColumns(resources.columns());
   }
 
-  /** Forgets the decompressed data that small queries have read. */
+  /** Forgets the decompressed data that queries have read, also the {@link #columnCache}. */
   public void clearUncompressedCache() {
+    resources.columns().clear();
     resources.frames().clear();
   }
 

@@ -13,6 +13,7 @@ import io.coppice.expression.convert.Casts;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.keys.SpilledIn;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.expression.Expression;
@@ -24,7 +25,6 @@ import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,9 +32,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
-import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.ValueVector;
 
 /**
  * The distinct rows of a query, as a typed hash set for {@code IN}. In an expression it stands
@@ -190,7 +188,7 @@ public final class ValueSet implements QueryBody {
       spilledRows += rows;
       return new int[0];
     }
-    Values values = values(vectors, rows, null);
+    Values values = values(vectors, rows, true);
     long before = own.heapBytes();
     ByteWriter scratch = new ByteWriter();
     int[] fresh = Heap.ints(rows);
@@ -210,16 +208,19 @@ public final class ValueSet implements QueryBody {
     return count == rows ? fresh : Arrays.copyOf(fresh, count);
   }
 
-  /** Rows whose numbers are not copied. They are valid as long as the vectors are unchanged. */
+  /** Rows that are not kept, so their numbers need not be widened. */
   private Values lent(List<FieldVector> vectors, int rows) {
-    return values(vectors, rows, new IdentityHashMap<>());
+    return values(vectors, rows, false);
   }
 
-  private Values values(List<FieldVector> vectors, int rows, Map<ValueVector, ArrowBuf> borrowed) {
+  private Values values(List<FieldVector> vectors, int rows, boolean kept) {
     List<Values> read = new ArrayList<>();
     for (int i = 0; i < columns.size(); i++) {
       FieldVector vector = vectors.get(i);
-      read.add(ArrowValues.read(vector, columns.get(i), vector.getValueCount(), borrowed));
+      read.add(
+          kept
+              ? Values.of(vector, columns.get(i))
+              : ArrowValues.readNarrow(vector, columns.get(i), vector.getValueCount()));
     }
     return read.size() == 1 ? read.get(0) : new Values.Tuples(rows, read, false, null);
   }

@@ -259,6 +259,10 @@ final class GranuleReader implements AutoCloseable {
         kept.caches(task.part())
             ? task.bySegment()
             : selects && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
+    if (!selects && pieces.size() > 1) { // growing piece by piece would take more memory
+      int rows = Math.min(task.rows(), MAX_PIECE_ROWS);
+      to.getFieldVectors().forEach(vector -> Vectors.reserve(vector, rows));
+    }
     passed = null;
     int filled = 0;
     int before = 0;

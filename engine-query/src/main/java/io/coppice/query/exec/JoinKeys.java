@@ -1,11 +1,11 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.BatchColumn;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Check;
-import io.coppice.language.type.DataType;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.base.bytes.Memory;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.KeyHashes;
 import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;

@@ -1,35 +1,33 @@
 package io.coppice.query.exec;
 
-import java.util.Arrays;
-import org.apache.arrow.vector.types.pojo.ArrowType;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.language.type.DataType;
 import io.coppice.expression.vector.DictionaryResults;
-import java.util.Optional;
 import io.coppice.expression.vector.Selection;
-import java.io.UncheckedIOException;
-import io.coppice.parts.expression.Values;
-import io.coppice.base.bytes.Heap;
-import io.coppice.base.error.Closing;
 import io.coppice.language.statement.Join;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -50,6 +48,7 @@ public final class JoinRows implements Rows {
   private final int batchRows;
   private final Schema schema;
   private final Map<String, Integer> stored = new HashMap<>();
+
   /** Of the present left batch, and of the present output. */
   private final BatchMemory leftMemory;
 
@@ -463,9 +462,12 @@ public final class JoinRows implements Rows {
   public VectorSchemaRoot batch() {
     if (batch == null) {
       List<BatchColumn> all = paired(true);
-      List<BatchColumn> copied = all.stream().distinct().filter(BatchColumn::prepareVector).toList();
+      List<BatchColumn> copied =
+          all.stream().distinct().filter(BatchColumn::prepareVector).toList();
       try {
-        workers.forValues((long) given * copied.size()).each(copied.size(), i -> copied.get(i).vector());
+        workers
+            .forValues((long) given * copied.size())
+            .each(copied.size(), i -> copied.get(i).vector());
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

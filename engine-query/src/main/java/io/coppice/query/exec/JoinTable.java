@@ -1,30 +1,29 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.Compactor;
-import java.util.concurrent.ConcurrentHashMap;
-import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.KeyColumns;
-import java.util.Map;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
-import io.coppice.base.bytes.Heap;
-import io.coppice.base.error.Closing;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -304,7 +303,9 @@ public final class JoinTable implements AutoCloseable {
     return BatchColumn.of(vector(column), block.rows(), memory).pick(rows, type, memory);
   }
 
-  /** A narrow copy of a small column. It stays in a core's cache, and its codes survive the join. */
+  /**
+   * A narrow copy of a small column. It stays in a core's cache, and its codes survive the join.
+   */
   private Optional<CompactColumn> compact(int column) {
     return compacted.computeIfAbsent(
         column,

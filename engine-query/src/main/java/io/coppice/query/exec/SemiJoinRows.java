@@ -19,7 +19,6 @@ import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -215,9 +214,7 @@ public final class SemiJoinRows implements Rows {
         columns.stream().limit(columns.size() - 1).map(one -> rows.getVector(one.name())).toList(),
         rows.getRowCount());
     try (Evaluation evaluation = new Evaluation(rows, allocator)) {
-      Values values =
-          ArrowValues.read(
-              evaluation.of(left), left.type(), rows.getRowCount(), new IdentityHashMap<>());
+      Values values = ArrowValues.readNarrow(evaluation.of(left), left.type(), rows.getRowCount());
       for (int row = 0; values.nulls() != null && row < values.size(); row++) {
         nulls.set(firstRow + row, values.isNull(row));
       }

@@ -143,6 +143,7 @@ class LayersPropertyTest {
 
   @Test
   void layersReadAtMostTwiceTheBytesOfTheFlatForm() throws IOException {
+    engine.columnCache().setLimitBytes(0); // it counts values, where files count whole frames
     session.update(
         "CREATE TABLE wide ORDER BY k SETTINGS index_granularity = 128, min_bytes_for_wide_part = 0,"
             + " min_compress_block_size = 1 AS SELECT toInt32(number) AS k, toInt64(number % 9) AS v,"

@@ -31,7 +31,8 @@ class MetadataAnswersTest {
           + " if(number %% 3 = 0, NULL, number %% 2), number * 1000003 FROM numbers(%2$d)";
 
   /** Keeps a subquery between an aggregation and its table, so that the rows are read. */
-  private static final String FROM_ROWS = " SETTINGS query_plan_enable_optimizations = 0";
+  private static final String FROM_ROWS =
+      " SETTINGS query_plan_enable_optimizations = 0, use_columns_cache = 0";
 
   private static long dataRead(TrackingDisk disk) {
     return disk.bytesRead().entrySet().stream()

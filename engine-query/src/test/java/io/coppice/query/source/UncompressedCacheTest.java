@@ -32,6 +32,7 @@ class UncompressedCacheTest {
   @BeforeEach
   void open() throws IOException {
     engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0));
+    engine.columnCache().setLimitBytes(0); // it would answer before the frames are asked
     session = new Session(engine);
   }
 

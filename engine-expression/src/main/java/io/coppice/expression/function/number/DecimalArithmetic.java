@@ -1,6 +1,5 @@
 package io.coppice.expression.function.number;
 
-import io.coppice.expression.vector.Bounds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -9,6 +8,7 @@ import io.coppice.expression.convert.NumberConversions;
 import io.coppice.expression.function.number.ArithmeticFunctions.Operation;
 import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberColumns;
@@ -190,7 +190,9 @@ final class DecimalArithmetic {
         : checked;
   }
 
-  /** A sum, difference or product of which the bounds of its operands prove that nothing overflows. */
+  /**
+   * A sum, difference or product of which the bounds of its operands prove that nothing overflows.
+   */
   private static Values unchecked(
       Operation operation, Word word, long left, long right, Values[] args) {
     Bounds a = word.fit(word.fit(((Values.Longs) args[0]).buffer().bounds()).times(left));
