@@ -106,7 +106,7 @@ final class StringDictionary {
 
   private static int hash(byte[] text, int from, int to) {
     Objects.checkFromToIndex(from, to, text.length);
-    long hash = to - from;
+    long hash = (long) to - from;
     int at = from;
     for (; at <= to - Long.BYTES; at += Long.BYTES) {
       hash = mixed(hash ^ Memory.getLong(text, at));

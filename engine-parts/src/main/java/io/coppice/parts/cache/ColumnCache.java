@@ -229,7 +229,7 @@ public final class ColumnCache implements Heap.Cache {
     return Math.min(limitBytes, Math.min(freeBytes.getAsLong(), Heap.roomFor(this)));
   }
 
-  private void empty(Chunk chunk) {
+  private synchronized void empty(Chunk chunk) {
     resident.remove(chunk);
     sizeBytes -= chunk.sizeBytes;
     chunk.sizeBytes = 0;
