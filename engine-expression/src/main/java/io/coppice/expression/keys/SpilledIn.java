@@ -6,7 +6,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -77,9 +76,9 @@ public final class SpilledIn implements Kernel {
     return !in;
   }
 
-  /** The type of the keys: Int64 or String. */
-  public DataType keyType() {
-    return hasLongKeys(side) ? PlainType.INT64 : PlainType.STRING;
+  /** Whether the keys are longs; else they are strings. */
+  public boolean hasLongKeys() {
+    return hasLongKeys(side);
   }
 
   private static boolean hasLongKeys(DataType type) {

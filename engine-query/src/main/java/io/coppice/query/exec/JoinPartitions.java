@@ -15,15 +15,13 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * their order. One thread adds; afterwards partitions can be read any number of times.
  */
 final class JoinPartitions implements AutoCloseable {
+  private static final int BITS = 6;
+  static final int COUNT = 1 << BITS;
 
-  private static final long MIN_BATCH_BYTES = 16 << 10;
+  private static final long FEWEST_BATCH_BYTES = 16 << 10;
   private static final long MAX_BATCH_BYTES = 1 << 20;
 
-  /** The memory that a partition needs at least, for the rows that wait to be written. */
-  static final long MIN_PARTITION_BYTES = 4 * MIN_BATCH_BYTES;
-
   private final List<OutputColumn> columns;
-  private final int bits;
   private final SpillFile file;
   private final long seed;
   private final long batchBytes;
@@ -39,33 +37,26 @@ final class JoinPartitions implements AutoCloseable {
 
   /**
    * @param level how often these rows have been split before
-   * @param bits there are two to this power of partitions
    */
   JoinPartitions(
-      List<OutputColumn> columns, int level, int bits, SpillFiles files, GroupResources resources) {
+      List<OutputColumn> columns, int level, SpillFiles files, GroupResources resources) {
     this.columns = columns;
-    this.bits = bits;
     this.seed = IntHash.murmurFinalizer(level + 1L);
     this.batchBytes =
         Math.max(
-            MIN_BATCH_BYTES,
-            Math.min(MAX_BATCH_BYTES, resources.threshold().bytes() / (4L * count())));
+            FEWEST_BATCH_BYTES,
+            Math.min(MAX_BATCH_BYTES, resources.threshold().bytes() / (4 * COUNT)));
     this.file = files.create();
-    for (int partition = 0; partition < count(); partition++) {
+    for (int partition = 0; partition < COUNT; partition++) {
       pending.add(new RowBuffer(columns, resources.allocator()));
       batches.add(new ArrayList<>());
     }
   }
 
-  /** How many partitions there are. */
-  int count() {
-    return 1 << bits;
-  }
-
   /** Copies rows, which are borrowed. */
   void add(Block rows, JoinKeys keys) {
     // A few at a time, so that the rows which wait for a full batch bound the memory.
-    int step = (int) Math.max(1, Math.min(1 << 16, count() * batchBytes / rows.rowBytes()));
+    int step = (int) Math.max(1, Math.min(1 << 16, COUNT * batchBytes / rows.rowBytes()));
     for (int first = 0; first < rows.rows(); first += step) {
       add(rows, keys, first, Math.min(step, rows.rows() - first));
     }
@@ -76,7 +67,7 @@ final class JoinPartitions implements AutoCloseable {
       partitions = Heap.ints(count);
       order = Heap.ints(count);
     }
-    int[] starts = new int[count() + 1];
+    int[] starts = new int[COUNT + 1];
     boolean gaps = keys.anyAbsent();
     for (int at = 0; at < count; at += JoinKeys.BLOCK) {
       int size = Math.min(JoinKeys.BLOCK, count - at);
@@ -84,20 +75,20 @@ final class JoinPartitions implements AutoCloseable {
       for (int i = 0; i < size; i++) {
         int partition =
             gaps && keys.absent(first + at + i)
-                ? dealt++ & count() - 1
-                : (int) (IntHash.murmurFinalizer(words[i] ^ seed) >>> Long.SIZE - bits);
+                ? dealt++ & COUNT - 1
+                : (int) (IntHash.murmurFinalizer(words[i] ^ seed) >>> Long.SIZE - BITS);
         partitions[at + i] = partition;
         starts[partition + 1]++;
       }
     }
-    for (int partition = 0; partition < count(); partition++) {
+    for (int partition = 0; partition < COUNT; partition++) {
       starts[partition + 1] += starts[partition];
     }
     int[] next = starts.clone();
     for (int row = 0; row < count; row++) {
       order[next[partitions[row]]++] = first + row;
     }
-    for (int partition = 0; partition < count(); partition++) {
+    for (int partition = 0; partition < COUNT; partition++) {
       int size = starts[partition + 1] - starts[partition];
       if (size > 0) {
         pending.get(partition).append(rows, order, starts[partition], size);
@@ -116,7 +107,7 @@ final class JoinPartitions implements AutoCloseable {
 
   /** Ends adding. */
   void finish() {
-    for (int partition = 0; partition < count(); partition++) {
+    for (int partition = 0; partition < COUNT; partition++) {
       if (pending.get(partition).rows() > 0) {
         write(partition);
       }

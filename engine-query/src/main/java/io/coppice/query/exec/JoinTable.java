@@ -38,8 +38,6 @@ public final class JoinTable implements AutoCloseable {
   /** The hash tables of more rows would not fit in arrays. */
   private static final int MAX_ROWS = 1 << 29;
 
-  private static final int PARTITION_BITS = 6;
-
   /** Rows that are still too many after so many splits have few different keys. */
   private static final int MAX_LEVELS = 4;
 
@@ -199,7 +197,7 @@ public final class JoinTable implements AutoCloseable {
 
   /** Empty partitions that split rows as this table's are split. The caller closes them. */
   JoinPartitions partitionsOf(List<OutputColumn> columns) {
-    return new JoinPartitions(columns, level, PARTITION_BITS, files, resources);
+    return new JoinPartitions(columns, level, files, resources);
   }
 
   /** The table of one partition, whose rows are taken over. */

@@ -1,7 +1,6 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -10,9 +9,7 @@ import io.coppice.expression.keys.SpilledIn;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ResultVectors;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.write.Workers;
@@ -24,7 +21,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.IntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -69,13 +65,10 @@ public final class SemiJoinRows implements Rows {
   private final SpillFiles files;
   private final Reserved reserved;
 
-  /** The key, and the number of its row in the round. */
-  private final List<OutputColumn> numberedKeys;
-
   private final int partitionBits;
 
   /** Null until a row may be a member. */
-  private JoinPartitions members;
+  private KeyPartitions members;
 
   private FutureTask<Void> splittingMembers;
   private volatile boolean closed;
@@ -112,9 +105,7 @@ public final class SemiJoinRows implements Rows {
     this.test = test;
     this.resources = resources;
     this.allocator = resources.allocator();
-    this.numberedKeys =
-        List.of(new OutputColumn("key", test.keyType()), new OutputColumn("row", PlainType.INT32));
-    long affordable = resources.threshold().bytes() / JoinPartitions.MIN_PARTITION_BYTES / 2;
+    long affordable = resources.threshold().bytes() / KeyPartitions.AMPLE_BYTES;
     this.partitionBits =
         Math.min(
             Math.min(MAX_BITS, Math.max(FEW_BITS, bitLength(affordable) - 1)),
@@ -179,7 +170,7 @@ public final class SemiJoinRows implements Rows {
     nulls.clear();
     long wanted = ROUND_ROWS_PER_MEMBER * test.members().maxCount();
     long roundRows = Math.min(MAX_ROUND_ROWS, Math.max(MIN_ROUND_ROWS, wanted));
-    try (JoinPartitions keys = partitions(numberedKeys)) {
+    try (KeyPartitions keys = partitions(true)) {
       int rows = 0;
       while (rows < roundRows && !ended) {
         resources.read().refuseIfCancelled();
@@ -205,11 +196,11 @@ public final class SemiJoinRows implements Rows {
     }
   }
 
-  private JoinPartitions partitions(List<OutputColumn> of) {
-    return new JoinPartitions(of, 0, partitionBits, files, resources);
+  private KeyPartitions partitions(boolean hasRows) {
+    return new KeyPartitions(test.hasLongKeys(), hasRows, partitionBits, files, resources);
   }
 
-  private void split(VectorSchemaRoot rows, int firstRow, JoinPartitions to) {
+  private void split(VectorSchemaRoot rows, int firstRow, KeyPartitions to) {
     held.write(
         columns.stream().limit(columns.size() - 1).map(one -> rows.getVector(one.name())).toList(),
         rows.getRowCount());
@@ -223,24 +214,14 @@ public final class SemiJoinRows implements Rows {
         return;
       }
       if (members == null) {
-        members = partitions(numberedKeys.subList(0, 1));
+        members = partitions(false);
         splittingMembers = resources.workers().begin(this::splitMembers);
       }
       int count = candidates.length;
-      try (Block keys =
-          block(
-              test.keys(count == values.size() ? values : values.pick(candidates, count)),
-              numberedKeys)) {
-        IntVector numbers = (IntVector) keys.vectors().get(1);
-        numbers.allocateNew(count);
-        long address = Vectors.data(numbers);
-        for (int i = 0; i < count; i++) {
-          Memory.putInt(address + (long) i * Integer.BYTES, firstRow + candidates[i]);
-        }
-        numbers.getValidityBuffer().setOne(0L, (count + 7L) / Byte.SIZE);
-        numbers.setValueCount(count);
-        add(keys, to);
-      }
+      to.add(
+          test.keys(count == values.size() ? values : values.pick(candidates, count)),
+          candidates,
+          firstRow);
     }
   }
 
@@ -252,67 +233,49 @@ public final class SemiJoinRows implements Rows {
               if (closed) {
                 throw new EngineException(ErrorCode.QUERY_WAS_CANCELLED, "IN was stopped");
               }
-              try (Block block = block(keys, numberedKeys.subList(0, 1))) {
-                add(block, members);
-              }
+              members.add(keys, new int[0], 0);
             });
     members.finish();
     return null;
   }
 
-  /** A block whose first column has some keys, and whose others are empty. */
-  private Block block(Values keys, List<OutputColumn> of) {
-    Block block = new Block(Batches.vectors(of, allocator), keys.size());
-    try {
-      ResultVectors.write(keys, test.keyType(), block.vectors().get(0), block.rows());
-      return block;
-    } catch (RuntimeException | Error e) {
-      block.close();
-      throw e;
-    }
-  }
-
-  private static void add(Block keys, JoinPartitions to) {
-    to.add(keys, new JoinKeys(keys.vectors().subList(0, 1), List.of(false), List.of()));
-  }
-
   /** Joins partitions until none is left, all with one hash table. */
-  private void join(JoinPartitions keys, AtomicInteger next, long tableBytes) throws IOException {
+  private void join(KeyPartitions keys, AtomicInteger next, long tableBytes) throws IOException {
     KeyLookup table = new KeyLookup();
     long evenShare = test.members().maxCount() / keys.count();
-    int longCount =
-        test.keyType() == PlainType.INT64 ? (int) Math.min(evenShare, tableBytes / 32) : 0;
+    int longCount = test.hasLongKeys() ? (int) Math.min(evenShare, tableBytes / 32) : 0;
     try (Reserved heap = new Reserved(allocator, "IN (SELECT …)")) {
       for (int partition; (partition = next.getAndIncrement()) < keys.count(); ) {
-        int batches = keys.batchCount(partition) == 0 ? 0 : members.batchCount(partition);
-        try (Rows some = members.open(partition, 0, batches)) {
-          // Members that are too many for the table are taken some at a time.
-          for (boolean more = some.next(); more; probe(table, keys, partition)) {
-            table.clear(longCount);
-            for (; more && table.usedBytes() < tableBytes; more = some.next()) {
-              table.addAll(Values.of(some.batch().getVector(0), test.keyType()));
-              heap.growTo(table.heapBytes());
-            }
+        int pieces = keys.pieceCount(partition) == 0 ? 0 : members.pieceCount(partition);
+        // Members that are too many for the table are taken some at a time.
+        for (int piece = 0; piece < pieces; ) {
+          table.clear(longCount);
+          for (; piece < pieces && table.usedBytes() < tableBytes; piece++) {
+            table.addAll(members.read(partition, piece).keys());
+            heap.growTo(table.heapBytes());
+          }
+          for (int probed = 0; probed < keys.pieceCount(partition); probed++) {
+            probe(table, keys.read(partition, probed));
           }
         }
       }
     }
   }
 
-  private void probe(KeyLookup table, JoinPartitions keys, int partition) throws IOException {
-    try (Rows rows = keys.open(partition, 0, keys.batchCount(partition))) {
-      while (rows.next()) {
-        boolean[] isMember =
-            table.containsEach(Values.of(rows.batch().getVector(0), test.keyType()));
-        long numbers = Vectors.data(rows.batch().getVector(1));
-        int count = rows.batch().getRowCount();
-        synchronized (this) {
-          long[] bits = found;
-          for (int i = 0; i < count; i++) {
-            int row = Memory.getInt(numbers + (long) i * Integer.BYTES);
-            bits[row >>> 6] |= (isMember[i] ? 1L : 0L) << row;
-          }
-        }
+  /**
+   * Sets the bits of the rows that are members. Each is a cache miss, so the others are left out.
+   */
+  private void probe(KeyLookup table, KeyPartitions.Piece piece) {
+    boolean[] isMember = table.containsEach(piece.keys());
+    int[] rows = piece.rows();
+    int count = 0;
+    for (int i = 0; i < isMember.length; i++) {
+      rows[count] = rows[i];
+      count += isMember[i] ? 1 : 0;
+    }
+    synchronized (this) {
+      for (int i = 0; i < count; i++) {
+        found[rows[i] >>> 6] |= 1L << rows[i];
       }
     }
   }

@@ -84,7 +84,7 @@ final class SpilledJoinRows implements AutoCloseable {
   /** Begins to join the next pair of partitions that can give rows; false if there is none. */
   private boolean openPart() {
     JoinPartitions right = table.spilled().orElseThrow();
-    for (; partition < right.count(); partition++, done = 0) {
+    for (; partition < JoinPartitions.COUNT; partition++, done = 0) {
       int lefts = left.batchCount(partition);
       int rights = right.batchCount(partition);
       if (lefts > 0) {

@@ -188,6 +188,18 @@ class SemiJoinsTest {
   }
 
   @Test
+  void keysMayBeLongerThanThePiecesOfAFile() throws IOException {
+    String text = "concat(repeat('x', [1, 9000, 300000][number % 3 + 1]), toString(number))";
+    assertThat(
+            tsv(
+                "SELECT count(), sum(number) FROM numbers(40) WHERE %1$s IN (SELECT %1$s FROM numbers(20))"
+                        .formatted(text)
+                    + SPILLS
+                    + ", max_block_size = 4"))
+        .isEqualTo("20\t190");
+  }
+
+  @Test
   void aMemberThatCannotBeConvertedFailsTheQuery() {
     String query =
         "SELECT count() FROM t WHERE f IN (SELECT if(number = 90, 'x', toString(number))"
