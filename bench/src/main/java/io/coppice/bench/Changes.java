@@ -35,7 +35,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *
  * <p>Neither waits for the disk. Both engines start from the same files, linked to a new table for
  * each round, and take turns. The least time of each counts, chDB's as its own call takes. Run it
- * under {@code taskset -c 0} for figures of one processor.
+ * under {@code taskset -c 0} for figures of one processor. {@link QueryTimer} times FINAL without
+ * and with the cache of columns.
  */
 public final class Changes {
   private static final int PARTS = 10;
@@ -132,13 +133,12 @@ public final class Changes {
     out.printf(
         "%d parts of %d rows, %d processors, least of %d%n",
         PARTS, options.rows(), Runtime.getRuntime().availableProcessors(), options.rounds());
-    out.printf("%-24s %12s %12s %8s%n", "", "coppice ms", "chdb ms", "ratio");
+    out.println(QueryTimes.HEAD);
     try (Engine engine = open(ours);
         ChdbPeer peer = options.chdb() ? ChdbPeer.start(theirs) : null) {
-      Session session = new Session(engine);
       for (Kind kind : KINDS) {
         measure(
-            kind, new Deed("merge", "OPTIMIZE TABLE %s FINAL", false, kind.bar()), session, peer);
+            kind, new Deed("merge", "OPTIMIZE TABLE %s FINAL", false, kind.bar()), engine, peer);
       }
       measure(
           KINDS.get(0),
@@ -148,7 +148,7 @@ public final class Changes {
                   + " = 2",
               false,
               0.8),
-          session,
+          engine,
           peer);
       for (Kind kind : KINDS.subList(1, KINDS.size())) {
         String price = kind.table().equals("aggregating") ? "price" : "l_extendedprice";
@@ -162,7 +162,7 @@ public final class Changes {
                     + options.threads(),
                 true,
                 0.5),
-            session,
+            engine,
             peer);
       }
     }
@@ -230,28 +230,30 @@ public final class Changes {
         .orElse(true);
   }
 
-  private void measure(Kind kind, Deed deed, Session session, ChdbPeer peer) throws IOException {
+  private void measure(Kind kind, Deed deed, Engine engine, ChdbPeer peer) throws IOException {
     if (!wanted(kind)
         || (options.only().equals(Optional.of("FINAL")) && !deed.name().equals("FINAL"))) {
       return;
     }
-    double ours = Double.MAX_VALUE;
-    double theirs = peer == null ? Double.NaN : Double.MAX_VALUE;
-    double spent = options.rounds() == 1 ? WARM_UP_MILLIS : 0;
-    while (spent < WARM_UP_MILLIS) {
-      spent += once(kind, deed, session);
-    }
-    for (int round = 0; round < options.rounds(); round++) {
-      ours = Math.min(ours, once(kind, deed, session));
-      if (peer != null) {
-        theirs = Math.min(theirs, once(kind, deed, peer));
+    QueryTimer.WarmUp warmUp =
+        QueryTimer.WarmUp.forMillis(options.rounds() == 1 ? 0 : WARM_UP_MILLIS);
+    QueryTimes times;
+    if (deed.reads()) {
+      String sql = deed.sql().formatted(kind.table());
+      times = new QueryTimer(engine, warmUp).measure(sql, options.rounds(), peer);
+    } else {
+      Session session = new Session(engine);
+      warmUp.repeat(() -> once(kind, deed, session));
+      double ours = Double.NaN;
+      double theirs = Double.NaN;
+      for (int round = 0; round < options.rounds(); round++) {
+        ours = QueryTimes.least(ours, once(kind, deed, session));
+        theirs = peer == null ? theirs : QueryTimes.least(theirs, once(kind, deed, peer));
       }
+      times = QueryTimes.withoutCache(ours, theirs, Double.NaN);
     }
-    double ratio = theirs / ours;
-    String verdict = Double.isNaN(ratio) ? "" : ratio >= deed.bar() ? "ok" : "below " + deed.bar();
-    out.printf(
-        "%-24s %12.0f %12.0f %8.2f  %s%n",
-        deed.name() + " " + kind.name(), ours, theirs, ratio, verdict);
+    String verdict = times.uncachedRatio() < deed.bar() ? " (below " + deed.bar() + ")" : "";
+    out.println(times.row(deed.name() + " " + kind.name() + verdict));
   }
 
   private static List<String> before(Kind kind) {
@@ -261,33 +263,21 @@ public final class Changes {
   }
 
   private static double once(Kind kind, Deed deed, Session session) throws IOException {
-    if (!deed.reads()) {
-      for (String sql : before(kind)) {
-        run(session, sql);
-      }
+    for (String sql : before(kind)) {
+      run(session, sql);
     }
     long start = System.nanoTime();
-    run(session, deed.sql().formatted(deed.reads() ? kind.table() : "m"));
+    run(session, deed.sql().formatted("m"));
     double millis = (System.nanoTime() - start) / 1e6;
-    if (!deed.reads()) {
-      run(session, "DROP TABLE m SYNC");
-    }
+    run(session, "DROP TABLE m SYNC");
     return millis;
   }
 
   private static double once(Kind kind, Deed deed, ChdbPeer peer) {
-    if (!deed.reads()) {
-      before(kind).forEach(peer::run);
-    }
-    ChdbPeer.Answer answer =
-        peer.ask(deed.sql().formatted(deed.reads() ? kind.table() : "m"), "Null");
-    if (!answer.ok()) {
-      throw new IllegalStateException(answer.error());
-    }
-    if (!deed.reads()) {
-      peer.run("DROP TABLE m SYNC");
-    }
-    return answer.millis();
+    before(kind).forEach(peer::run);
+    double millis = Answers.millis(deed.sql().formatted("m"), peer);
+    peer.run("DROP TABLE m SYNC");
+    return millis;
   }
 
   private static void run(Session session, String sql) throws IOException {

@@ -79,7 +79,7 @@ final class DuckDbTables implements AutoCloseable {
   }
 
   /** Runs a query and reads its answer to Arrow; returns milliseconds. */
-  double ask(String sql) throws IOException, SQLException {
+  double ask(String sql) throws IOException {
     long start = System.nanoTime();
     try (Statement statement = connection.createStatement();
         DuckDBResultSet result = (DuckDBResultSet) statement.executeQuery(dialect(sql));
@@ -87,6 +87,8 @@ final class DuckDbTables implements AutoCloseable {
       while (reader.loadNextBatch()) {
         // Read, as the other engines' are.
       }
+    } catch (SQLException e) {
+      throw new IOException("DuckDB has failed to run " + sql, e);
     }
     return (System.nanoTime() - start) / 1e6;
   }

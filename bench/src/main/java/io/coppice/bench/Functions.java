@@ -41,10 +41,11 @@ import java.util.stream.Collectors;
  *
  * <p>{@code --only} is searched in "family: signature". Coppice runs each query until the JIT has
  * been almost idle for the seconds of the warm-up; the first of these runs is reported too. Then
- * the engines take turns, and the least time of each counts. The tables are kept for the next run.
- * {@code --reuse-chdb} keeps chDB's times as well, and {@code --cpu} counts the CPU time of
- * Coppice's threads, which a busy machine changes less. These two serve the work on one function,
- * and give no figure to publish.
+ * the engines take turns, and the least time of each counts. {@link QueryTimer} times Coppice
+ * without and with its cache of columns. The tables are kept for the next run. {@code --reuse-chdb}
+ * keeps chDB's times as well, and {@code --cpu} counts the CPU time of Coppice's threads, which a
+ * busy machine changes less. These two serve the work on one function, and give no figure to
+ * publish.
  */
 public final class Functions {
   private static final String COMPARED_ROWS = " WHERE id < 3000";
@@ -72,11 +73,7 @@ public final class Functions {
   private final List<String> refused = new ArrayList<>();
   private final List<String> unequal = new ArrayList<>();
 
-  private record Timing(FunctionCase of, double firstMillis, double millis, double chdbMillis) {
-    double ratio() {
-      return chdbMillis / millis;
-    }
-  }
+  private record Timing(FunctionCase of, double firstMillis, QueryTimes times) {}
 
   Functions(PrintStream out, String... arguments) {
     this.out = out;
@@ -124,6 +121,7 @@ public final class Functions {
         load(table, root.resolve("chdb.loaded"), peer::run);
         peer.run("SET allow_deprecated_error_prone_window_functions = 1");
       }
+      QueryTimer timer = new QueryTimer(engine, this::warmUp);
       Map<SampleColumns.Kind, String> literals = new HashMap<>();
       for (FunctionDeclaration function : io.coppice.parts.expression.Functions.all()) {
         for (FunctionCase one :
@@ -132,7 +130,7 @@ public final class Functions {
                 kind -> literals.computeIfAbsent(kind, k -> literal(k, session, engine)))) {
           if (only.matcher(function.family() + ": " + one.signature()).find()
               && (forms.isEmpty() || forms.contains(one.form().label()))) {
-            measure(one, session, engine, peer);
+            measure(one, timer, session, engine, peer);
           }
         }
       }
@@ -175,12 +173,13 @@ public final class Functions {
     }
   }
 
-  private void measure(FunctionCase one, Session session, Engine engine, ChdbPeer peer)
+  private void measure(
+      FunctionCase one, QueryTimer timer, Session session, Engine engine, ChdbPeer peer)
       throws IOException {
     String sql = one.query("") + " SETTINGS max_threads = " + threads;
     double first;
     try {
-      first = millis(sql, session);
+      first = millis(sql, timer.uncached());
     } catch (EngineException e) {
       if (one.form() == FunctionCase.Form.PLAIN) {
         throw e;
@@ -188,23 +187,27 @@ public final class Functions {
       refused.add(one.label() + " (Coppice: " + e.code() + ")");
       return;
     }
-    warmUp(sql, session);
-    double ours = first;
-    double theirs = Double.parseDouble(chdbMillis.getProperty(sql, "NaN"));
-    boolean asked = peer != null && Double.isNaN(theirs);
-    for (int round = 0; round < rounds; round++) {
-      ours = Math.min(ours, millis(sql, session));
-      if (asked) {
-        ChdbPeer.Answer answer = peer.ask(sql, "Null");
-        if (!answer.ok()) {
-          refused.add(one.label() + " (chDB: code " + answer.code() + ")");
-          return;
-        }
-        theirs = round == 0 ? answer.millis() : Math.min(theirs, answer.millis());
-        chdbMillis.setProperty(sql, Double.toString(theirs));
-      }
+    double known = Double.parseDouble(chdbMillis.getProperty(sql, "NaN"));
+    List<Integer> errors = new ArrayList<>();
+    QueryTimer.Timed theirs =
+        () -> {
+          if (peer == null || !Double.isNaN(known)) {
+            return known;
+          }
+          ChdbPeer.Answer answer = peer.ask(sql, "Null");
+          if (!answer.ok()) {
+            errors.add(answer.code());
+          }
+          return answer.millis();
+        };
+    QueryTimes times =
+        timer.measure(in -> millis(sql, in), rounds, 0, theirs, QueryTimer.Timed.NONE);
+    if (!errors.isEmpty()) {
+      refused.add(one.label() + " (chDB: code " + errors.get(0) + ")");
+      return;
     }
-    timings.add(new Timing(one, first, ours, theirs));
+    chdbMillis.setProperty(sql, Double.toString(times.chdb()));
+    timings.add(new Timing(one, first, times));
     String few = one.query(COMPARED_ROWS) + " SETTINGS max_threads = 1";
     if (peer != null
         && withAnswers
@@ -220,12 +223,12 @@ public final class Functions {
    * Runs a query until the JIT has been almost idle for the seconds of the warm-up, or ten times as
    * long.
    */
-  private void warmUp(String sql, Session session) throws IOException {
+  private void warmUp(QueryTimer.Timed query) throws IOException {
     CompilationMXBean jit = ManagementFactory.getCompilationMXBean();
     double limit = warmUpSeconds * 1000;
     for (double spent = 0, quiet = 0; quiet < limit && spent < 10 * limit; ) {
       long compiled = jit.getTotalCompilationTime();
-      double millis = millis(sql, session);
+      double millis = query.millis();
       spent += millis;
       quiet = jit.getTotalCompilationTime() - compiled > millis / 10 ? 0 : quiet + millis;
     }
@@ -244,14 +247,14 @@ public final class Functions {
 
   private void print() {
     out.printf("%,d rows, %d threads each%n", rows, threads);
-    out.println("| | first run, ms | Coppice, ms | chDB, ms | ratio |\n|---|---|---|---|---|");
-    timings.sort(Comparator.comparingDouble(Timing::ratio));
+    out.println(QueryTimes.HEAD.replace("\n", " first run, ms |\n|---"));
+    timings.sort(Comparator.comparingDouble(one -> one.times().uncachedRatio()));
     for (Timing one : timings) {
-      out.printf(
-          "| %s | %.1f | %.1f | %.1f | %.2f |%n",
-          one.of().label(), one.firstMillis(), one.millis(), one.chdbMillis(), one.ratio());
+      out.printf("%s %.1f |%n", one.times().row(one.of().label()), one.firstMillis());
     }
-    out.println("\n| | cases | geometric mean | under 0.5 | first runs |\n|---|---|---|---|---|");
+    out.println(
+        "\n| geometric means | cases | no cache | under 0.5 | cache | under 0.5 | largest cache, MB | first runs |");
+    out.println("|---".repeat(8) + "|");
     printMeans(one -> one.of().function().family());
     printMeans(one -> "form: " + one.of().form().label());
     printMeans(one -> "all");
@@ -261,18 +264,21 @@ public final class Functions {
   private void printMeans(java.util.function.Function<Timing, String> group) {
     timings.stream()
         .collect(Collectors.groupingBy(group, TreeMap::new, Collectors.toList()))
-        .forEach(
-            (name, some) ->
-                out.printf(
-                    "| %s | %d | %.2f | %d | %.2f |%n",
-                    name,
-                    some.size(),
-                    mean(some.stream().mapToDouble(Timing::ratio)),
-                    some.stream().filter(one -> one.ratio() < 0.5).count(),
-                    mean(some.stream().mapToDouble(one -> one.chdbMillis() / one.firstMillis()))));
+        .forEach(this::printMean);
   }
 
-  private static double mean(java.util.stream.DoubleStream ratios) {
-    return Math.exp(ratios.map(Math::log).average().orElse(Double.NaN));
+  private void printMean(String name, List<Timing> some) {
+    List<QueryTimes> times = some.stream().map(Timing::times).toList();
+    QueryTimes mean = QueryTimes.mean(times);
+    out.printf(
+        "| %s | %d | %.2f | %d | %.2f | %d | %.1f | %.2f |%n",
+        name,
+        some.size(),
+        mean.uncachedRatio(),
+        times.stream().filter(one -> one.uncachedRatio() < 0.5).count(),
+        mean.cachedRatio(),
+        times.stream().filter(one -> one.cachedRatio() < 0.5).count(),
+        mean.cacheBytes() / 1e6,
+        mean.chdb() / QueryTimes.mean(some, Timing::firstMillis));
   }
 }

@@ -50,7 +50,7 @@ public class JavaClients {
   private static final int POOL = 1 << 16;
   private static final LocalDate FIRST_DAY = LocalDate.of(2024, 1, 1);
 
-  @Param({"coppice", "duckdb"})
+  @Param({"coppice", "coppice-no-cache", "duckdb"})
   public String engine;
 
   private final String[] pages = new String[POOL];
@@ -75,7 +75,12 @@ public class JavaClients {
     directory = BenchData.directory().resolve("java-clients");
     BenchData.deleteRecursively(directory);
     Files.createDirectories(directory);
-    connection = DriverManager.getConnection("jdbc:" + engine + ":" + directory.resolve("data"));
+    connection =
+        DriverManager.getConnection(
+            (isCoppice() ? "jdbc:coppice:" : "jdbc:duckdb:") + directory.resolve("data"));
+    if (engine.endsWith("no-cache")) {
+      execute("SET use_columns_cache = 0");
+    }
     create("filled");
     append("filled");
     execute(isCoppice() ? "OPTIMIZE TABLE filled FINAL" : "CHECKPOINT");
@@ -101,12 +106,16 @@ public class JavaClients {
 
   @TearDown(Level.Trial)
   public void close() throws IOException, SQLException {
+    if (isCoppice()) {
+      long bytes = connection.unwrap(Engine.class).columnCache().sizeBytes();
+      System.out.printf("%nthe cache of columns took %.1f MB%n", bytes / 1e6);
+    }
     connection.close();
     BenchData.deleteRecursively(directory);
   }
 
   private boolean isCoppice() {
-    return engine.equals("coppice");
+    return engine.startsWith("coppice");
   }
 
   private void execute(String sql) throws SQLException {

@@ -19,8 +19,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -33,9 +35,10 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *                        [--fast] [--no-chdb]
  * </pre>
  *
- * <p>A round loads a Native file, merges its parts into one, and reads every value. The engines
- * take turns, the least time counts, and their answers must be equal. With {@code --fast} nothing
- * is synced.
+ * <p>A round loads a Native file, merges its parts into one, and reads every value once. Then
+ * {@link QueryTimer} repeats the read of the last round, without and with the cache of columns. The
+ * engines take turns, the least time counts, and their answers must be equal. With {@code --fast}
+ * nothing is synced.
  */
 public final class NarrowTables {
   /** A thousand sensors report every ten seconds, with some jitter. */
@@ -103,6 +106,7 @@ public final class NarrowTables {
   }
 
   private final PrintStream out;
+  private final Map<String, QueryTimes> repeated = new LinkedHashMap<>();
   private long rows = 5_000_000;
   private int rounds = 3;
   private int warmUp = 1;
@@ -158,6 +162,9 @@ public final class NarrowTables {
         Math.exp(logs[0]),
         Math.exp(logs[1]),
         Math.exp(logs[2]));
+    out.printf("%nRepeated reads%n%s%n", QueryTimes.HEAD);
+    repeated.forEach((name, times) -> out.println(times.row(name)));
+    out.println(QueryTimes.mean(List.copyOf(repeated.values())).row("geometric mean"));
     BenchData.deleteRecursively(directory);
   }
 
@@ -196,6 +203,8 @@ public final class NarrowTables {
             Answers.millis(read, other));
       }
     }
+    QueryTimer timer = new QueryTimer(engine, QueryTimer.WarmUp.forMillis(500.0 * warmUp));
+    repeated.put(table.name(), timer.measure(read, rounds, peer.orElse(null)));
     if (peer.isPresent() && !Answers.equal(read, session, engine.allocator(), peer.get(), out)) {
       throw new IllegalStateException("the answers differ for " + table.name());
     }

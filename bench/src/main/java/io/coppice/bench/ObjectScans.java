@@ -29,7 +29,8 @@ import java.util.Map;
  * bench/run ObjectScans [--scale 1] [--rounds 9] [--latency 20]
  * </pre>
  *
- * <p>Both engines read the same parts. Before a cold scan they drop their marks and indexes.
+ * <p>Both engines read the same parts. Before a cold scan they drop their marks and indexes. The
+ * cache of columns is off.
  */
 public final class ObjectScans {
   private static final String NO_CONDITION_CACHE = "SET use_query_condition_cache = 0";
@@ -40,10 +41,6 @@ public final class ObjectScans {
   private final Path directory = BenchData.directory().resolve("object-scans").toAbsolutePath();
   private final Map<String, String> queries = new LinkedHashMap<>();
   private final int rounds;
-
-  private interface Timed {
-    double millis() throws IOException;
-  }
 
   private ObjectScans(int rounds) {
     this.rounds = rounds;
@@ -67,6 +64,7 @@ public final class ObjectScans {
         S3FaultProxy proxy = minio.proxy();
         Engine engine = bench.open(proxy);
         ChdbPeer peer = bench.startPeer(proxy)) {
+      engine.columnCache().setLimitBytes(0);
       Session session = new Session(engine);
       bench.load(engine, session, peer, Double.parseDouble(options.get("--scale")));
       bench.warmUp(engine, session);
@@ -193,7 +191,7 @@ public final class ObjectScans {
   }
 
   private static void note(
-      Figures figures, String who, String name, S3FaultProxy proxy, Timed query)
+      Figures figures, String who, String name, S3FaultProxy proxy, QueryTimer.Timed query)
       throws IOException {
     long requests = proxy.requests();
     long bytes = proxy.replyBytes();

@@ -32,16 +32,19 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *
  * <p>Before a query counts each engine is asked it for four seconds, unless one round is all that
  * is wanted. Then the engines take turns, so that what else the machine does is shared out. It
- * prints a row a query: milliseconds of each, the ratio to chDB, and whether the bar is met.
+ * prints a row of {@link QueryTimes} for each query, and says if its bar is missed without the
+ * cache.
  */
 public final class Queries {
   private static final int LOADS = 5;
   private static final double WARM_UP_MILLIS = 4_000;
+
+  /** Short queries get more rounds, because seven of a few milliseconds say little. */
   private static final double MIN_MILLIS = 500;
 
   private final Options options;
   private final PrintStream out;
-  private final List<Double> ratios = new ArrayList<>();
+  private final List<QueryTimes> all = new ArrayList<>();
 
   /**
    * What was asked for.
@@ -93,13 +96,10 @@ public final class Queries {
       out.printf(
           "%s threads each, scale %s, least of %s%n",
           options.threads(), options.scale(), options.rounds());
-      out.printf("%-28s %12s %12s %12s %8s%n", "", "coppice ms", "chdb ms", "duckdb ms", "ratio");
+      out.println(QueryTimes.HEAD);
       measure(QuerySet.lineitem(options.scale()), allocator, peer, duckdb);
       measure(QuerySet.flights(), allocator, peer, duckdb);
-      ratios.stream()
-          .mapToDouble(Math::log)
-          .average()
-          .ifPresent(log -> out.printf("geometric mean of the queries: %.2f%n", Math.exp(log)));
+      out.println(QueryTimes.mean(all).row("geometric mean of the queries"));
     }
   }
 
@@ -117,14 +117,13 @@ public final class Queries {
       load(set, file, theirs, third, Durability.DURABLE).close();
     }
     try (Engine engine = load(set, file, theirs, third, Durability.FAST)) {
-      Session session = new Session(engine);
       for (QuerySet.Question question : set.questions()) {
         boolean wanted =
             options.only().isEmpty()
                 || options.only().get().equals(question.name())
                 || options.only().get().equals(set.table());
         if (wanted) {
-          measure(set, question, session, allocator, peer, duckdb);
+          measure(set, question, engine, allocator, peer, duckdb);
         }
       }
     }
@@ -167,7 +166,10 @@ public final class Queries {
       }
       least.add(millisSince(start));
     }
-    print(set.table() + " load " + durability, least.millis, theirs, third, 0.8);
+    print(
+        set.table() + " load " + durability,
+        QueryTimes.withoutCache(least.millis, theirs, third),
+        0.8);
     return engine;
   }
 
@@ -230,61 +232,34 @@ public final class Queries {
   private void measure(
       QuerySet set,
       QuerySet.Question question,
-      Session session,
+      Engine engine,
       BufferAllocator allocator,
       ChdbPeer peer,
       DuckDbTables duckdb)
-      throws IOException, SQLException {
+      throws IOException {
     String asked = question.sql() + " SETTINGS max_threads = " + options.threads();
-    double ours = Double.MAX_VALUE;
-    double theirs = Double.NaN;
-    double third = Double.NaN;
-    warmUp(asked, session, peer);
-    double spent = 0;
-    for (int round = 0; round < options.rounds() || spent < least(); round++) {
-      double took = Answers.millis(asked, session);
-      spent += took;
-      ours = Math.min(ours, took);
-      if (peer != null) {
-        took = peer.ask(asked, "Null").millis();
-        theirs = round == 0 ? took : Math.min(theirs, took);
-      }
-      if (duckdb != null) {
-        took = duckdb.ask(question.sql());
-        third = round == 0 ? took : Math.min(third, took);
-      }
+    boolean once = options.rounds() == 1;
+    QueryTimer.WarmUp warmUp = QueryTimer.WarmUp.forMillis(once ? 0 : WARM_UP_MILLIS);
+    if (peer != null) {
+      warmUp.repeat(QueryTimer.in(peer, asked));
     }
-    print(set.table() + " " + question.name(), ours, theirs, third, question.bar());
-    ratios.add(theirs / ours);
+    QueryTimes times =
+        new QueryTimer(engine, warmUp)
+            .measure(
+                session -> Answers.millis(asked, session),
+                options.rounds(),
+                once ? 0 : MIN_MILLIS,
+                QueryTimer.in(peer, asked),
+                QueryTimer.in(duckdb, question.sql()));
+    print(set.table() + " " + question.name(), times, question.bar());
+    all.add(times);
     if (peer != null && !question.name().equals("full scan")) {
-      Answers.equal(asked, session, allocator, peer, out);
+      Answers.equal(asked, new Session(engine), allocator, peer, out);
     }
   }
 
-  /** What asking takes at least: of questions of a few milliseconds seven rounds say little. */
-  private double least() {
-    return options.rounds() == 1 ? 0 : MIN_MILLIS;
-  }
-
-  /**
-   * Each engine is asked for a while of its own before it counts, so that all is compiled by then.
-   */
-  private void warmUp(String asked, Session session, ChdbPeer peer) throws IOException {
-    if (options.rounds() == 1) {
-      return;
-    }
-    for (double spent = 0; spent < WARM_UP_MILLIS; ) {
-      spent += Answers.millis(asked, session);
-    }
-    for (double spent = 0; peer != null && spent < WARM_UP_MILLIS; ) {
-      spent += peer.ask(asked, "Null").millis();
-    }
-  }
-
-  private void print(String name, double ours, double theirs, double third, double bar) {
-    double ratio = theirs / ours;
-    String verdict = Double.isNaN(ratio) ? "" : ratio >= bar ? "ok" : "below " + bar;
-    out.printf("%-28s %12.2f %12.2f %12.2f %8.2f  %s%n", name, ours, theirs, third, ratio, verdict);
+  private void print(String name, QueryTimes times, double bar) {
+    out.println(times.row(times.uncachedRatio() < bar ? name + " (below " + bar + ")" : name));
   }
 
   private boolean withLoads() {

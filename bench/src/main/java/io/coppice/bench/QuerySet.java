@@ -3,6 +3,7 @@ package io.coppice.bench;
 import io.coppice.fixtures.ArrowBatches;
 import io.coppice.fixtures.Flights;
 import io.coppice.fixtures.Lineitem;
+import io.coppice.fixtures.Money;
 import io.coppice.parts.nativeformat.NativeWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -41,7 +42,7 @@ record QuerySet(
   private static final double HALF = 0.5;
   private static final double MORE = 1.5;
 
-  /** TPC-H lineitem; keys of the point and range read lie at these parts of all orders. */
+  /** TPC-H lineitem, with the Decimal columns of the specification. */
   static QuerySet lineitem(double scale) {
     long point = (long) (6_000_000 * scale * 0.61) / 32 * 32 + 5;
     long from = (long) (6_000_000 * scale * 0.37) / 32 * 32 + 1;
@@ -82,7 +83,11 @@ record QuerySet(
     questions.add(new Question("uniqExact", "SELECT uniqExact(l_partkey) FROM lineitem", HALF));
     questions.add(new Question("full scan", "SELECT * FROM lineitem", HALF));
     return new QuerySet(
-        "lineitem", BenchData.createSql("lineitem"), "l_orderkey, l_linenumber", "*", questions);
+        "lineitem",
+        Lineitem.createSql("lineitem", Money.DECIMAL),
+        "l_orderkey, l_linenumber",
+        "*",
+        questions);
   }
 
   /** The flights. */
@@ -133,7 +138,7 @@ record QuerySet(
 
   /** The rows as a Native file, made when it is not there. */
   Path file(double scale, BufferAllocator allocator) throws IOException {
-    Path file = BenchData.directory().resolve(table + "-" + scale + ".native");
+    Path file = BenchData.directory().resolve("queries-" + table + "-" + scale + ".native");
     if (Files.exists(file)) {
       return file;
     }
@@ -149,7 +154,7 @@ record QuerySet(
         ArrowBatches rows =
             table.equals("flights")
                 ? Flights.open(allocator, 65_409)
-                : Lineitem.open(scale, BenchData.MONEY, allocator, 65_409)) {
+                : Lineitem.open(scale, Money.DECIMAL, allocator, 65_409)) {
       while (rows.next()) {
         writer.write(rows.batch());
       }

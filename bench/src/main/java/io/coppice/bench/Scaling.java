@@ -27,7 +27,7 @@ import java.util.concurrent.FutureTask;
  * <p>The variants of a query take turns in one JVM for at least so many seconds and rounds, and the
  * least time of each counts. Without {@code --only}, it runs the scans and aggregations that read
  * the whole table. The limit is the speed-up that the machine gives to two independent queries with
- * one thread each.
+ * one thread each. The cache of columns is off, because it would hold more of the smaller table.
  */
 public final class Scaling {
   private static final String WHOLE_TABLE =
@@ -39,10 +39,6 @@ public final class Scaling {
   private int rounds = 5;
   private Set<String> only = Set.of(WHOLE_TABLE.split(",", -1));
   private boolean withChdb = true;
-
-  private interface Timed {
-    double millis() throws IOException;
-  }
 
   Scaling(PrintStream out, String... arguments) {
     this.out = out;
@@ -96,7 +92,10 @@ public final class Scaling {
   }
 
   private static Engine open(Path directory) {
-    return Engine.open(EngineConfig.at(directory).withThreads(2).withDurability(Durability.FAST));
+    Engine engine =
+        Engine.open(EngineConfig.at(directory).withThreads(2).withDurability(Durability.FAST));
+    engine.columnCache().setLimitBytes(0);
+    return engine;
   }
 
   private static List<String> loading(long count) throws IOException {
@@ -119,7 +118,7 @@ public final class Scaling {
       throws IOException {
     String one = query + " SETTINGS max_threads = 1";
     String two = query + " SETTINGS max_threads = 2";
-    List<Timed> variants =
+    List<QueryTimer.Timed> variants =
         List.of(
             () -> Answers.millis(one, whole),
             () -> Answers.millis(two, whole),

@@ -3,10 +3,8 @@ package io.coppice.bench;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
-import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -47,11 +45,10 @@ public final class Sets {
         session.execute(statement).close();
         peer.run(statement);
       }
-      System.out.println("| set | values | Coppice ms | chDB ms | times chDB's |");
-      System.out.println("| --- | --- | --- | --- | --- |");
+      System.out.println(QueryTimes.HEAD);
       for (Condition condition : CONDITIONS) {
-        measure(condition, 200_000, rounds * 5, session, peer);
-        measure(condition, 2_000_000, rounds, session, peer);
+        measure(condition, 200_000, rounds * 5, engine, peer);
+        measure(condition, 2_000_000, rounds, engine, peer);
       }
     } finally {
       BenchData.deleteRecursively(directory);
@@ -59,27 +56,16 @@ public final class Sets {
   }
 
   private static void measure(
-      Condition condition, int values, int rounds, Session session, ChdbPeer peer)
+      Condition condition, int values, int rounds, Engine engine, ChdbPeer peer)
       throws IOException {
     String query =
         "SELECT toInt64(count()) FROM sets WHERE %s IN (SELECT %s FROM numbers(%d))"
             .formatted(condition.left(), condition.member(), values);
-    String expected = new String(peer.query(query, "TSV"), StandardCharsets.UTF_8).strip();
-    double ours = Double.MAX_VALUE;
-    double theirs = Double.MAX_VALUE;
-    for (int round = 0; round < rounds; round++) {
-      long start = System.nanoTime();
-      try (QueryResult result = session.execute(query)) {
-        if (!result.next()
-            || !expected.equals(result.batch().getVector(0).getObject(0).toString())) {
-          throw new IllegalStateException(query + " does not give " + expected);
-        }
-      }
-      ours = Math.min(ours, (System.nanoTime() - start) / 1e6);
-      theirs = Math.min(theirs, peer.ask(query, "Null").millis());
+    QueryTimes times =
+        new QueryTimer(engine, QueryTimer.WarmUp.forMillis(0)).measure(query, rounds, peer);
+    if (!Answers.equal(query, new Session(engine), engine.allocator(), peer, System.out)) {
+      throw new IllegalStateException("the answers differ for " + query);
     }
-    System.out.printf(
-        "| %s | %d | %.1f | %.1f | %.2f |%n",
-        condition.name(), values, ours, theirs, ours / theirs);
+    System.out.println(times.row(condition.name() + ", " + values + " values"));
   }
 }

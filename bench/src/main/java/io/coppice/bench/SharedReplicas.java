@@ -123,6 +123,7 @@ public final class SharedReplicas {
                   .withStorage(
                       StorageConfig.NONE.withDisk(
                           DiskConfig.s3("s3", endpoint(proxy.url(name + "/"))))));
+      engine.columnCache().setLimitBytes(0); // scans are to read the bucket
       session = new Session(engine);
     }
 

@@ -43,6 +43,7 @@ public final class Spilling {
     EngineConfig config = EngineConfig.at(root.resolve("coppice")).withDurability(Durability.FAST);
     try (ChdbPeer peer = ChdbPeer.start(root.resolve("chdb"));
         Engine engine = Engine.open(config)) {
+      engine.columnCache().setLimitBytes(0); // or later queries would find what earlier ones read
       Session session = new Session(engine);
       for (String statement :
           List.of(

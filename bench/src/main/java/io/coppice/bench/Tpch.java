@@ -17,15 +17,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * The 22 queries of TPC-H beside chDB, over the same rows and with as many threads. Answers must be
- * equal. The least time of each engine counts, chDB's as its own call takes.
+ * equal. The least time of each engine counts, chDB's as its own call takes. {@link QueryTimer}
+ * times Coppice without and with its cache of columns.
  *
  * <pre>
  * bench/run Tpch [--scale 1] [--rounds 3] [--threads 2] [--money DECIMAL|FLOAT] [--only N] [--no-chdb]
@@ -47,7 +48,7 @@ public final class Tpch {
   private List<Integer> numbers = IntStream.rangeClosed(1, TpchQueries.COUNT).boxed().toList();
   private boolean chdb = true;
 
-  private Tpch(String[] arguments) {
+  Tpch(String... arguments) {
     for (int i = 0; i < arguments.length; i++) {
       switch (arguments[i]) {
         case "--scale" -> scale = Double.parseDouble(arguments[++i]);
@@ -67,7 +68,7 @@ public final class Tpch {
     new Tpch(arguments).run(System.out);
   }
 
-  private void run(PrintStream out) throws IOException {
+  void run(PrintStream out) throws IOException {
     Path directory = BenchData.directory().resolve("engine-tpch");
     BenchData.deleteRecursively(directory);
     try (ChdbPeer peer = chdb ? ChdbPeer.start() : null;
@@ -81,22 +82,26 @@ public final class Tpch {
       for (String table : TpchTables.names()) {
         load(table, file(table, engine.allocator()), session, peer);
       }
+      QueryTimer timer = new QueryTimer(engine, QueryTimer.WarmUp.forMillis(0));
       for (int round = 0; round < WARM_UP_ROUNDS; round++) {
         for (int number : numbers) {
-          Answers.millis(TpchQueries.sql(number), session);
+          Answers.millis(TpchQueries.sql(number), timer.uncached());
         }
       }
       out.printf("%d threads each, scale %s, %s, least of %d%n", threads, scale, money, rounds);
-      out.printf("%-6s %12s %12s %8s%n", "query", "coppice ms", "chdb ms", "ratio");
-      List<Double> ratios = new ArrayList<>();
+      out.println(QueryTimes.HEAD);
+      List<QueryTimes> all = new ArrayList<>();
       for (int number : numbers) {
-        ratios.add(measure(number, session, engine.allocator(), peer, out));
+        QueryTimes times = measure(TpchQueries.sql(number), timer, peer);
+        out.println(times.row("Q" + number));
+        all.add(times);
+        check(number, session, engine.allocator(), peer);
       }
-      Collections.sort(ratios);
+      out.println(QueryTimes.mean(all).row("geometric mean"));
       out.printf(
-          "geometric mean of the ratios: %.2f, median: %.2f%n",
-          Math.exp(ratios.stream().mapToDouble(Math::log).average().orElseThrow()),
-          (ratios.get((ratios.size() - 1) / 2) + ratios.get(ratios.size() / 2)) / 2);
+          "median of the ratios: %.2f without the cache, %.2f with it%n",
+          median(all.stream().mapToDouble(QueryTimes::uncachedRatio)),
+          median(all.stream().mapToDouble(QueryTimes::cachedRatio)));
     } finally {
       BenchData.deleteRecursively(directory);
     }
@@ -142,24 +147,28 @@ public final class Tpch {
     }
   }
 
-  /** Prints a query's times, and returns chDB's over ours. */
-  private double measure(
-      int number, Session session, BufferAllocator allocator, ChdbPeer peer, PrintStream out)
+  private QueryTimes measure(String sql, QueryTimer timer, ChdbPeer peer) throws IOException {
+    double[] last = {0};
+    QueryTimer.Timed theirs =
+        () -> {
+          last[0] = last[0] >= SLOW_MILLIS ? last[0] : QueryTimer.in(peer, sql).millis();
+          return last[0];
+        };
+    return timer.measure(
+        session -> Answers.millis(sql, session), rounds, 0, theirs, QueryTimer.Timed.NONE);
+  }
+
+  private static void check(int number, Session session, BufferAllocator allocator, ChdbPeer peer)
       throws IOException {
     String sql = TpchQueries.sql(number);
     if (peer != null
         && !TpchQueries.sameAnswer(Answers.text(sql, session, allocator), peer.text(sql))) {
       throw new IllegalStateException("the answers to query " + number + " differ");
     }
-    double ours = Double.MAX_VALUE;
-    double theirs = peer == null ? Double.NaN : Double.MAX_VALUE;
-    for (int round = 0; round < rounds; round++) {
-      ours = Math.min(ours, Answers.millis(sql, session));
-      if (peer != null && (round == 0 || theirs < SLOW_MILLIS)) {
-        theirs = Math.min(theirs, Answers.millis(sql, peer));
-      }
-    }
-    out.printf("%-6d %12.1f %12.1f %8.2f%n", number, ours, theirs, theirs / ours);
-    return theirs / ours;
+  }
+
+  private static double median(DoubleStream figures) {
+    double[] sorted = figures.sorted().toArray();
+    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
   }
 }

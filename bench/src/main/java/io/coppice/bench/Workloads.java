@@ -1,5 +1,7 @@
 package io.coppice.bench;
 
+import static io.coppice.bench.QueryTimes.least;
+
 import io.coppice.bench.Workload.Query;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
@@ -35,12 +37,13 @@ import org.apache.arrow.memory.RootAllocator;
  * tables, and uses those of an earlier run unless the load is measured.
  *
  * <p>Coppice runs each query for the seconds of the warm-up. Then the engines take turns, and the
- * least time of each counts.
+ * least time of each counts. {@link QueryTimer} times Coppice without and with its cache of
+ * columns.
  */
 public final class Workloads {
   private final PrintStream out;
-  private final List<double[]> warmTimes = new ArrayList<>();
-  private final List<double[]> firstTimes = new ArrayList<>();
+  private final List<QueryTimes> warmTimes = new ArrayList<>();
+  private final List<QueryTimes> firstTimes = new ArrayList<>();
   private final List<String> unequal = new ArrayList<>();
   private List<String> names;
   private OptionalLong rows = OptionalLong.empty();
@@ -82,7 +85,7 @@ public final class Workloads {
 
   void run() throws IOException, SQLException, InterruptedException {
     out.printf("%d threads each, least of %d rounds%n", threads, rounds);
-    out.println("| | Coppice, ms | chDB, ms | DuckDB, ms | ratio to chDB |\n|---|---|---|---|---|");
+    out.println(QueryTimes.HEAD);
     for (String name : names) {
       run(Workload.named(name, rows));
     }
@@ -100,7 +103,7 @@ public final class Workloads {
     if (!keep) {
       BenchData.deleteRecursively(root);
     }
-    out.printf("| **%s**, %,d rows | | | | |%n", workload.name(), workload.rows());
+    out.printf("| **%s**, %,d rows |%n", workload.name(), workload.rows());
     List<Query> queries =
         workload.queries().stream()
             .filter(query -> wanted("warm") || wanted(Integer.toString(query.number())))
@@ -118,11 +121,11 @@ public final class Workloads {
           String size = "SELECT sum(bytes_on_disk) FROM system.parts WHERE active";
           long here = session.query(Long.class, "SELECT toInt64((" + size + "))").get(0);
           long there = Long.parseLong(peer.text(size).strip());
-          print("megabytes on disk", new double[] {here / 1e6, there / 1e6, Double.NaN});
+          print("megabytes on disk", QueryTimes.withoutCache(here / 1e6, there / 1e6, Double.NaN));
         }
-        List<double[]> times = new ArrayList<>();
+        List<QueryTimes> times = new ArrayList<>();
         for (Query query : queries) {
-          times.add(measure(query, session, allocator, peer, duckdb));
+          times.add(measure(query, engine, peer, duckdb));
           if (peer != null && !Answers.equal(sql(query), session, allocator, peer, out)) {
             unequal.add(workload.name() + " " + query.number());
           }
@@ -200,8 +203,8 @@ public final class Workloads {
       }
     }
     if (measured) {
-      print("load", load);
-      print("merge", merge);
+      print("load", QueryTimes.withoutCache(load[0], load[1], load[2]));
+      print("merge", QueryTimes.withoutCache(merge[0], merge[1], merge[2]));
     }
   }
 
@@ -217,63 +220,48 @@ public final class Workloads {
     return statements.stream().mapToDouble(statement -> Answers.millis(statement, peer)).sum();
   }
 
-  private double[] measure(
-      Query query, Session session, BufferAllocator allocator, ChdbPeer peer, DuckDbTables duckdb)
-      throws IOException, SQLException {
+  private QueryTimes measure(Query query, Engine engine, ChdbPeer peer, DuckDbTables duckdb)
+      throws IOException {
     String sql = sql(query);
-    for (double spent = 0; spent < warmUpSeconds * 1000; ) {
-      spent += Answers.millis(sql, session);
-    }
-    double[] times = {Double.NaN, Double.NaN, Double.NaN};
-    for (int round = 0; round < rounds; round++) {
-      times[0] = least(times[0], Answers.millis(sql, session));
-      if (peer != null) {
-        times[1] = least(times[1], Answers.millis(sql, peer));
-      }
-      if (duckdb != null) {
-        times[2] = least(times[2], duckdb.ask(query.duckdbSql()));
-      }
-    }
+    QueryTimer timer = new QueryTimer(engine, QueryTimer.WarmUp.forMillis(warmUpSeconds * 1000));
+    QueryTimes times =
+        timer.measure(
+            session -> Answers.millis(sql, session),
+            rounds,
+            0,
+            QueryTimer.in(peer, sql),
+            QueryTimer.in(duckdb, query.duckdbSql()));
     print(query.number() + " " + query.name(), times);
     if (query.flatSql().isPresent()) {
-      measureFlat(query, times[0], session, allocator);
+      String flat = sql(query.flatSql().get());
+      if (!Answers.text(flat, timer.uncached(), engine.allocator())
+          .equals(Answers.text(sql, timer.uncached(), engine.allocator()))) {
+        throw new IllegalStateException("the flat form gives other rows: " + query.name());
+      }
+      QueryTimes ofFlat = timer.measure(flat, rounds, null);
+      print(
+          "flat form; the layers take %.2f and %.2f times as long"
+              .formatted(times.uncached() / ofFlat.uncached(), times.cached() / ofFlat.cached()),
+          ofFlat);
     }
     return times;
   }
 
-  private void measureFlat(
-      Query query, double layeredMillis, Session session, BufferAllocator allocator)
-      throws IOException {
-    String flat = sql(query.flatSql().orElseThrow());
-    if (!Answers.text(flat, session, allocator)
-        .equals(Answers.text(sql(query), session, allocator))) {
-      throw new IllegalStateException("the flat form gives other rows: " + query.name());
-    }
-    for (double spent = 0; spent < warmUpSeconds * 500; ) {
-      spent += Answers.millis(flat, session);
-    }
-    double millis = Double.NaN;
-    for (int round = 0; round < rounds; round++) {
-      millis = least(millis, Answers.millis(flat, session));
-    }
-    out.printf(
-        "| flat form; the layers take %.2f times as long | %.1f | | | |%n",
-        layeredMillis / millis, millis);
-  }
-
   /** Each query once, in order, in a new process of each engine. Coppice is asked over HTTP. */
   private void firstRuns(Path root, List<Query> queries) throws IOException, InterruptedException {
-    List<double[]> times = new ArrayList<>();
+    List<QueryTimes> times = new ArrayList<>();
     try (ServerProcess server = new ServerProcess(root.resolve("coppice"))) {
       Thread.sleep((long) (idleSeconds * 1000));
       for (Query query : queries) {
-        times.add(new double[] {server.millis(sql(query)), Double.NaN, Double.NaN});
+        times.add(QueryTimes.withoutCache(server.millis(sql(query)), Double.NaN, Double.NaN));
       }
     }
     if (withChdb) {
       try (ChdbPeer peer = ChdbPeer.start(root.resolve("chdb"))) {
         for (Query query : queries) {
-          times.get(query.number() - 1)[1] = Answers.millis(sql(query), peer);
+          int i = query.number() - 1;
+          double theirs = Answers.millis(sql(query), peer);
+          times.set(i, QueryTimes.withoutCache(times.get(i).uncached(), theirs, Double.NaN));
         }
       }
     }
@@ -284,28 +272,13 @@ public final class Workloads {
     firstTimes.addAll(times);
   }
 
-  private static double least(double before, double now) {
-    return Double.isNaN(before) ? now : Math.min(before, now);
-  }
-
-  private void printMean(String name, List<double[]> times) {
-    double[] mean = new double[3];
-    for (int engine = 0; engine < mean.length; engine++) {
-      double logs = 0;
-      for (double[] each : times) {
-        logs += Math.log(each[engine]);
-      }
-      mean[engine] = Math.exp(logs / times.size());
-    }
+  private void printMean(String name, List<QueryTimes> times) {
     if (!times.isEmpty()) {
-      print(name, mean);
+      print(name, QueryTimes.mean(times));
     }
   }
 
-  private void print(String name, double[] times) {
-    out.println(
-        "| %s | %.1f | %.1f | %.1f | %.2f |"
-            .formatted(name, times[0], times[1], times[2], times[1] / times[0])
-            .replace("NaN ", ""));
+  private void print(String name, QueryTimes times) {
+    out.println(times.row(name));
   }
 }

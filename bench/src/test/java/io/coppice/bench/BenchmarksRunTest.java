@@ -51,8 +51,28 @@ class BenchmarksRunTest {
     new Queries(options, new PrintStream(out, true, StandardCharsets.UTF_8)).run();
     assertThat(out.toString(StandardCharsets.UTF_8).lines())
         .as(out.toString(StandardCharsets.UTF_8))
-        .filteredOn(line -> line.startsWith("lineitem "))
-        .hasSize(1 + QuerySet.lineitem(0.01).questions().size());
+        .filteredOn(line -> line.startsWith("| lineitem "))
+        .hasSize(1 + QuerySet.lineitem(0.01).questions().size())
+        .filteredOn(line -> line.startsWith("| lineitem Q"))
+        .hasSize(2)
+        .allSatisfy(BenchmarksRunTest::hasBothTimesAndTheSizeOfTheCache);
+  }
+
+  private static void hasBothTimesAndTheSizeOfTheCache(String row) {
+    assertThat(List.of(row.split("\\|", -1)).subList(2, 5))
+        .allSatisfy(cell -> assertThat(Double.parseDouble(cell)).isPositive());
+  }
+
+  @Test
+  void tpchRunsAndPrintsARowEach() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new Tpch("--scale 0.01 --rounds 1 --only 1,6 --no-chdb".split(" ", -1))
+        .run(new PrintStream(out, true, StandardCharsets.UTF_8));
+    assertThat(out.toString(StandardCharsets.UTF_8).lines())
+        .filteredOn(line -> line.startsWith("| Q"))
+        .hasSize(2)
+        .allSatisfy(BenchmarksRunTest::hasBothTimesAndTheSizeOfTheCache);
   }
 
   @Test
@@ -124,7 +144,7 @@ class BenchmarksRunTest {
     new Changes(options, new PrintStream(out, true, StandardCharsets.UTF_8)).run();
     assertThat(out.toString(StandardCharsets.UTF_8).lines())
         .as(out.toString(StandardCharsets.UTF_8))
-        .filteredOn(line -> line.matches("(merge|update) plain .*"))
+        .filteredOn(line -> line.matches("\\| (merge|update) plain .*"))
         .hasSize(2);
   }
 
