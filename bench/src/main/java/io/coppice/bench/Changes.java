@@ -1,5 +1,6 @@
 package io.coppice.bench;
 
+import io.coppice.bench.QueryTimer.Times;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -133,7 +134,7 @@ public final class Changes {
     out.printf(
         "%d parts of %d rows, %d processors, least of %d%n",
         PARTS, options.rows(), Runtime.getRuntime().availableProcessors(), options.rounds());
-    out.println(QueryTimes.HEAD);
+    out.println(Times.HEAD);
     try (Engine engine = open(ours);
         ChdbPeer peer = options.chdb() ? ChdbPeer.start(theirs) : null) {
       for (Kind kind : KINDS) {
@@ -237,7 +238,7 @@ public final class Changes {
     }
     QueryTimer.WarmUp warmUp =
         QueryTimer.WarmUp.forMillis(options.rounds() == 1 ? 0 : WARM_UP_MILLIS);
-    QueryTimes times;
+    Times times;
     if (deed.reads()) {
       String sql = deed.sql().formatted(kind.table());
       times = new QueryTimer(engine, warmUp).measure(sql, options.rounds(), peer);
@@ -247,10 +248,10 @@ public final class Changes {
       double ours = Double.NaN;
       double theirs = Double.NaN;
       for (int round = 0; round < options.rounds(); round++) {
-        ours = QueryTimes.least(ours, once(kind, deed, session));
-        theirs = peer == null ? theirs : QueryTimes.least(theirs, once(kind, deed, peer));
+        ours = Times.least(ours, once(kind, deed, session));
+        theirs = peer == null ? theirs : Times.least(theirs, once(kind, deed, peer));
       }
-      times = QueryTimes.withoutCache(ours, theirs, Double.NaN);
+      times = Times.withoutCache(ours, theirs, Double.NaN);
     }
     String verdict = times.uncachedRatio() < deed.bar() ? " (below " + deed.bar() + ")" : "";
     out.println(times.row(deed.name() + " " + kind.name() + verdict));

@@ -1,6 +1,7 @@
 package io.coppice.bench;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.bench.QueryTimer.Times;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -73,7 +74,7 @@ public final class Functions {
   private final List<String> refused = new ArrayList<>();
   private final List<String> unequal = new ArrayList<>();
 
-  private record Timing(FunctionCase of, double firstMillis, QueryTimes times) {}
+  private record Timing(FunctionCase of, double firstMillis, Times times) {}
 
   Functions(PrintStream out, String... arguments) {
     this.out = out;
@@ -200,8 +201,7 @@ public final class Functions {
           }
           return answer.millis();
         };
-    QueryTimes times =
-        timer.measure(in -> millis(sql, in), rounds, 0, theirs, QueryTimer.Timed.NONE);
+    Times times = timer.measure(in -> millis(sql, in), rounds, 0, theirs, QueryTimer.Timed.NONE);
     if (!errors.isEmpty()) {
       refused.add(one.label() + " (chDB: code " + errors.get(0) + ")");
       return;
@@ -247,7 +247,7 @@ public final class Functions {
 
   private void print() {
     out.printf("%,d rows, %d threads each%n", rows, threads);
-    out.println(QueryTimes.HEAD.replace("\n", " first run, ms |\n|---"));
+    out.println(Times.HEAD.replace("\n", " first run, ms |\n|---"));
     timings.sort(Comparator.comparingDouble(one -> one.times().uncachedRatio()));
     for (Timing one : timings) {
       out.printf("%s %.1f |%n", one.times().row(one.of().label()), one.firstMillis());
@@ -268,8 +268,8 @@ public final class Functions {
   }
 
   private void printMean(String name, List<Timing> some) {
-    List<QueryTimes> times = some.stream().map(Timing::times).toList();
-    QueryTimes mean = QueryTimes.mean(times);
+    List<Times> times = some.stream().map(Timing::times).toList();
+    Times mean = Times.mean(times);
     out.printf(
         "| %s | %d | %.2f | %d | %.2f | %d | %.1f | %.2f |%n",
         name,
@@ -279,6 +279,6 @@ public final class Functions {
         mean.cachedRatio(),
         times.stream().filter(one -> one.cachedRatio() < 0.5).count(),
         mean.cacheBytes() / 1e6,
-        mean.chdb() / QueryTimes.mean(some, Timing::firstMillis));
+        mean.chdb() / Times.mean(some, Timing::firstMillis));
   }
 }

@@ -1,5 +1,6 @@
 package io.coppice.bench;
 
+import io.coppice.bench.QueryTimer.Times;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -106,7 +107,7 @@ public final class NarrowTables {
   }
 
   private final PrintStream out;
-  private final Map<String, QueryTimes> repeated = new LinkedHashMap<>();
+  private final Map<String, Times> repeated = new LinkedHashMap<>();
   private long rows = 5_000_000;
   private int rounds = 3;
   private int warmUp = 1;
@@ -162,9 +163,9 @@ public final class NarrowTables {
         Math.exp(logs[0]),
         Math.exp(logs[1]),
         Math.exp(logs[2]));
-    out.printf("%nRepeated reads%n%s%n", QueryTimes.HEAD);
+    out.printf("%nRepeated reads%n%s%n", Times.HEAD);
     repeated.forEach((name, times) -> out.println(times.row(name)));
-    out.println(QueryTimes.mean(List.copyOf(repeated.values())).row("geometric mean"));
+    out.println(Times.mean(List.copyOf(repeated.values())).row("geometric mean"));
     BenchData.deleteRecursively(directory);
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.bench;
 
+import io.coppice.bench.QueryTimer.Times;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -32,8 +33,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *
  * <p>Before a query counts each engine is asked it for four seconds, unless one round is all that
  * is wanted. Then the engines take turns, so that what else the machine does is shared out. It
- * prints a row of {@link QueryTimes} for each query, and says if its bar is missed without the
- * cache.
+ * prints a row of {@link Times} for each query, and says if its bar is missed without the cache.
  */
 public final class Queries {
   private static final int LOADS = 5;
@@ -44,7 +44,7 @@ public final class Queries {
 
   private final Options options;
   private final PrintStream out;
-  private final List<QueryTimes> all = new ArrayList<>();
+  private final List<Times> all = new ArrayList<>();
 
   /**
    * What was asked for.
@@ -96,10 +96,10 @@ public final class Queries {
       out.printf(
           "%s threads each, scale %s, least of %s%n",
           options.threads(), options.scale(), options.rounds());
-      out.println(QueryTimes.HEAD);
+      out.println(Times.HEAD);
       measure(QuerySet.lineitem(options.scale()), allocator, peer, duckdb);
       measure(QuerySet.flights(), allocator, peer, duckdb);
-      out.println(QueryTimes.mean(all).row("geometric mean of the queries"));
+      out.println(Times.mean(all).row("geometric mean of the queries"));
     }
   }
 
@@ -167,9 +167,7 @@ public final class Queries {
       least.add(millisSince(start));
     }
     print(
-        set.table() + " load " + durability,
-        QueryTimes.withoutCache(least.millis, theirs, third),
-        0.8);
+        set.table() + " load " + durability, Times.withoutCache(least.millis, theirs, third), 0.8);
     return engine;
   }
 
@@ -243,7 +241,7 @@ public final class Queries {
     if (peer != null) {
       warmUp.repeat(QueryTimer.in(peer, asked));
     }
-    QueryTimes times =
+    Times times =
         new QueryTimer(engine, warmUp)
             .measure(
                 session -> Answers.millis(asked, session),
@@ -258,7 +256,7 @@ public final class Queries {
     }
   }
 
-  private void print(String name, QueryTimes times, double bar) {
+  private void print(String name, Times times, double bar) {
     out.println(times.row(times.uncachedRatio() < bar ? name + " (below " + bar + ")" : name));
   }
 

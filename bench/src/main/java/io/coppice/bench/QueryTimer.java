@@ -1,11 +1,12 @@
 package io.coppice.bench;
 
-import static io.coppice.bench.QueryTimes.least;
-
 import io.coppice.engine.Engine;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.query.Session;
 import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToDoubleFunction;
 
 /**
  * Times queries in Coppice, without and with the cache of columns, and in its peers. The variants
@@ -17,6 +18,73 @@ final class QueryTimer {
   private final Session uncached;
   private final Session cached;
   private final WarmUp warmUp;
+
+  /**
+   * The milliseconds that a query takes in each engine. A figure that was not measured is NaN.
+   *
+   * @param uncached Coppice's time without the cache of columns
+   * @param cached its time with that cache
+   * @param cacheBytes the heap that the cache took for this query alone
+   */
+  record Times(double uncached, double cached, double cacheBytes, double chdb, double duckdb) {
+    /** The head of a Markdown table of {@link #row}s. */
+    static final String HEAD =
+        "| | no cache, ms | cache, ms | cache, MB | chDB, ms | DuckDB, ms | no cache : chDB"
+            + " | cache : chDB | no cache : DuckDB | cache : DuckDB |\n"
+            + "|---".repeat(10)
+            + "|";
+
+    /** The times of work that the cache has no part in, such as a load. */
+    static Times withoutCache(double coppice, double chdb, double duckdb) {
+      return new Times(coppice, Double.NaN, Double.NaN, chdb, duckdb);
+    }
+
+    /** The geometric mean of each time, and the largest size of the cache. */
+    static Times mean(List<Times> all) {
+      return new Times(
+          mean(all, Times::uncached),
+          mean(all, Times::cached),
+          all.stream().mapToDouble(Times::cacheBytes).max().orElse(Double.NaN),
+          mean(all, Times::chdb),
+          mean(all, Times::duckdb));
+    }
+
+    /** The geometric mean of a figure. */
+    static <T> double mean(List<T> all, ToDoubleFunction<T> figure) {
+      return Math.exp(all.stream().mapToDouble(figure).map(Math::log).average().orElse(Double.NaN));
+    }
+
+    /** The smaller of two times, of which the first may be missing. */
+    static double least(double before, double now) {
+      return Double.isNaN(before) ? now : Math.min(before, now);
+    }
+
+    double uncachedRatio() {
+      return chdb / uncached;
+    }
+
+    double cachedRatio() {
+      return chdb / cached;
+    }
+
+    /** A row under the {@link #HEAD}. A ratio above 1 means that Coppice is faster. */
+    String row(String name) {
+      return String.format(
+              Locale.ROOT,
+              "| %s | %.2f | %.2f | %.1f | %.2f | %.2f | %.2f | %.2f | %.2f | %.2f |",
+              name,
+              uncached,
+              cached,
+              cacheBytes / 1e6,
+              chdb,
+              duckdb,
+              uncachedRatio(),
+              cachedRatio(),
+              duckdb / uncached,
+              duckdb / cached)
+          .replace("| NaN ", "| ");
+    }
+  }
 
   /** Does something once. */
   interface Timed {
@@ -58,30 +126,30 @@ final class QueryTimer {
   }
 
   /** Measures beside chDB, if the peer is not null. */
-  QueryTimes measure(String sql, int rounds, ChdbPeer peer) throws IOException {
+  Times measure(String sql, int rounds, ChdbPeer peer) throws IOException {
     return measure(session -> Answers.millis(sql, session), rounds, 0, in(peer, sql), Timed.NONE);
   }
 
   /** Measures for so many rounds, and until the uncached runs have taken {@code minMillis}. */
-  QueryTimes measure(Run query, int rounds, double minMillis, Timed chdb, Timed duckdb)
+  Times measure(Run query, int rounds, double minMillis, Timed chdb, Timed duckdb)
       throws IOException {
     engine.columnCache().clear();
     for (int read = 0; rounds > 0 && read < 2; read++) { // a column enters on its second read
       query.millis(cached);
     }
     warmUp.repeat(() -> query.millis(uncached) + query.millis(cached));
-    QueryTimes times = QueryTimes.withoutCache(Double.NaN, Double.NaN, Double.NaN);
+    Times times = Times.withoutCache(Double.NaN, Double.NaN, Double.NaN);
     double spent = 0;
     for (int round = 0; round < rounds || spent < minMillis; round++) {
       double took = query.millis(uncached);
       spent += took;
       times =
-          new QueryTimes(
-              least(times.uncached(), took),
-              least(times.cached(), query.millis(cached)),
+          new Times(
+              Times.least(times.uncached(), took),
+              Times.least(times.cached(), query.millis(cached)),
               (double) engine.columnCache().sizeBytes(),
-              least(times.chdb(), chdb.millis()),
-              least(times.duckdb(), duckdb.millis()));
+              Times.least(times.chdb(), chdb.millis()),
+              Times.least(times.duckdb(), duckdb.millis()));
     }
     return times;
   }

@@ -1,5 +1,6 @@
 package io.coppice.bench;
 
+import io.coppice.bench.QueryTimer.Times;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
@@ -45,7 +46,7 @@ public final class Sets {
         session.execute(statement).close();
         peer.run(statement);
       }
-      System.out.println(QueryTimes.HEAD);
+      System.out.println(Times.HEAD);
       for (Condition condition : CONDITIONS) {
         measure(condition, 200_000, rounds * 5, engine, peer);
         measure(condition, 2_000_000, rounds, engine, peer);
@@ -61,7 +62,7 @@ public final class Sets {
     String query =
         "SELECT toInt64(count()) FROM sets WHERE %s IN (SELECT %s FROM numbers(%d))"
             .formatted(condition.left(), condition.member(), values);
-    QueryTimes times =
+    Times times =
         new QueryTimer(engine, QueryTimer.WarmUp.forMillis(0)).measure(query, rounds, peer);
     if (!Answers.equal(query, new Session(engine), engine.allocator(), peer, System.out)) {
       throw new IllegalStateException("the answers differ for " + query);

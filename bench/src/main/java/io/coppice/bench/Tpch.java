@@ -1,5 +1,6 @@
 package io.coppice.bench;
 
+import io.coppice.bench.QueryTimer.Times;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -89,19 +90,19 @@ public final class Tpch {
         }
       }
       out.printf("%d threads each, scale %s, %s, least of %d%n", threads, scale, money, rounds);
-      out.println(QueryTimes.HEAD);
-      List<QueryTimes> all = new ArrayList<>();
+      out.println(Times.HEAD);
+      List<Times> all = new ArrayList<>();
       for (int number : numbers) {
-        QueryTimes times = measure(TpchQueries.sql(number), timer, peer);
+        Times times = measure(TpchQueries.sql(number), timer, peer);
         out.println(times.row("Q" + number));
         all.add(times);
         check(number, session, engine.allocator(), peer);
       }
-      out.println(QueryTimes.mean(all).row("geometric mean"));
+      out.println(Times.mean(all).row("geometric mean"));
       out.printf(
           "median of the ratios: %.2f without the cache, %.2f with it%n",
-          median(all.stream().mapToDouble(QueryTimes::uncachedRatio)),
-          median(all.stream().mapToDouble(QueryTimes::cachedRatio)));
+          median(all.stream().mapToDouble(Times::uncachedRatio)),
+          median(all.stream().mapToDouble(Times::cachedRatio)));
     } finally {
       BenchData.deleteRecursively(directory);
     }
@@ -147,7 +148,7 @@ public final class Tpch {
     }
   }
 
-  private QueryTimes measure(String sql, QueryTimer timer, ChdbPeer peer) throws IOException {
+  private Times measure(String sql, QueryTimer timer, ChdbPeer peer) throws IOException {
     double[] last = {0};
     QueryTimer.Timed theirs =
         () -> {

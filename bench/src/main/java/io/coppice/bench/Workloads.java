@@ -1,7 +1,8 @@
 package io.coppice.bench;
 
-import static io.coppice.bench.QueryTimes.least;
+import static io.coppice.bench.QueryTimer.Times.least;
 
+import io.coppice.bench.QueryTimer.Times;
 import io.coppice.bench.Workload.Query;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
@@ -42,8 +43,8 @@ import org.apache.arrow.memory.RootAllocator;
  */
 public final class Workloads {
   private final PrintStream out;
-  private final List<QueryTimes> warmTimes = new ArrayList<>();
-  private final List<QueryTimes> firstTimes = new ArrayList<>();
+  private final List<Times> warmTimes = new ArrayList<>();
+  private final List<Times> firstTimes = new ArrayList<>();
   private final List<String> unequal = new ArrayList<>();
   private List<String> names;
   private OptionalLong rows = OptionalLong.empty();
@@ -85,7 +86,7 @@ public final class Workloads {
 
   void run() throws IOException, SQLException, InterruptedException {
     out.printf("%d threads each, least of %d rounds%n", threads, rounds);
-    out.println(QueryTimes.HEAD);
+    out.println(Times.HEAD);
     for (String name : names) {
       run(Workload.named(name, rows));
     }
@@ -121,9 +122,9 @@ public final class Workloads {
           String size = "SELECT sum(bytes_on_disk) FROM system.parts WHERE active";
           long here = session.query(Long.class, "SELECT toInt64((" + size + "))").get(0);
           long there = Long.parseLong(peer.text(size).strip());
-          print("megabytes on disk", QueryTimes.withoutCache(here / 1e6, there / 1e6, Double.NaN));
+          print("megabytes on disk", Times.withoutCache(here / 1e6, there / 1e6, Double.NaN));
         }
-        List<QueryTimes> times = new ArrayList<>();
+        List<Times> times = new ArrayList<>();
         for (Query query : queries) {
           times.add(measure(query, engine, peer, duckdb));
           if (peer != null && !Answers.equal(sql(query), session, allocator, peer, out)) {
@@ -203,8 +204,8 @@ public final class Workloads {
       }
     }
     if (measured) {
-      print("load", QueryTimes.withoutCache(load[0], load[1], load[2]));
-      print("merge", QueryTimes.withoutCache(merge[0], merge[1], merge[2]));
+      print("load", Times.withoutCache(load[0], load[1], load[2]));
+      print("merge", Times.withoutCache(merge[0], merge[1], merge[2]));
     }
   }
 
@@ -220,11 +221,11 @@ public final class Workloads {
     return statements.stream().mapToDouble(statement -> Answers.millis(statement, peer)).sum();
   }
 
-  private QueryTimes measure(Query query, Engine engine, ChdbPeer peer, DuckDbTables duckdb)
+  private Times measure(Query query, Engine engine, ChdbPeer peer, DuckDbTables duckdb)
       throws IOException {
     String sql = sql(query);
     QueryTimer timer = new QueryTimer(engine, QueryTimer.WarmUp.forMillis(warmUpSeconds * 1000));
-    QueryTimes times =
+    Times times =
         timer.measure(
             session -> Answers.millis(sql, session),
             rounds,
@@ -238,7 +239,7 @@ public final class Workloads {
           .equals(Answers.text(sql, timer.uncached(), engine.allocator()))) {
         throw new IllegalStateException("the flat form gives other rows: " + query.name());
       }
-      QueryTimes ofFlat = timer.measure(flat, rounds, null);
+      Times ofFlat = timer.measure(flat, rounds, null);
       print(
           "flat form; the layers take %.2f and %.2f times as long"
               .formatted(times.uncached() / ofFlat.uncached(), times.cached() / ofFlat.cached()),
@@ -249,11 +250,11 @@ public final class Workloads {
 
   /** Each query once, in order, in a new process of each engine. Coppice is asked over HTTP. */
   private void firstRuns(Path root, List<Query> queries) throws IOException, InterruptedException {
-    List<QueryTimes> times = new ArrayList<>();
+    List<Times> times = new ArrayList<>();
     try (ServerProcess server = new ServerProcess(root.resolve("coppice"))) {
       Thread.sleep((long) (idleSeconds * 1000));
       for (Query query : queries) {
-        times.add(QueryTimes.withoutCache(server.millis(sql(query)), Double.NaN, Double.NaN));
+        times.add(Times.withoutCache(server.millis(sql(query)), Double.NaN, Double.NaN));
       }
     }
     if (withChdb) {
@@ -261,7 +262,7 @@ public final class Workloads {
         for (Query query : queries) {
           int i = query.number() - 1;
           double theirs = Answers.millis(sql(query), peer);
-          times.set(i, QueryTimes.withoutCache(times.get(i).uncached(), theirs, Double.NaN));
+          times.set(i, Times.withoutCache(times.get(i).uncached(), theirs, Double.NaN));
         }
       }
     }
@@ -272,13 +273,13 @@ public final class Workloads {
     firstTimes.addAll(times);
   }
 
-  private void printMean(String name, List<QueryTimes> times) {
+  private void printMean(String name, List<Times> times) {
     if (!times.isEmpty()) {
-      print(name, QueryTimes.mean(times));
+      print(name, Times.mean(times));
     }
   }
 
-  private void print(String name, QueryTimes times) {
+  private void print(String name, Times times) {
     out.println(times.row(name));
   }
 }
