@@ -119,6 +119,32 @@ class FullHeapTest {
     return inserts;
   }
 
+  private long metric(String name) {
+    String query = "SELECT value FROM system.metrics WHERE metric = '%s' FORMAT TSV";
+    return Long.parseLong(send(query.formatted(name)).join().body().strip());
+  }
+
+  @Tag("slow")
+  @Test
+  void aFullCacheOfColumnsGivesWayToAStatementThatNeedsItsHeap() throws Exception {
+    start(Main.class, "-Xmx256m");
+    assertThat(metric("ColumnsCacheSizeLimit")).isBetween(50L << 20, 64L << 20);
+    String table =
+        "CREATE TABLE t ENGINE = MergeTree ORDER BY tuple() SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1"
+            + " AS SELECT intHash64(number) AS x FROM numbers(9000000)";
+    for (String statement : List.of(table, "SELECT sum(x) FROM t", "SELECT sum(x) FROM t")) {
+      assertThat(send(statement).join().body()).isEmpty();
+    }
+    long full = metric("ColumnsCacheBytes");
+    assertThat(full).isBetween(45L << 20, 64L << 20);
+    // The statements grow until one needs the cache's heap. None may be refused before.
+    for (int keys = 6_000_000; metric("ColumnsCacheBytes") == full; keys += keys / 4) {
+      String large = "SELECT uniqExact(number) FROM numbers(%d) SETTINGS max_threads = 1";
+      assertThat(send(large.formatted(keys)).join().body()).as("%d keys", keys).isEmpty();
+    }
+    assertThat(metric("ColumnsCacheBytes")).isLessThan(full);
+  }
+
   @Tag("sweep")
   @Tag("slow")
   @Test

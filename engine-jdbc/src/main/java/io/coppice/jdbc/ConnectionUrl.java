@@ -31,8 +31,10 @@ record ConnectionUrl(
     UserLogin login) {
   static final String PREFIX = "jdbc:coppice:";
 
+  private static final String CACHE_SIZE = "columns_cache_size";
   static final List<String> ENGINE_OPTIONS =
-      List.of("read_only", "durability", "memory_bytes", "threads", "background_threads");
+      List.of(
+          "read_only", "durability", "memory_bytes", CACHE_SIZE, "threads", "background_threads");
 
   static ConnectionUrl parse(String url, Properties properties) {
     Map<String, String> options = new LinkedHashMap<>();
@@ -92,6 +94,7 @@ record ConnectionUrl(
               case "read_only" -> config.withReadOnly(flag(value));
               case "durability" -> config.withDurability(Durability.valueOf(value));
               case "memory_bytes" -> config.withMemoryBytes(Long.parseLong(value));
+              case CACHE_SIZE -> config; // it is set on the open engine
               case "threads" -> config.withThreads(Integer.parseInt(value));
               default -> config.withBackgroundThreads(Integer.parseInt(value));
             };
@@ -100,6 +103,15 @@ record ConnectionUrl(
       }
     }
     return config;
+  }
+
+  /** The limit of the cache of columns, if the URL has one. */
+  Optional<Long> columnCacheBytes() {
+    Optional<String> given = Optional.ofNullable(engine.get(CACHE_SIZE));
+    given.ifPresent(
+        text ->
+            Check.argument(text.matches("\\d{1,18}"), "invalid option %s=%s", CACHE_SIZE, text));
+    return given.map(Long::valueOf);
   }
 
   private static boolean flag(String value) {

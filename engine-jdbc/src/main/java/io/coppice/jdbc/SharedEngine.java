@@ -59,7 +59,10 @@ final class SharedEngine {
     }
     if (engine == null) {
       open(url);
-    } else if (!url.applyTo(engine.config()).equals(engine.config())) {
+    } else if (!url.applyTo(engine.config()).equals(engine.config())
+        || url.columnCacheBytes()
+            .filter(bytes -> bytes != engine.columnCache().limitBytes())
+            .isPresent()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "%s is already open with other options than %s; close its connections first",
@@ -87,6 +90,7 @@ final class SharedEngine {
 
   private void open(ConnectionUrl url) throws IOException {
     try {
+      Optional<Long> cacheBytes = url.columnCacheBytes();
       if (key instanceof Path directory) {
         engine = Engine.open(url.applyTo(EngineConfig.at(directory)));
       } else {
@@ -95,6 +99,7 @@ final class SharedEngine {
             Engine.open(
                 url.applyTo(EngineConfig.at(temporary.get()).withDurability(Durability.FAST)));
       }
+      cacheBytes.ifPresent(engine.columnCache()::setLimitBytes);
     } finally {
       if (engine == null) {
         retire();

@@ -87,6 +87,17 @@ class DriverTest {
   }
 
   @Test
+  void theUrlSetsTheSizeOfTheCacheOfColumns() throws Exception {
+    refused(ErrorCode.BAD_ARGUMENTS, () -> connect("?columns_cache_size=-1"));
+    try (Connection first = connect("?columns_cache_size=5000");
+        Connection second = connect("?columns_cache_size=5000")) {
+      assertThat(first.unwrap(Engine.class).columnCache().limitBytes()).isEqualTo(5000);
+      assertThat(second.unwrap(Engine.class)).isSameAs(first.unwrap(Engine.class));
+      refused(ErrorCode.BAD_ARGUMENTS, () -> connect("?columns_cache_size=0"));
+    }
+  }
+
+  @Test
   void connectionsToADirectoryShareAnEngineUntilTheLastCloses() throws Exception {
     Connection first = connect("?threads=1");
     Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("data"));

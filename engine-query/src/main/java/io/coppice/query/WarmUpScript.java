@@ -65,9 +65,12 @@ final class WarmUpScript {
 
   /**
    * Runs queries in each round, and other statements in the first. Returns whether all have run.
+   * Only the first and the last round use the cache of columns, because a first real query reads
+   * the files.
    */
   boolean run(Steps steps) throws IOException {
     for (int round = 0; round < rounds; round++) {
+      execute("SET use_columns_cache = " + (round == 0 || round == rounds - 1));
       for (String sql : statements) {
         if ((round == 0 || sql.startsWith("SELECT")) && !steps.run(() -> execute(sql))) {
           return false;

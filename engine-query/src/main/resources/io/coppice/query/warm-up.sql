@@ -3,14 +3,14 @@
 -- The JIT leaves out branches that it has not seen, so the values vary: in sign, in length, and in how many rows a filter keeps.
 
 CREATE TABLE facts (
-  sorted UInt32, u8 UInt8, i8 Int8, u16 UInt16, i16 Int16, u32 UInt32, i32 Int32 CODEC(T64, LZ4), u64 UInt64, i64 Int64 CODEC(Delta, ZSTD),
+  sorted UInt32, runs UInt16, u8 UInt8, i8 Int8, u16 UInt16, i16 Int16, u32 UInt32, i32 Int32 CODEC(T64, LZ4), u64 UInt64, i64 Int64 CODEC(Delta, ZSTD),
   f32 Float32, f64 Float64 CODEC(Gorilla), dec Decimal(18, 2), small_dec Decimal(9, 2), day Date, time DateTime CODEC(DoubleDelta), ms DateTime64(3, 'UTC') CODEC(DoubleDelta),
   low LowCardinality(String), wide_low LowCardinality(String), word String, text String, rare String, rare_u8 UInt8, maybe Nullable(Int32),
   list Array(UInt32), dict Map(String, String), INDEX bloom u32 TYPE bloom_filter GRANULARITY 1)
 ENGINE = MergeTree ORDER BY (low, sorted) SETTINGS min_bytes_for_wide_part = 0;
 
 INSERT INTO facts SELECT
-  intDiv(number, 40), h % 7, h % 9 - 4, h % 1500, h % 2001 - 1000, h % 25000, h % 100003 - 3000, intHash64(number), number * 3 - h % 500,
+  intDiv(number, 40), intDiv(number, 2500), h % 7, h % 9 - 4, h % 1500, h % 2001 - 1000, h % 25000, h % 100003 - 3000, intHash64(number), number * 3 - h % 500,
   h % 1000 / 8, intDiv(number, 3) % 977 / 10, toDecimal64(h % 90000, 2) / 100, toDecimal32(h % 100, 2) / 100, toDate(19700 + intDiv(number, 240)),
   toDateTime(1702000000 + number * 300 + h % 3), fromUnixTimestamp64Milli(toInt64(1702000000000 + number * 299993 + intDiv(number, 500) * 9000), 'UTC'),
   ['north', 'east', 'south', 'west', 'other'][h % 5 + 1], concat('number ', toString(h % 400)), toString(h % 40009 * (h % 40009)),
@@ -40,6 +40,7 @@ SELECT u8, count(), sum(u32), avg(u16), sum(f64), avg(f64), min(f64), max(f64), 
 SELECT low, count(), sum(dec), avg(small_dec), max(dec), countIf(u8 > 2), sumIf(dec, u8 = 1), avgIf(f64, f64 > 50), sum(maybe) FROM facts GROUP BY low ORDER BY low;
 SELECT wide_low, low, count() AS c, sum(u8), avg(i32) FROM facts WHERE u8 < 6 GROUP BY wide_low, low ORDER BY c DESC, wide_low LIMIT 20;
 SELECT day, u8, low, count(), sum(dec), max(day) FROM facts GROUP BY day, u8, low ORDER BY day, u8, low LIMIT 50;
+SELECT runs, rare_u8, count(), sum(runs), sum(dec * (1 - small_dec)), avg(small_dec) FROM facts WHERE runs != 3 AND u16 < 1400 GROUP BY runs, rare_u8;
 SELECT toStartOfHour(time) AS hour, count(), avg(f64) FROM facts GROUP BY hour ORDER BY hour LIMIT 50;
 SELECT rare, count() AS c, min(text) FROM facts WHERE rare != '' GROUP BY rare HAVING c > 1 ORDER BY c DESC, rare LIMIT 10;
 SELECT sorted, argMax(f64, time), argMin(word, u32), any(u16), sum(u8) FROM facts GROUP BY sorted ORDER BY sorted LIMIT 100;

@@ -67,6 +67,7 @@ public final class CoppiceServer implements AutoCloseable {
       }
       engine = Engine.open(adjusted.apply(local));
       shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
+      engine.columnCache().setLimitBytes(settings.columnCacheBytes());
       UsersSection.start(engine, config);
       engine.backups().configure(settings.backups());
       engine.reconfiguration().readFrom(reloads);
@@ -161,6 +162,9 @@ public final class CoppiceServer implements AutoCloseable {
       steps.forEach(Runnable::run);
       if (next.engine().memoryBytes() != settings.engine().memoryBytes()) {
         engine.reconfiguration().limitMemory(next.engine().memoryBytes());
+      }
+      if (next.columnCacheBytes() != settings.columnCacheBytes()) {
+        engine.columnCache().setLimitBytes(next.columnCacheBytes());
       }
       engine.distribution().replaceClusters(next.engine().distribution().clusters());
       engine.backups().configure(next.backups());

@@ -76,6 +76,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "shutdown_timeout",
               "durability",
               "warm_up",
+              "columns_cache_size",
               "max_replicated_(sends|fetches)_network_bandwidth_for_server",
               "replicated_fetches_http_receive_timeout"));
   private static final String FROM_ENV = "/@from_env";

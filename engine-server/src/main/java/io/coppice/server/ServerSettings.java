@@ -6,6 +6,7 @@ import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.DistributionConfig;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.resources.EngineResources;
 import io.coppice.server.http.HttpSettings;
 import io.coppice.server.listen.Port;
 import io.coppice.server.tcp.TcpSettings;
@@ -37,7 +38,8 @@ record ServerSettings(
     int loggedSamples,
     Duration sampleInterval,
     Duration reloadInterval,
-    boolean warmsUp) {
+    boolean warmsUp,
+    long columnCacheBytes) {
   /** What a stop has for ports and tables, beyond the time of running statements. */
   private static final int CLOSING_SECONDS = 5;
 
@@ -67,7 +69,8 @@ record ServerSettings(
         Duration.ofMillis(
             config.number("metric_log/collect_interval_milliseconds", 1000, 0, Integer.MAX_VALUE)),
         Duration.ofMillis(config.number("config_reload_interval_ms", 2000, 0, Integer.MAX_VALUE)),
-        config.flag("warm_up", false));
+        config.flag("warm_up", false),
+        config.number("columns_cache_size", EngineResources.COLUMN_CACHE_BYTES, 0, Long.MAX_VALUE));
   }
 
   /** A port needs a key of its own, where a client can do with the JVM's certificates. */

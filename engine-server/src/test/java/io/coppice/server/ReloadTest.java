@@ -108,6 +108,17 @@ class ReloadTest {
   }
 
   @Test
+  void theSizeOfTheCacheOfColumnsFollowsTheFile() throws Exception {
+    String limit = "SELECT value FROM system.metrics WHERE metric = 'ColumnsCacheSizeLimit'";
+    Node a = new Node("a").start("columns_cache_size: 5000");
+    assertThat(a.sql(limit)).isEqualTo("5000");
+    a.reload("columns_cache_size: 0");
+    assertThat(a.sql(limit)).isEqualTo("0");
+    a.reload("");
+    assertThat(Long.parseLong(a.sql(limit))).isGreaterThan(1 << 20);
+  }
+
+  @Test
   void tablesSpoolsAndOnClusterFollowANewShard() throws IOException {
     Node a = new Node("a");
     Node b = new Node("b");

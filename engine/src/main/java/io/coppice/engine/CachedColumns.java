@@ -22,6 +22,7 @@ public final class CachedColumns {
 
   /** The heap that it takes now. */
   public long sizeBytes() {
+    cache.sweep();
     return cache.sizeBytes();
   }
 

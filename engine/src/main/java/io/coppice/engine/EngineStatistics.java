@@ -48,6 +48,12 @@ public final class EngineStatistics {
     events.get(event).add(times);
   }
 
+  /** The counter of an event, for code that does not know the engine. */
+  @Internal
+  public LongAdder counter(Event event) {
+    return events.get(event);
+  }
+
   /** How often it happened. */
   public long count(Event event) {
     return events.get(event).sum();

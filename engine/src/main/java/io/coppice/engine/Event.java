@@ -61,7 +61,12 @@ public enum Event {
   /** SELECTs that found their plan in the cache. */
   PLAN_CACHE_HITS("CoppicePlanCacheHits", "Queries that found their plan in the cache."),
   /** SELECTs that looked for it in vain. */
-  PLAN_CACHE_MISSES("CoppicePlanCacheMisses", "Queries that did not find their plan in the cache.");
+  PLAN_CACHE_MISSES("CoppicePlanCacheMisses", "Queries that did not find their plan in the cache."),
+  /** Reads of about 8,192 rows of a column that the cache of columns has served. */
+  COLUMNS_CACHE_HITS("ColumnsCacheHits", "Reads of about 8,192 rows of a column from the cache."),
+  /** Such reads that went to the part's files. */
+  COLUMNS_CACHE_MISSES(
+      "ColumnsCacheMisses", "Reads of about 8,192 rows of a column that the cache lacked.");
 
   private final String text;
   private final String description;

@@ -2,6 +2,8 @@ package io.coppice.base.bytes;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -34,7 +36,8 @@ public final class Heap {
   private static final ThreadLocal<long[]> UNCHECKED = ThreadLocal.withInitial(() -> new long[1]);
   private static volatile boolean measured;
 
-  private static final List<Cache> CACHES = new CopyOnWriteArrayList<>();
+  /** Weak, so that the cache of an engine which nobody closes can be collected. */
+  private static final List<WeakReference<Cache>> CACHES = new CopyOnWriteArrayList<>();
 
   private Heap() {}
 
@@ -49,19 +52,34 @@ public final class Heap {
     void clear();
   }
 
-  /** Lets a cache use the part of the budget that is not reserved, until it is removed. */
+  /**
+   * Lets a cache use the part of the budget that is not reserved, until it is removed or
+   * unreachable.
+   */
   public static void add(Cache cache) {
-    CACHES.add(cache);
+    CACHES.removeIf(known -> known.refersTo(null));
+    CACHES.add(new WeakReference<>(cache));
   }
 
   public static void remove(Cache cache) {
-    CACHES.remove(cache);
+    CACHES.removeIf(known -> known.refersTo(cache));
+  }
+
+  private static List<Cache> caches() {
+    List<Cache> caches = new ArrayList<>(CACHES.size());
+    for (WeakReference<Cache> known : CACHES) {
+      Cache cache = known.get();
+      if (cache != null) {
+        caches.add(cache);
+      }
+    }
+    return caches;
   }
 
   /** How much of the budget the reservations and the other caches leave for a cache. */
   public static long roomFor(Cache cache) {
     long room = budgetBytes() - RESERVED.get();
-    for (Cache other : CACHES) {
+    for (Cache other : caches()) {
       room -= other.equals(cache) ? 0 : other.sizeBytes();
     }
     return room;
@@ -72,10 +90,10 @@ public final class Heap {
     if (HeapGauge.hasRoom(moreBytes, level)) {
       return true;
     }
-    if (CACHES.stream().allMatch(cache -> cache.sizeBytes() == 0)) {
+    if (caches().stream().allMatch(cache -> cache.sizeBytes() == 0)) {
       return false;
     }
-    CACHES.forEach(Cache::clear);
+    caches().forEach(Cache::clear);
     return HeapGauge.hasRoom(moreBytes, level);
   }
 
@@ -117,7 +135,7 @@ public final class Heap {
               "%s: %d bytes of heap are needed, other work holds %d, and the limit for all is %d",
               what, totalBytes, all - totalBytes, budgetBytes()));
     }
-    CACHES.forEach(Cache::shrink);
+    caches().forEach(Cache::shrink);
   }
 
   /** Gives back reserved bytes. */

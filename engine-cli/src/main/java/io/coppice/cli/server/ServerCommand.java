@@ -63,6 +63,7 @@ public final class ServerCommand implements Callable<Integer> {
     config =
         ReplicaOptions.with(ReplicaOptions.with(config, "listen_host", host), "http_port", port);
     config = ReplicaOptions.with(config, "tcp_port", tcpPort);
+    config = config.withDefault("columns_cache_size", Runtime.getRuntime().maxMemory() / 4);
     return noWarmUp ? config.with("warm_up", false) : config.withDefault("warm_up", true);
   }
 

@@ -60,7 +60,7 @@ public record DdlEntry(
   /** Settings about the initiator's own waiting, or that ClickHouse does not know. */
   private static final Pattern NOT_FORWARDED =
       Pattern.compile(
-          "distributed_ddl_.*|coppice_.*|max_execution_time|insert_deduplication_version");
+          "distributed_ddl_.*|coppice_.*|max_execution_time|insert_deduplication_version|use_columns_cache");
 
   private static final Pattern SETTING = Pattern.compile(" ?([\\w.]+) = (.+)");
   private static final Pattern HOSTS = Pattern.compile("^hosts: \\[(.*)]$", Pattern.MULTILINE);

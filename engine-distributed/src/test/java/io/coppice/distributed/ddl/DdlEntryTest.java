@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.text.ByteText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,6 +37,13 @@ class DdlEntryTest {
       initiator_user: me
       initiator_roles: []
       """;
+
+  @Test
+  void aSettingThatClickHouseDoesNotKnowIsNotForwarded() {
+    Literal off = new Literal.StringLiteral("0");
+    assertThat(DdlEntry.forwarded(Map.of("use_columns_cache", off, "alter_sync", off)))
+        .containsOnlyKeys("alter_sync");
+  }
 
   @Test
   void anEntryOfTheNewestVersionHasEveryLine() {

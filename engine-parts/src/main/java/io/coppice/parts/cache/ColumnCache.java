@@ -5,15 +5,12 @@ import io.coppice.expression.vector.CompactColumn;
 import io.coppice.parts.expression.Values;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.SoftReference;
-import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.WeakHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -23,14 +20,16 @@ import java.util.function.LongSupplier;
  * is divided into <b>segments</b> of about {@link #SEGMENT_ROWS} rows. They enter one by one, and
  * leave in <b>chunks</b> of neighbours.
  *
- * <p>Time is counted in scans. A segment enters when a second scan reads it. It may displace only
- * chunks that no scan has used since its own previous read. So one large scan displaces nothing,
- * and a repeated scan that does not fit keeps a part of itself instead of thrashing. A library's
- * cache would decide only after the segment had been compacted.
+ * <p>Time is counted in scans, and all scans of a statement count as one. A segment enters when a
+ * second scan reads it. It may displace only chunks that no scan has used since its own previous
+ * read. So one large scan displaces nothing, and a repeated scan that does not fit keeps a part of
+ * itself instead of thrashing. A library's cache would decide only after the segment had been
+ * compacted.
  *
  * <p>The cache uses only memory that nothing else needs. It never counts against a statement, and
  * it {@linkplain #shrink shrinks} when statements take more. The garbage collector may drop chunks
- * too, so the cache cannot fill the heap. Thread-safe.
+ * too, so the cache cannot fill the heap. A part leaves when it is {@linkplain CachedPart#retire
+ * retired}. Thread-safe.
  */
 public final class ColumnCache implements Heap.Cache {
   /** A segment has the granules that begin within so many rows. */
@@ -44,17 +43,23 @@ public final class ColumnCache implements Heap.Cache {
   /** The chunks that only remember reads may take one in so many bytes of the limit. */
   private static final int HISTORY_SHARE = 32;
 
+  /** Marks a segment that is not to be admitted again. */
+  private static final long REFUSED = -1;
+
   private final LongSupplier freeBytes;
-  private final AtomicLong scans = new AtomicLong();
-  private final LongAdder hits = new LongAdder();
-  private final LongAdder misses = new LongAdder();
-  private final Map<Object, Part> parts = new WeakHashMap<>();
-  private final ReferenceQueue<Object> goneParts = new ReferenceQueue<>();
+  private final LongAdder hits;
+  private final LongAdder misses;
+
+  /** The chunks of each part, with those of its projections. */
+  private final Map<CachedPart, Map<Key, Chunk>> parts = new HashMap<>();
+
+  private final ReferenceQueue<Content> collected = new ReferenceQueue<>();
 
   /** The chunks with segments, and those without. The one that was used longest ago is first. */
   private final Set<Chunk> resident = new LinkedHashSet<>();
 
   private final Set<Chunk> history = new LinkedHashSet<>();
+  private long scans;
   private volatile long limitBytes;
   private volatile long sizeBytes;
 
@@ -65,32 +70,39 @@ public final class ColumnCache implements Heap.Cache {
    */
   public record Segment(CompactColumn column, long storedBytes) {}
 
-  private record Key(Object column, int chunk) {}
-
-  /** The chunks of a part, which go when nothing refers to the part any more. */
-  private static final class Part extends WeakReference<Object> {
-    final Map<Key, Chunk> chunks = new HashMap<>();
-
-    Part(Object part, ReferenceQueue<Object> queue) {
-      super(part, queue);
-    }
+  /** Gives the scans of one statement the same number. */
+  public static final class Statement {
+    /** Guarded by the cache; 0 before the first scan. */
+    private long scan;
   }
+
+  private record Key(CachedPart part, Object column, int chunk) {}
 
   private record Content(AtomicReferenceArray<Segment> segments, Set<Values> dictionaries) {}
 
+  private static final class SoftContent extends SoftReference<Content> {
+    final Chunk chunk;
+
+    SoftContent(Content content, Chunk chunk, ReferenceQueue<Content> queue) {
+      super(content, queue);
+      this.chunk = chunk;
+    }
+  }
+
   private static final class Chunk {
-    final Part part;
     final Key key;
 
-    /** For each segment that is not cached, the last scan that has read it, or 0. */
+    /** For each segment that is not cached, the last scan that has read it, 0 or REFUSED. */
     final long[] lastRead = new long[CHUNK_SEGMENTS];
 
     volatile SoftReference<Content> content = new SoftReference<>(null);
     long lastUse;
     long sizeBytes;
 
-    Chunk(Part part, Key key) {
-      this.part = part;
+    /** Whether the cache has it. A reader may hold on to it for longer. */
+    boolean listed;
+
+    Chunk(Key key) {
       this.key = key;
     }
   }
@@ -99,30 +111,36 @@ public final class ColumnCache implements Heap.Cache {
    * A cache of at most so many bytes.
    *
    * @param freeBytes tells how much of the owner's memory budget its other work leaves
+   * @param hits counts the reads of a segment that the cache serves
+   * @param misses counts those that go to the part's files
    */
-  public ColumnCache(long limitBytes, LongSupplier freeBytes) {
+  public ColumnCache(long limitBytes, LongSupplier freeBytes, LongAdder hits, LongAdder misses) {
+    this.hits = hits;
+    this.misses = misses;
     this.limitBytes = limitBytes;
     this.freeBytes = freeBytes;
   }
 
-  /** The number of a new scan, for {@link #column}. */
-  public long beginScan() {
-    return scans.incrementAndGet();
+  /** The number of a statement's scans, for {@link #column}. */
+  public synchronized long beginScan(Statement statement) {
+    if (statement.scan == 0) {
+      statement.scan = ++scans;
+    }
+    return statement.scan;
   }
 
   /**
    * One thread's access to a column during a scan.
    *
-   * @param part known by its identity, and not kept alive
    * @param column equal for the same values of the part
    */
-  public Column column(Object part, Object column, long scan) {
+  public Column column(CachedPart part, Object column, long scan) {
     return new Column(part, column, scan);
   }
 
   /** The segments of one column of one part. Confined to one thread. */
   public final class Column {
-    private final Object part;
+    private final CachedPart part;
     private final Object name;
     private final long scan;
     private Chunk chunk;
@@ -130,7 +148,7 @@ public final class ColumnCache implements Heap.Cache {
     /** The scan that read the segment of the last {@link #admits} before. */
     private long previous;
 
-    private Column(Object part, Object name, long scan) {
+    private Column(CachedPart part, Object name, long scan) {
       this.part = part;
       this.name = name;
       this.scan = scan;
@@ -138,7 +156,7 @@ public final class ColumnCache implements Heap.Cache {
 
     private Chunk chunkOf(int segment) {
       if (chunk == null || chunk.key.chunk() != segment / CHUNK_SEGMENTS) {
-        chunk = use(part, new Key(name, segment / CHUNK_SEGMENTS), scan);
+        chunk = use(new Key(part, name, segment / CHUNK_SEGMENTS), scan);
       }
       return chunk;
     }
@@ -159,24 +177,39 @@ public final class ColumnCache implements Heap.Cache {
       long[] lastRead = chunkOf(segment).lastRead;
       synchronized (ColumnCache.this) {
         previous = lastRead[segment % CHUNK_SEGMENTS];
+        if (!chunk.listed || previous == REFUSED || previous == scan) {
+          return false;
+        }
         lastRead[segment % CHUNK_SEGMENTS] = scan;
-        return previous != 0 && previous != scan && makeRoom(expectedBytes, previous);
+        return previous != 0 && makeRoom(expectedBytes, Math.min(previous, scan));
+      }
+    }
+
+    /**
+     * Notes that the segment which was admitted last is too large, so that it is not tried again.
+     */
+    public void refuse(int segment) {
+      long[] lastRead = chunkOf(segment).lastRead;
+      synchronized (ColumnCache.this) {
+        lastRead[segment % CHUNK_SEGMENTS] = REFUSED;
       }
     }
 
     /** Adds the segment that was admitted last, unless it turns out to be too large. */
     public void put(int segment, Segment decoded) {
-      add(chunkOf(segment), segment % CHUNK_SEGMENTS, decoded, previous);
+      add(chunkOf(segment), segment % CHUNK_SEGMENTS, decoded, Math.min(previous, scan));
     }
   }
 
-  private synchronized Chunk use(Object identity, Key key, long scan) {
-    dropGoneParts();
-    Part part = parts.computeIfAbsent(identity, any -> new Part(identity, goneParts));
-    Chunk chunk = part.chunks.computeIfAbsent(key, any -> new Chunk(part, key));
-    if (chunk.sizeBytes > 0 && chunk.content.get() == null) { // the garbage collector was first
-      empty(chunk);
+  private synchronized Chunk use(Key key, long scan) {
+    sweep();
+    CachedPart owner = key.part().owner();
+    if (!owner.enters(this)) {
+      return new Chunk(key);
     }
+    Chunk chunk =
+        parts.computeIfAbsent(owner, any -> new HashMap<>()).computeIfAbsent(key, Chunk::new);
+    chunk.listed = true;
     chunk.lastUse = Math.max(chunk.lastUse, scan);
     Set<Chunk> order = chunk.sizeBytes > 0 ? resident : history;
     order.remove(chunk);
@@ -196,15 +229,15 @@ public final class ColumnCache implements Heap.Cache {
         segment.column().sizeBytes()
             + (shared ? 0 : CompactColumn.sizeBytes(dictionary))
             + (content == null ? CHUNK_BYTES : 0);
-    if (!makeRoom(bytes, previous)
-        || !chunk.equals(chunk.part.chunks.get(chunk.key)) // it has been dropped
-        || (content != null && content.segments.get(place) != null)) {
+    if (!chunk.listed
+        || (content != null && content.segments.get(place) != null)
+        || !makeRoom(bytes, previous)) { // it spares this chunk, which this scan has used
       return;
     }
     if (content == null) {
       empty(chunk);
       content = new Content(new AtomicReferenceArray<>(CHUNK_SEGMENTS), new HashSet<>());
-      chunk.content = new SoftReference<>(content);
+      chunk.content = new SoftContent(content, chunk, collected);
       history.remove(chunk);
       resident.add(chunk);
     }
@@ -239,12 +272,24 @@ public final class ColumnCache implements Heap.Cache {
   private void drop(Chunk chunk) {
     empty(chunk);
     history.remove(chunk);
-    chunk.part.chunks.remove(chunk.key);
+    chunk.listed = false;
+    Map<Key, Chunk> chunks = parts.get(chunk.key.part().owner());
+    chunks.remove(chunk.key);
+    if (chunks.isEmpty()) {
+      parts.remove(chunk.key.part().owner());
+    }
   }
 
-  private void dropGoneParts() {
-    while (goneParts.poll() instanceof Part part) {
-      List.copyOf(part.chunks.values()).forEach(this::drop);
+  synchronized void forget(CachedPart part) {
+    List.copyOf(parts.getOrDefault(part, Map.of()).values()).forEach(this::drop);
+  }
+
+  /** Drops the chunks that the garbage collector has emptied, so that the size is right again. */
+  public synchronized void sweep() {
+    while (collected.poll() instanceof SoftContent gone) {
+      if (gone.chunk.listed && gone.equals(gone.chunk.content)) {
+        drop(gone.chunk);
+      }
     }
   }
 
@@ -280,6 +325,9 @@ public final class ColumnCache implements Heap.Cache {
   /** Sets the most heap that the segments may take; 0 turns the cache off. */
   public void setLimitBytes(long bytes) {
     limitBytes = bytes;
+    if (bytes == 0) {
+      clear();
+    }
     shrink();
   }
 

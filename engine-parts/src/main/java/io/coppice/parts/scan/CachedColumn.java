@@ -1,17 +1,21 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.Compactor;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.cache.ColumnCache;
-import io.coppice.parts.expression.LeafTypes;
-import io.coppice.parts.expression.Values;
+import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.util.OversizedAllocationException;
 
 /**
  * Reads a stored column of one part through the {@link ColumnCache}. The cache has whole segments,
@@ -21,21 +25,34 @@ final class CachedColumn {
   /** A segment with more rows has a granule that is too large to be a batch in a core's cache. */
   private static final int MAX_ROWS = 1 << 17;
 
+  /** The most direct memory for reading a segment. One that needs more is not cached. */
+  private static final long MAX_READING_BYTES = 64 << 20;
+
   private final ColumnCache.Column segments;
   private final DataType type;
   private final FrameSource.Counters counters;
-  private final Compactor compactor = new Compactor();
+  private Compactor compactor = new Compactor();
 
   /** The size of a row in the segment that was added last. */
   private double rowBytes = 1;
 
   /** Reads granules from the part's files. */
   interface Reading {
-    BatchColumn read(GranuleReader.Task task) throws IOException;
+    /**
+     * Reads all rows of a task.
+     *
+     * @param spare an empty vector of the column's type, for a read that needs one
+     */
+    BatchColumn read(GranuleReader.Task task, FieldVector spare) throws IOException;
 
     /** Whether the dictionary of what it reads may be kept. */
     default boolean keepsDictionaries() throws IOException {
       return false;
+    }
+
+    /** The uncompressed size of all of the column's files; 0 if that is not known. */
+    default long storedBytes() {
+      return 0;
     }
   }
 
@@ -45,32 +62,70 @@ final class CachedColumn {
     this.counters = counters;
   }
 
-  /** The rows of some granules of one segment; null if that is not cached. */
+  /**
+   * The rows of some granules of one segment; null if that is not cached. They count as the bytes
+   * that they have in the files, so that limits and quotas hold.
+   */
   BatchColumn find(GranuleReader.Task task, BatchMemory memory) {
     ColumnCache.Segment found = segments.get(task.segment());
     if (found == null) {
+      counters.cacheMisses++;
       return null;
     }
+    counters.cacheHits++;
     BatchColumn all = found.column().open(type, memory);
     counters.uncompressedBytes += found.storedBytes() * task.rows() / all.rows();
     return only(task, all, memory);
   }
 
-  /** As {@link #find} for a segment that is not cached. It is read if the cache admits it now. */
+  /**
+   * As {@link #find} for a segment that is not cached. It is read if the cache admits it now. The
+   * statement may need only a few of its rows, so it is charged neither with the memory nor with
+   * the bytes of the others, and a lack of memory only leaves the segment out.
+   */
   BatchColumn admit(GranuleReader.Task task, Reading files, BatchMemory memory) throws IOException {
     GranuleReader.Task whole = task.wholeSegment();
     int rows = whole.rows();
     if (rows > MAX_ROWS || !segments.admits(task.segment(), (long) (rowBytes * rows))) {
       return null;
     }
-    BatchColumn read = files.read(whole);
-    boolean coded = read.coded() != null && files.keepsDictionaries();
-    CompactColumn compact = coded ? Compactor.of(read.coded()) : compactor.of(read.values(type));
+    long before = counters.uncompressedBytes;
+    CompactColumn compact = compact(whole, files, memory.allocator().getRoot());
+    long readBytes = counters.uncompressedBytes - before;
+    if (compact == null) {
+      counters.uncompressedBytes = before;
+      return null;
+    }
+    counters.uncompressedBytes = before + readBytes * task.rows() / rows;
     rowBytes = (double) compact.sizeBytes() / rows;
+    // A frame of a Wide part may have many segments, so one read says little about the size.
+    long allBytes = files.storedBytes();
     long storedBytes =
-        coded ? (long) rows * codeBytes(read.coded()) : storedBytes(read.values(type), type);
+        allBytes > 0 ? Math.round((double) allBytes * rows / task.part().rowCount()) : readBytes;
     segments.put(task.segment(), new ColumnCache.Segment(compact, storedBytes));
     return only(task, compact.open(type, memory), memory);
+  }
+
+  /** Reads a segment; null if the memory for that is lacking. */
+  private CompactColumn compact(GranuleReader.Task whole, Reading files, BufferAllocator root)
+      throws IOException {
+    long limitBytes = Math.max(0, Math.min(MAX_READING_BYTES, root.getHeadroom() / 4));
+    try (BufferAllocator own = root.newChildAllocator("cache of columns", 0, limitBytes);
+        FieldVector spare = ArrowMapping.field("segment", type).createVector(own)) {
+      BatchColumn read = files.read(whole, spare);
+      return read.coded() != null && files.keepsDictionaries()
+          ? Compactor.of(read.coded())
+          : compactor.of(read.values(type));
+    } catch (OutOfMemoryException | OversizedAllocationException | EngineException e) {
+      if (e instanceof EngineException other && other.code() != ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+        throw other;
+      }
+      compactor = new Compactor(); // its dictionary may be half changed
+      if (limitBytes == MAX_READING_BYTES) {
+        segments.refuse(whole.segment());
+      }
+      return null;
+    }
   }
 
   /** The rows of a task among those of its segment. */
@@ -90,28 +145,5 @@ final class CachedColumn {
       }
     }
     return all.pick(Selection.ascending(rows, count));
-  }
-
-  private static int codeBytes(CodedValues column) {
-    int count = column.dictionary().size();
-    return count <= 1 << 8 ? 1 : count <= 1 << 16 ? 2 : 4;
-  }
-
-  /** What a read from the files would count, so that limits and quotas hold without one too. */
-  private static long storedBytes(Values values, DataType type) {
-    DataType bare = type.bare();
-    long bytes = type.nullable() ? values.size() : 0;
-    if (values instanceof Values.Lists lists) {
-      return bytes + 8L * lists.size() + storedBytes(lists.elements, LeafTypes.element(bare));
-    }
-    if (values instanceof Values.Tuples tuples && bare instanceof DataType.TupleType tuple) {
-      for (int i = 0; i < tuples.elements.size(); i++) {
-        bytes += storedBytes(tuples.elements.get(i), tuple.elements().get(i).type());
-      }
-      return bytes;
-    }
-    return values instanceof Values.Strings strings && bare.widthBytes() <= 0
-        ? bytes + 8L * strings.size() + strings.end()
-        : bytes + (long) values.size() * Math.max(0, bare.widthBytes());
   }
 }

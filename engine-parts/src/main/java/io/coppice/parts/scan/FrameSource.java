@@ -36,7 +36,11 @@ final class FrameSource extends Source {
   private final Counters counters;
   private final LoadedPart part;
   private final Optional<FrameCache> cache;
-  private final Optional<FileHash> hash;
+  private final boolean hashing;
+
+  /** Of the frames from the first on; null until that is read. */
+  private FileHash hash;
+
   private long hashedBytes;
 
   private ByteBuffer raw;
@@ -65,6 +69,11 @@ final class FrameSource extends Source {
   static final class Counters {
     long compressedBytes;
     long uncompressedBytes;
+
+    /** Reads of a segment that the cache of columns has served, and the others. */
+    long cacheHits;
+
+    long cacheMisses;
   }
 
   /**
@@ -80,7 +89,7 @@ final class FrameSource extends Source {
       Counters counters)
       throws IOException {
     this.part = part;
-    this.hash = part.hashIsToBeChecked(name) ? Optional.of(new FileHash()) : Optional.empty();
+    this.hashing = part.hashIsToBeChecked(name);
     this.file = file;
     this.name = name;
     this.decompressor = decompressor;
@@ -253,8 +262,8 @@ final class FrameSource extends Source {
   /** Brings the next frame whole into memory and verifies it. */
   private FrameHeader loadFrame() throws IOException {
     FrameHeader header = loadSoundFrame();
-    if (hash.isPresent() && hashedBytes == nextFrame) {
-      addToHash(hash.get(), header.frameSizeBytes());
+    if (hashing && hashedBytes == nextFrame) {
+      addToHash(header.frameSizeBytes());
     }
     return header;
   }
@@ -288,11 +297,12 @@ final class FrameSource extends Source {
     return header;
   }
 
-  private void addToHash(FileHash of, int frameSizeBytes) {
-    of.update(frameAddress(), frameSizeBytes);
+  private void addToHash(int frameSizeBytes) {
+    hash = hash == null ? new FileHash() : hash;
+    hash.update(frameAddress(), frameSizeBytes);
     hashedBytes += frameSizeBytes;
     if (hashedBytes == fileBytes) {
-      part.checkHash(name, of.value());
+      part.checkHash(name, hash.value());
     }
   }
 
@@ -301,7 +311,7 @@ final class FrameSource extends Source {
    * What was read of larger ones is compared when it came to the end.
    */
   void checkSmall(long limitBytes) throws IOException {
-    if (hash.isEmpty() || fileBytes > limitBytes) {
+    if (!hashing || fileBytes > limitBytes) {
       return;
     }
     FileHash whole = new FileHash();

@@ -18,6 +18,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -37,11 +38,12 @@ final class GranuleColumns {
     private final Map<String, FieldVector> vectors = new HashMap<>();
     private final Set<FieldVector> inUse = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** These three are of the part that is being read. A column that is not cached has null. */
+    /** These four are of the part that is being read. A column that is not cached has null. */
     private final Map<String, PatchedColumn> patched = new HashMap<>();
 
     private final Map<String, ColumnDecoder> decoders = new HashMap<>();
     private final Map<String, CachedColumn> cached = new HashMap<>();
+    private final Map<String, Long> storedBytes = new HashMap<>();
 
     Kept(ColumnCache cache, long scan, FrameSource.Counters counters) {
       this.cache = cache;
@@ -60,6 +62,7 @@ final class GranuleColumns {
       decoders.values().forEach(ColumnDecoder::close);
       decoders.clear();
       cached.clear();
+      storedBytes.clear();
     }
 
     @Override
@@ -70,8 +73,11 @@ final class GranuleColumns {
     }
   }
 
-  /** Names the values of a column, or their sizes, among those of a part. */
-  private record CacheKey(String column, DataType type, boolean sizes) {}
+  /**
+   * Names the values of a column, or their sizes, among those of a part. A pending RENAME gives a
+   * name to other values, so the stored name counts too.
+   */
+  private record CacheKey(String column, String storedName, DataType type, boolean sizes) {}
 
   /** Stands behind a column's name for its sizes. No name has it. */
   private static final String SIZES = "\uD800size";
@@ -186,8 +192,13 @@ final class GranuleColumns {
     CachedColumn.Reading files =
         new CachedColumn.Reading() {
           @Override
-          public BatchColumn read(GranuleReader.Task whole) throws IOException {
-            return fromFiles(plan, whole);
+          public BatchColumn read(GranuleReader.Task whole, FieldVector spare) throws IOException {
+            return fromFiles(plan, whole, () -> spare);
+          }
+
+          @Override
+          public long storedBytes() {
+            return kept.storedBytes.computeIfAbsent(plan.name(), part.part()::uncompressedBytes);
           }
 
           @Override
@@ -206,10 +217,12 @@ final class GranuleColumns {
     CachedColumn known = kept.cached.get(key);
     if (known == null && !kept.cached.containsKey(key)) {
       if (isUnconverted(plan)) {
-        CacheKey name = new CacheKey(plan.name(), plan.type(), sizes);
+        String column = plan.subcolumn().map(ScanSubcolumn::column).orElse(plan.name());
+        CacheKey name =
+            new CacheKey(plan.name(), part.part().stored(column).storedName(), plan.type(), sizes);
         known =
             new CachedColumn(
-                kept.cache.column(part.part().identity(), name, kept.scan),
+                kept.cache.column(part.part().cached(), name, kept.scan),
                 sizes ? PlainType.UINT64 : plan.type(),
                 kept.counters);
       }
@@ -232,6 +245,11 @@ final class GranuleColumns {
 
   /** A column that is not computed, before any patch. */
   private BatchColumn fromFiles(ColumnPlan plan, GranuleReader.Task of) throws IOException {
+    return fromFiles(plan, of, () -> emptyVector(plan.name(), plan.type()));
+  }
+
+  private BatchColumn fromFiles(ColumnPlan plan, GranuleReader.Task of, Supplier<FieldVector> empty)
+      throws IOException {
     boolean stored = plan.subcolumn().isPresent() || part.holds(plan.name());
     BatchColumn decoded =
         stored
@@ -242,7 +260,7 @@ final class GranuleColumns {
     if (decoded != null) {
       return decoded;
     }
-    FieldVector vector = emptyVector(plan.name(), plan.type());
+    FieldVector vector = empty.get();
     if (plan.virtual().isPresent() && !stored) {
       plan.virtual().get().fill(plan.name(), of.place(), of.ranges(), of.rows(), vector, allocator);
     } else {
@@ -291,15 +309,21 @@ final class GranuleColumns {
     CachedColumn segments = sizes == null ? cacheOf(plan, true) : null;
     if (segments != null) {
       sizes = segments.find(task, memory);
-      sizes = sizes != null ? sizes : segments.admit(task, all -> readSizes(plan, all), memory);
+      sizes =
+          sizes != null
+              ? sizes
+              : segments.admit(task, (all, spare) -> readSizes(plan, all, spare), memory);
     }
-    sizes = sizes != null ? sizes : readSizes(plan, task);
+    sizes =
+        sizes != null
+            ? sizes
+            : readSizes(plan, task, emptyVector(plan.name() + SIZES, PlainType.UINT64));
     read.put(plan.name() + SIZES, sizes);
     return sizes;
   }
 
-  private BatchColumn readSizes(ColumnPlan plan, GranuleReader.Task of) throws IOException {
-    FieldVector vector = emptyVector(plan.name() + SIZES, PlainType.UINT64);
+  private BatchColumn readSizes(ColumnPlan plan, GranuleReader.Task of, FieldVector vector)
+      throws IOException {
     int at = 0;
     for (GranuleRange range : of.ranges()) {
       part.readSizes(plan.name(), range.from(), range.to(), vector, at);

@@ -27,6 +27,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -259,10 +261,34 @@ final class GranuleReader implements AutoCloseable {
         kept.caches(task.part())
             ? task.bySegment()
             : selects && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
-    if (!selects && pieces.size() > 1) { // growing piece by piece would take more memory
-      int rows = Math.min(task.rows(), MAX_PIECE_ROWS);
-      to.getFieldVectors().forEach(vector -> Vectors.reserve(vector, rows));
+    if (selects || pieces.size() == 1) {
+      return fill(ahead, task, pieces, to);
     }
+    long rowsBefore = rowsRead;
+    long bytesBefore = counters.uncompressedBytes;
+    try {
+      to.getFieldVectors()
+          .forEach(vector -> reserve(vector, Math.min(task.rows(), MAX_PIECE_ROWS)));
+      return fill(ahead, task, pieces, to);
+    } catch (OutOfMemoryException e) {
+      // One read of all granules bypasses the cache, and needs less because no vector has to grow.
+      rowsRead = rowsBefore;
+      counters.uncompressedBytes = bytesBefore;
+      to.getFieldVectors().forEach(FieldVector::clear);
+      return fill(ahead, task, List.of(task), to);
+    }
+  }
+
+  /** Makes room for rows. Strings get only one byte each, because they may need no more. */
+  private static void reserve(FieldVector vector, int rows) {
+    if (vector instanceof BaseVariableWidthVector strings && strings.getValueCapacity() == 0) {
+      strings.allocateNew(rows, rows);
+    }
+    Vectors.reserve(vector, rows);
+  }
+
+  private int fill(Optional<ScanPrefetch> ahead, Task task, List<Task> pieces, VectorSchemaRoot to)
+      throws IOException {
     passed = null;
     int filled = 0;
     int before = 0;
@@ -537,6 +563,7 @@ final class GranuleReader implements AutoCloseable {
   @Override
   public void close() throws IOException {
     observer.ifPresent(one -> one.read(rowsRead, compressedBytes(), uncompressedBytes()));
+    observer.ifPresent(one -> one.askedCache(counters.cacheHits, counters.cacheMisses));
     observer = Optional.empty();
     try {
       if (cursor.isPresent()) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.OpenDirectory;
 import io.coppice.base.disk.ReadableFile;
@@ -10,6 +11,7 @@ import io.coppice.base.hash.Hash128;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.cache.CachedPart;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encoding.Substream;
@@ -52,6 +54,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -116,6 +119,7 @@ public final class LoadedPart {
   private final Set<String> hashesChecked = ConcurrentHashMap.newKeySet();
 
   private final Object identity = new Object();
+  private final CachedPart cached;
 
   /**
    * A column of a part as its table has it, which was altered since.
@@ -195,6 +199,7 @@ public final class LoadedPart {
     this.seen = Map.of();
     this.hiddenIndexes = Set.of();
     this.kept = new ConcurrentHashMap<>(0);
+    this.cached = new CachedPart();
     this.patches = List.of();
     SortedMap<String, Long> present = new TreeMap<>();
     List<Disk.Entry> entries = opened.entries();
@@ -362,6 +367,7 @@ public final class LoadedPart {
       Map<String, DataType> columns) {
     this.patches = List.copyOf(by);
     this.kept = part.kept;
+    this.cached = part.cached;
     this.hiddenIndexes = Set.copyOf(hidden);
     this.projections = part.projections.at(disk);
     this.seen = part.seen;
@@ -387,6 +393,7 @@ public final class LoadedPart {
   private LoadedPart(LoadedPart part, Map<String, Seen> as, Set<String> withoutIndexes) {
     this.patches = part.patches;
     this.kept = part.kept;
+    this.cached = part.cached;
     this.projections = part.projections;
     this.name = part.name;
     this.disk = part.disk;
@@ -1092,6 +1099,7 @@ public final class LoadedPart {
     }
     Optional<LoadedPart> opened = projections.open(projection, name, indexGranularity, allocator);
     opened.ifPresent(own -> own.onDamage(suspicion));
+    opened.ifPresent(own -> own.cached.belongTo(cached));
     return opened;
   }
 
@@ -1168,5 +1176,27 @@ public final class LoadedPart {
   /** What caches know this part by. They outlive it, and must not keep its metadata in memory. */
   Object identity() {
     return identity;
+  }
+
+  /** The part's place in the cache of columns. */
+  @Internal
+  public CachedPart cached() {
+    return cached;
+  }
+
+  /** The size of the content of a column's files; 0 if checksums.txt does not tell it. */
+  long uncompressedBytes(String column) {
+    if (compact()
+        || checksums.isEmpty()
+        || !holds(column)
+        || !stored(column).storedName().equals(column)) {
+      return 0;
+    }
+    return streams(column).stream()
+        .flatMap(stream -> fileOf(stream).stream())
+        .flatMap(stem -> Stream.ofNullable(checksums.get().files().get(stem + ".bin")))
+        .flatMap(entry -> entry.content().stream())
+        .mapToLong(ChecksumsFile.Content::sizeBytes)
+        .sum();
   }
 }

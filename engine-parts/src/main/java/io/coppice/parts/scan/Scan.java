@@ -100,6 +100,7 @@ public final class Scan {
     private FrameCache frames = FrameCache.NONE;
     private Optional<ColumnCache> cachedColumns = Optional.empty();
     private boolean usingCachedColumns = true;
+    private Optional<ColumnCache.Statement> statement = Optional.empty();
     private Optional<ConditionCache> conditions = Optional.empty();
     private boolean usingConditions;
     private AutoCloseable lease = () -> {};
@@ -149,6 +150,7 @@ public final class Scan {
       copy.frames = frames;
       copy.cachedColumns = cachedColumns;
       copy.usingCachedColumns = usingCachedColumns;
+      copy.statement = statement;
       copy.conditions = conditions;
       copy.usingConditions = usingConditions;
       copy.lease = lease;
@@ -196,7 +198,15 @@ public final class Scan {
    * then nothing is held, so that a scan may be opened any number of times, or never.
    */
   public static Scan of(Source source) {
-    return of(List.of()).with(w -> w.source = Optional.of(source));
+    return of(source, new MarkCache(DEFAULT_MARK_CACHE_BYTES));
+  }
+
+  /** As {@link #of(Source)} with {@link #markCache(MarkCache)}, but builds no cache of its own. */
+  @Internal
+  public static Scan of(Source source, MarkCache marks) {
+    Wishes wishes = new Wishes(List.of(), marks);
+    wishes.source = Optional.of(source);
+    return new Scan(wishes);
   }
 
   /** All columns of all rows of one part. */
@@ -456,6 +466,12 @@ public final class Scan {
     return with(w -> w.usingCachedColumns = on);
   }
 
+  /** Lets the cache of columns count this scan and the others of a statement as one read. */
+  @Internal
+  public Scan partOf(ColumnCache.Statement statement) {
+    return with(w -> w.statement = Optional.of(statement));
+  }
+
   /** Shares a cache of conditions with other scans, for {@link #usingConditionCache}. */
   public Scan conditionCache(ConditionCache cache) {
     return with(w -> w.conditions = Optional.of(cache));
@@ -491,6 +507,9 @@ public final class Scan {
 
     /** Reports what one of the scan's readers has read, when that is closed. */
     void read(long rows, long compressedBytes, long uncompressedBytes);
+
+    /** Reports how many segments of columns that reader has found in the cache, and has not. */
+    void askedCache(long hits, long misses);
   }
 
   /** Reports to an observer, unless the scan only explains or chooses granules. */
@@ -834,7 +853,10 @@ public final class Scan {
               .cachedColumns
               .filter(cache -> wishes.usingCachedColumns && cache.limitBytes() > 0)
               .orElse(null);
-      long number = columns == null ? 0 : columns.beginScan();
+      long number =
+          columns == null
+              ? 0
+              : columns.beginScan(wishes.statement.orElseGet(ColumnCache.Statement::new));
       Optional<ScanPrefetch> prefetch = ScanPrefetch.of(work.tasks(), plans, wishes.marks);
       T result =
           then.apply(

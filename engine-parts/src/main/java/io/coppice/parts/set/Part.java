@@ -88,6 +88,15 @@ public final class Part {
 
   void move(PartState to) {
     state = state.to(to);
+    if (to == PartState.OUTDATED) {
+      leaveCache();
+    }
+  }
+
+  /** Takes its columns out of the cache of columns, because no new query will read them. */
+  @Internal
+  public void leaveCache() {
+    loaded.ifPresent(part -> part.cached().retire());
   }
 
   /** The one way back: what covered it has turned out not to count. */

@@ -506,6 +506,7 @@ public final class PartSet {
         return false;
       }
       switching.run();
+      part.leaveCache();
       part.loaded(copy);
       part.formerLeases = part.leases;
       part.relocation = ++relocations;

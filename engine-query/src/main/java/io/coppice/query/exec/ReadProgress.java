@@ -7,6 +7,7 @@ import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
+import io.coppice.parts.cache.ColumnCache;
 import io.coppice.query.profile.Meter;
 import io.coppice.query.profile.Profile;
 import java.util.Map;
@@ -24,6 +25,7 @@ public final class ReadProgress {
   private final LongAdder rows = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private final AtomicLong temporaryBytes = new AtomicLong();
+  private final ColumnCache.Statement scans;
   private final Cancellation cancellation;
   private volatile boolean tookEffect;
   private final Runnable progress;
@@ -48,6 +50,7 @@ public final class ReadProgress {
     this.cancellation = cancellation;
     this.progress = progress;
     this.whole = Optional.empty();
+    this.scans = new ColumnCache.Statement();
     this.mostRows = 0;
     this.mostBytes = 0;
     this.breaks = false;
@@ -58,6 +61,7 @@ public final class ReadProgress {
     this.statistics = Optional.empty();
     this.progress = whole.progress;
     this.whole = Optional.of(whole);
+    this.scans = whole.scans;
     this.mostRows = mostRows;
     this.mostBytes = mostBytes;
     this.breaks = breaks;
@@ -151,6 +155,11 @@ public final class ReadProgress {
   /** Whether this comes from {@link #ofViewCheck}. */
   public boolean checksView() {
     return root().checksView;
+  }
+
+  /** The statement as the cache of columns knows it. */
+  public ColumnCache.Statement scans() {
+    return scans;
   }
 
   /** What ends the statement. */

@@ -103,6 +103,10 @@ final class ProfileExplanation {
         "Read: %s rows, %s (%s compressed)"
             .formatted(
                 scan.rowCount(), size(scan.uncompressedBytes()), size(scan.compressedBytes())));
+    if (scan.cacheHits() > 0) {
+      details.add(
+          "Columns cache: %s hits, %s misses".formatted(scan.cacheHits(), scan.cacheMisses()));
+    }
   }
 
   private static String inputAndOutput(Measurement own) {

@@ -36,6 +36,7 @@ public record Measurement(
    * @param chosen the parts and granules that the indexes left
    * @param cachedGranules those of them that the query condition cache skipped
    * @param rowCount read from the parts, before any condition
+   * @param cacheHits segments of columns that the cache of columns had
    */
   public record OfScan(
       String name,
@@ -43,5 +44,7 @@ public record Measurement(
       long cachedGranules,
       long rowCount,
       long compressedBytes,
-      long uncompressedBytes) {}
+      long uncompressedBytes,
+      long cacheHits,
+      long cacheMisses) {}
 }

@@ -12,6 +12,8 @@ final class ScanMeter implements Scan.Observer {
   private long rowCount;
   private long compressedBytes;
   private long uncompressedBytes;
+  private long cacheHits;
+  private long cacheMisses;
 
   ScanMeter(String name) {
     this.name = name;
@@ -31,11 +33,24 @@ final class ScanMeter implements Scan.Observer {
     uncompressedBytes += uncompressed;
   }
 
+  @Override
+  public synchronized void askedCache(long hits, long misses) {
+    cacheHits += hits;
+    cacheMisses += misses;
+  }
+
   /** The figures; empty if no scan was opened. */
   synchronized Optional<Measurement.OfScan> measurement() {
     return chosen.map(
         report ->
             new Measurement.OfScan(
-                name, report, cachedGranules, rowCount, compressedBytes, uncompressedBytes));
+                name,
+                report,
+                cachedGranules,
+                rowCount,
+                compressedBytes,
+                uncompressedBytes,
+                cacheHits,
+                cacheMisses));
   }
 }

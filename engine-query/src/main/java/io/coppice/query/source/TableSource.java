@@ -419,6 +419,7 @@ public final class TableSource implements Source {
         .database(database())
         .in(context.surroundings())
         .skipIndexes(QueryKeys.USE_SKIP_INDEXES.in(context.settings()))
+        .partOf(context.read().scans())
         .usingColumnCache(QueryKeys.USE_COLUMNS_CACHE.in(context.settings()))
         .usingConditionCache(QueryKeys.USE_QUERY_CONDITION_CACHE.in(context.settings()));
   }

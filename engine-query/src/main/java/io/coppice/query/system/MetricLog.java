@@ -84,6 +84,7 @@ public final class MetricLog {
         .forEach((name, value) -> columns.put("CurrentMetric_" + name, (long) value));
     Map<String, Double> asynchronous = system.metrics();
     asynchronous.put("Uptime", engine.uptime().toMillis() / 1e3);
+    asynchronous.put("ColumnsCacheBytes", (double) engine.columnCache().sizeBytes());
     tables(engine, columns, asynchronous);
     Optional<Sample> last = Optional.ofNullable(samples.peekLast());
     samples.add(

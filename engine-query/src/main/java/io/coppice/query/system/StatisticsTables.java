@@ -97,6 +97,16 @@ final class StatisticsTables {
     rows.add(
         metric(
             "MemoryTracking", engine.takenBytes(), "Bytes of the memory budget that are taken."));
+    rows.add(
+        metric(
+            "ColumnsCacheBytes",
+            engine.columnCache().sizeBytes(),
+            "Bytes of heap that the cache of columns takes."));
+    rows.add(
+        metric(
+            "ColumnsCacheSizeLimit",
+            engine.columnCache().limitBytes(),
+            "The most bytes that the cache of columns may take."));
     MergePool pool = engine.backgroundPool();
     long merges =
         engine.tables().stream()

@@ -10,6 +10,7 @@ import io.coppice.engine.AsyncInserts;
 import io.coppice.engine.Distribution;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.EngineStatistics;
+import io.coppice.engine.Event;
 import io.coppice.engine.Replication;
 import io.coppice.engine.background.BackgroundPool;
 import io.coppice.engine.background.WorkSource;
@@ -43,7 +44,9 @@ public final class EngineResources {
   private static final long MARK_CACHE_BYTES = Math.min(64L << 20, Heap.budgetBytes() / 8);
   private static final long FRAME_CACHE_BYTES = Math.min(128L << 20, Heap.budgetBytes() / 16);
 
-  private static final long COLUMN_CACHE_BYTES = Math.min(1L << 30, Heap.budgetBytes() / 4);
+  /** The default limit of the cache of columns. */
+  public static final long COLUMN_CACHE_BYTES = Math.min(1L << 30, Heap.budgetBytes() / 4);
+
   private static final int MOVE_THREADS = 8;
 
   private final EngineConfig config;
@@ -118,7 +121,12 @@ public final class EngineResources {
     allocator = memory.newChildAllocator("statements", 0, config.memoryBytes());
     backgroundAllocator = memory.newChildAllocator("background", 0, config.memoryBytes());
     pool = pooled.pool();
-    columns = new ColumnCache(COLUMN_CACHE_BYTES, memory::getHeadroom);
+    columns =
+        new ColumnCache(
+            COLUMN_CACHE_BYTES,
+            memory::getHeadroom,
+            statistics.counter(Event.COLUMNS_CACHE_HITS),
+            statistics.counter(Event.COLUMNS_CACHE_MISSES));
     pool.beforeGrowing(columns::shrink);
     workers = Executors.newFixedThreadPool(config.threads(), task -> thread(task, "coppice-work"));
     syncs = Executors.newCachedThreadPool(task -> thread(task, "coppice-sync"));

@@ -41,9 +41,8 @@ public final class SnapshotReader {
   public Scan scan(Predicate<PartName> visible) {
     EngineResources resources = table.resources();
     TableState.Present present = table.present();
-    return Scan.of(() -> hold(present.dataVersion(), visible))
+    return Scan.of(() -> hold(present.dataVersion(), visible), resources.marks())
         .table(present.definition())
-        .markCache(resources.marks())
         .frameCache(resources.frames())
         .columnCache(resources.columns())
         .conditionCache(resources.conditions())

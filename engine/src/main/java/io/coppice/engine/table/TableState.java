@@ -697,6 +697,7 @@ public final class TableState {
     onRetire.forEach(Runnable::run);
     Runnable then =
         () -> {
+          parts.parts().forEach(Part::leaveCache);
           closing.run();
           after.run();
         };

@@ -206,6 +206,7 @@ public final class TableUpdates {
         BatchStream found =
             reader
                 .scan(part -> true)
+                .usingColumnCache(false)
                 .in(here)
                 .columns(List.copyOf(read))
                 .where(where)
