@@ -64,6 +64,14 @@ public final class BatchColumn {
     return column;
   }
 
+  /** Rows that are at hand in both forms. */
+  public static BatchColumn of(
+      Values values, CodedValues coded, DataType type, BatchMemory memory) {
+    BatchColumn column = of(coded, type, memory);
+    column.values = values;
+    return column;
+  }
+
   /** The first rows of a vector, which is borrowed. */
   public static BatchColumn of(FieldVector vector, int rows, BatchMemory memory) {
     BatchColumn column = new BatchColumn(null, rows, memory);

@@ -11,6 +11,12 @@ import io.coppice.parts.expression.Values;
 public record CodedValues(Values dictionary, RowCodes codes) {
   /** The value of each row. */
   public Values decode() {
+    if (dictionary instanceof Values.Longs longs && longs.nulls() == null) {
+      longs.buffer().bounds(); // the rows get them without being read
+      if (codes.runEnds() != null) {
+        return new Values.Longs(NumberRuns.expand(longs.buffer(), codes), null);
+      }
+    }
     return dictionary.pick(codes.ints(), codes.size());
   }
 

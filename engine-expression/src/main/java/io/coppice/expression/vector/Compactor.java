@@ -11,8 +11,9 @@ import java.util.List;
  * which the next pieces share while it suits them. Confined to one thread.
  */
 public final class Compactor {
-  /** Shorter runs save little, and cost a step each. */
-  private static final int MIN_MEAN_RUN = 64;
+
+  /** A dictionary with so many times more values than there are runs is not kept for those. */
+  private static final int MAX_UNUSED_SHARE = 1024;
 
   /** So many pieces are copied as they are behind one whose strings mostly differ. */
   private static final int UNTRIED_PIECES = 8;
@@ -41,51 +42,19 @@ public final class Compactor {
 
   /** A copy of the codes. The dictionary is shared, so its arrays must not be lent. */
   public static CompactColumn of(CodedValues column) {
-    int[] ends = column.codes().runEnds() == null ? runEnds(column.codes()) : null;
-    if (ends != null && ends.length == 1) {
-      // The other values of a large dictionary are not worth keeping for one.
-      int[] code = {column.codes().ints()[0]};
-      Values only = ScratchArrays.unlent(() -> column.dictionary().pick(code, 1));
-      return new CompactColumn(null, new CodedValues(only, RowCodes.ofRuns(ends)));
+    RowCodes codes = column.codes().inRuns();
+    int[] used = codes.runCodes();
+    if (used != null && used.length < column.dictionary().size() / MAX_UNUSED_SHARE) {
+      Values few = ScratchArrays.unlent(() -> column.dictionary().pick(used, used.length));
+      return new CompactColumn(null, new CodedValues(few, RowCodes.ofRuns(codes.runEnds())));
     }
-    RowCodes codes = column.codes().narrowed(column.dictionary().size());
-    return new CompactColumn(null, new CodedValues(column.dictionary(), codes));
-  }
-
-  private static int[] runEnds(RowCodes codes) {
-    return runEnds(NumberBuffer.of(codes.ints(), codes.size()));
+    return new CompactColumn(
+        null, new CodedValues(column.dictionary(), codes.narrowed(column.dictionary().size())));
   }
 
   private static CodedValues inRuns(Values.Longs numbers) {
-    int[] ends = numbers.nulls() == null ? runEnds(numbers.buffer()) : null;
-    if (ends == null) {
-      return null;
-    }
-    int[] lasts = Arrays.stream(ends).map(end -> end - 1).toArray();
-    return new CodedValues(copy(numbers.pick(lasts, lasts.length)), RowCodes.ofRuns(ends));
-  }
-
-  /** The row before which each run of equal integers ends; null if the runs are short. */
-  private static int[] runEnds(NumberBuffer numbers) {
-    int[] ends = new int[numbers.size / MIN_MEAN_RUN];
-    long[] block = new long[Math.min(numbers.size, 512)];
-    int count = 0;
-    long last = ends.length == 0 ? 0 : numbers.get(0);
-    for (int first = 0; first < numbers.size && count < ends.length; first += block.length) {
-      int size = Math.min(block.length, numbers.size - first);
-      numbers.read(first, block, size);
-      for (int i = 0; i < size && count < ends.length; i++) {
-        if (block[i] != last) {
-          ends[count++] = first + i;
-          last = block[i];
-        }
-      }
-    }
-    if (count == ends.length) {
-      return null;
-    }
-    ends[count++] = numbers.size;
-    return Arrays.copyOf(ends, count);
+    CodedValues runs = NumberRuns.of(numbers);
+    return runs == null ? null : new CodedValues(copy(runs.dictionary()), runs.codes());
   }
 
   private CodedValues withDictionary(Values.Strings texts) {

@@ -86,9 +86,8 @@ public final class DictionaryResults {
         use(new Values.Longs(NumberBuffer.of(all, false).within(range), null));
       }
       if (bounds.count() == 1) {
-        int[] ends = new int[(int) (bounds.min() - range.min()) + 1];
-        ends[ends.length - 1] = rows;
-        return new CodedValues(dictionary, RowCodes.ofRuns(ends));
+        int code = (int) (bounds.min() - range.min());
+        return new CodedValues(dictionary, RowCodes.ofOneRun(code, rows));
       }
       int[] codes = ScratchArrays.ints(rows);
       Arrays.fill(codes, 0, rows, 0);

@@ -161,4 +161,9 @@ public final class NullFlags {
   public static boolean[] ifAny(NumberBuffer flags) {
     return NumberFolds.sum(flags, 0, flags.size) == 0 ? null : flags.flags;
   }
+
+  /** How many of the first flags are set. */
+  public static int count(boolean[] flags, int rows) {
+    return (int) NumberFolds.sum(NumberBuffer.of(flags), 0, rows);
+  }
 }

@@ -9,11 +9,13 @@ import static io.coppice.expression.vector.NumberBuffer.UINT16;
 import static io.coppice.expression.vector.NumberBuffer.UINT32;
 import static io.coppice.expression.vector.NumberBuffer.UINT8;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.parts.expression.Values;
 
 /**
  * Narrows a selection of rows by their numbers, with a loop for each width. Each method keeps the
- * rows that pass at the start of {@code rows}, and returns how many those are. Stateless.
+ * rows that pass at the start of {@code rows}, which ascend, and returns how many those are.
+ * Stateless.
  */
 public final class NumberTests {
   private NumberTests() {}
@@ -40,11 +42,14 @@ public final class NumberTests {
     long low = from - numbers.base;
     int flip = others ? 0 : 1;
     return switch (numbers.layout) {
-      case INT8, UINT8 -> between(numbers.bytes, numbers.mask(), low, span, flip, rows, count);
-      case INT16, UINT16 -> between(numbers.shorts, numbers.mask(), low, span, flip, rows, count);
-      case INT32, UINT32 -> between(numbers.ints, numbers.mask(), low, span, flip, rows, count);
+      case INT8, UINT8 ->
+          between(numbers.bytes, numbers.mask(), low, span, flip, rows, count, numbers.size);
+      case INT16, UINT16 ->
+          between(numbers.shorts, numbers.mask(), low, span, flip, rows, count, numbers.size);
+      case INT32, UINT32 ->
+          between(numbers.ints, numbers.mask(), low, span, flip, rows, count, numbers.size);
       case FLAGS -> flagged(numbers.flags, (outside(1 - from, span) ^ flip) == 1, rows, count);
-      default -> between(numbers.longs, -1, low, span, flip, rows, count);
+      default -> between(numbers.longs, -1, low, span, flip, rows, count, numbers.size);
     };
   }
 
@@ -71,6 +76,25 @@ public final class NumberTests {
     return kept;
   }
 
+  /** As {@link #flagged} for all of the first rows, which need not be listed before. */
+  public static int listFlagged(boolean[] flags, boolean wanted, int[] rows, int count) {
+    long flip = wanted ? 0 : 0x0101010101010101L;
+    int kept = 0;
+    int row = 0;
+    for (; row <= count - Long.BYTES; row += Long.BYTES) {
+      long eight = Memory.getLong(flags, row) ^ flip;
+      for (int i = 0; eight != 0 && i < Long.BYTES; i++) {
+        rows[kept] = row + i;
+        kept += (int) (eight >>> 8 * i) & 1;
+      }
+    }
+    for (; row < count; row++) {
+      rows[kept] = row;
+      kept += flags[row] == wanted ? 1 : 0;
+    }
+    return kept;
+  }
+
   /** Keeps the rows in which a column is not NULL. */
   public static int withoutNulls(Values values, int[] rows, int count) {
     if (values.nulls() == null) {
@@ -87,8 +111,15 @@ public final class NumberTests {
   }
 
   private static int between(
-      byte[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+      byte[] values, long mask, long low, long span, int flip, int[] rows, int count, int size) {
     int kept = 0;
+    if (count == size) {
+      for (int row = 0; row < count; row++) {
+        rows[kept] = row;
+        kept += outside((values[row] & mask) - low, span) ^ flip;
+      }
+      return kept;
+    }
     for (int i = 0; i < count; i++) {
       int row = rows[i];
       rows[kept] = row;
@@ -98,8 +129,15 @@ public final class NumberTests {
   }
 
   private static int between(
-      short[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+      short[] values, long mask, long low, long span, int flip, int[] rows, int count, int size) {
     int kept = 0;
+    if (count == size) {
+      for (int row = 0; row < count; row++) {
+        rows[kept] = row;
+        kept += outside((values[row] & mask) - low, span) ^ flip;
+      }
+      return kept;
+    }
     for (int i = 0; i < count; i++) {
       int row = rows[i];
       rows[kept] = row;
@@ -109,8 +147,15 @@ public final class NumberTests {
   }
 
   private static int between(
-      int[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+      int[] values, long mask, long low, long span, int flip, int[] rows, int count, int size) {
     int kept = 0;
+    if (count == size) {
+      for (int row = 0; row < count; row++) {
+        rows[kept] = row;
+        kept += outside((values[row] & mask) - low, span) ^ flip;
+      }
+      return kept;
+    }
     for (int i = 0; i < count; i++) {
       int row = rows[i];
       rows[kept] = row;
@@ -120,8 +165,15 @@ public final class NumberTests {
   }
 
   private static int between(
-      long[] values, long mask, long low, long span, int flip, int[] rows, int count) {
+      long[] values, long mask, long low, long span, int flip, int[] rows, int count, int size) {
     int kept = 0;
+    if (count == size) {
+      for (int row = 0; row < count; row++) {
+        rows[kept] = row;
+        kept += outside((values[row] & mask) - low, span) ^ flip;
+      }
+      return kept;
+    }
     for (int i = 0; i < count; i++) {
       int row = rows[i];
       rows[kept] = row;

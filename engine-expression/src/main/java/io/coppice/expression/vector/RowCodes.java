@@ -3,8 +3,8 @@ package io.coppice.expression.vector;
 import java.util.Arrays;
 
 /**
- * The place in a dictionary of each row's value. It is either a code for each row, or runs: the
- * rows of run {@code i} have the code {@code i}. Immutable.
+ * The place in a dictionary of each row's value. There is either a code for each row, or one for
+ * each run of rows. Immutable.
  */
 public final class RowCodes {
   private final int size;
@@ -15,20 +15,46 @@ public final class RowCodes {
   /** The row before which each run ends, or null. A run may be empty. */
   private final int[] runEnds;
 
-  private RowCodes(int size, NumberBuffer codes, int[] runEnds) {
+  private final int[] runCodes;
+
+  private RowCodes(int size, NumberBuffer codes) {
     this.size = size;
     this.codes = codes;
+    this.runEnds = null;
+    this.runCodes = null;
+  }
+
+  private RowCodes(int[] runEnds, int[] runCodes) {
+    this.size = runEnds[runEnds.length - 1];
+    this.codes = null;
     this.runEnds = runEnds;
+    this.runCodes = runCodes;
   }
 
   /** The first codes of an array, which is borrowed. */
   public static RowCodes of(int[] codes, int size) {
-    return new RowCodes(size, NumberBuffer.of(codes, size), null);
+    return new RowCodes(size, NumberBuffer.of(codes, size));
   }
 
-  /** Runs, one at least, that end before these rows. */
+  /** Runs, one at least, that end before these rows. Run {@code i} has the code {@code i}. */
   public static RowCodes ofRuns(int[] ends) {
-    return new RowCodes(ends[ends.length - 1], null, ends);
+    return new RowCodes(ends, Offsets.first(ends.length));
+  }
+
+  /** So many rows with one code. */
+  public static RowCodes ofOneRun(int code, int size) {
+    return new RowCodes(new int[] {size}, new int[] {code});
+  }
+
+  /** The same codes in runs if those are long, and else these. */
+  public RowCodes inRuns() {
+    int[] ends = runEnds == null ? NumberRuns.ends(codes) : null;
+    if (ends == null) {
+      return this;
+    }
+    int[] ofRuns = new int[ends.length];
+    Arrays.setAll(ofRuns, run -> (int) codes.get(ends[run] - 1));
+    return new RowCodes(ends, ofRuns);
   }
 
   /** How many rows there are. */
@@ -41,6 +67,11 @@ public final class RowCodes {
     return runEnds;
   }
 
+  /** The code of each run, or null if the rows are not in runs. */
+  int[] runCodes() {
+    return runCodes;
+  }
+
   /** The code of each row, in an array that may be longer. Not to be changed. */
   public int[] ints() {
     if (codes != null && codes.ints != null) {
@@ -49,7 +80,7 @@ public final class RowCodes {
     int[] all = ScratchArrays.ints(size);
     if (runEnds != null) {
       for (int run = 0; run < runEnds.length; run++) {
-        Arrays.fill(all, runStart(run), runEnds[run], run);
+        Arrays.fill(all, runStart(run), runEnds[run], runCodes[run]);
       }
     } else if (codes.bytes != null) {
       widen(codes.bytes, all, size);
@@ -80,7 +111,7 @@ public final class RowCodes {
     int[] rows = selection.rows();
     int count = selection.count();
     if (runEnds == null) {
-      return new RowCodes(count, NumberPicks.of(codes, rows, count), null);
+      return new RowCodes(count, NumberPicks.of(codes, rows, count));
     }
     if (runEnds.length > 1 && !selection.ascends()) {
       return of(ints(), size).pick(selection);
@@ -90,7 +121,7 @@ public final class RowCodes {
       ends[run] = firstFrom(runEnds[run], rows, run == 0 ? 0 : ends[run - 1], count);
     }
     ends[ends.length - 1] = count;
-    return ofRuns(ends);
+    return new RowCodes(ends, runCodes);
   }
 
   /** The first place in [from, to) whose row is not below a given one, or {@code to}. */
@@ -113,6 +144,9 @@ public final class RowCodes {
    * ascend. Returns how many those are.
    */
   public int select(byte[] passing, int[] rows, int count) {
+    if (runEnds == null && count == size && codes.bytes != null) {
+      return selectOfAll(codes.bytes, passing, rows, count);
+    }
     if (runEnds == null) {
       return codes.bytes != null
           ? select(codes.bytes, passing, rows, count)
@@ -124,11 +158,20 @@ public final class RowCodes {
     int from = 0;
     for (int run = 0; run < runEnds.length; run++) {
       int to = firstFrom(runEnds[run], rows, from, count);
-      if (passing[run] != 0) {
+      if (passing[runCodes[run]] != 0) {
         System.arraycopy(rows, from, rows, kept, to - from);
         kept += to - from;
       }
       from = to;
+    }
+    return kept;
+  }
+
+  private static int selectOfAll(byte[] codes, byte[] passing, int[] rows, int count) {
+    int kept = 0;
+    for (int row = 0; row < count; row++) {
+      rows[kept] = row;
+      kept += passing[codes[row] & 0xFF];
     }
     return kept;
   }
@@ -167,7 +210,7 @@ public final class RowCodes {
   public void addLookedUp(int[] byCode, int[] sums) {
     if (runEnds != null) {
       for (int run = 0; run < runEnds.length; run++) {
-        add(byCode[run], sums, runStart(run), runEnds[run]);
+        add(byCode[runCodes[run]], sums, runStart(run), runEnds[run]);
       }
     } else if (codes.bytes != null) {
       addLookedUp(codes.bytes, byCode, sums, size);
@@ -211,11 +254,11 @@ public final class RowCodes {
         valueCount <= 1 << 8
             ? NumberBuffer.UINT8
             : valueCount <= 1 << 16 ? NumberBuffer.UINT16 : NumberBuffer.INT32;
-    return new RowCodes(size, Loops.copy(codes, NumberBuffer.allocate(layout, size)), null);
+    return new RowCodes(size, Loops.copy(codes, NumberBuffer.allocate(layout, size)));
   }
 
   /** The heap that the codes take. */
   long sizeBytes() {
-    return runEnds != null ? 4L * runEnds.length : (long) size * codes.widthBytes();
+    return runEnds != null ? 8L * runEnds.length : (long) size * codes.widthBytes();
   }
 }

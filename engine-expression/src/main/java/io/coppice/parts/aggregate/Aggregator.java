@@ -9,6 +9,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.FirstRows;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
@@ -76,7 +77,25 @@ public abstract class Aggregator implements AutoCloseable {
         return;
       }
     }
-    take(arguments, groups, rows);
+    takeDistinct(arguments, groups, rows);
+  }
+
+  /** Whether a value that a group has had before leaves its state as it is. */
+  boolean ignoresRepeats() {
+    return false;
+  }
+
+  /** As {@link #take}, without the rows of a coded argument that it would ignore. */
+  final void takeDistinct(List<BatchColumn> arguments, int[] groups, int rows) {
+    FirstRows firsts =
+        ignoresRepeats() && arguments.size() == 1
+            ? FirstRows.of(arguments.get(0), groups, rows)
+            : null;
+    if (firsts == null) {
+      take(arguments, groups, rows);
+    } else if (firsts.rows().count() > 0) {
+      take(List.of(arguments.get(0).pick(firsts.rows())), firsts.groups(), firsts.rows().count());
+    }
   }
 
   /**

@@ -83,10 +83,9 @@ final class ArgExtremeCombinator extends Combinator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
-    int last = arguments.size() - 1;
-    int[] chosen = choose(arguments.get(last), groups, rows);
-    of.add(arguments.subList(0, last), chosen, rows, innerCount);
+    int last = columns.size() - 1;
+    int[] chosen = choose(columns.get(last).vector(), groups, rows);
+    of.addColumns(columns.subList(0, last), chosen, rows, innerCount);
   }
 
   @Override

@@ -39,11 +39,10 @@ final class Bitmaps extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
     if (longs.length < rows) {
       longs = Heap.longs(rows);
     }
-    NumberVectors.longs(arguments.get(0), argument, rows, longs);
+    columns.get(0).numbers(argument).read(0, longs, rows);
     for (int i = 0, taken = order.sort(groups, rows, numbers.length); i < taken; i++) {
       int row = order.row(i);
       numbers(groups[row]).add(Bitmap.stored(argument, longs[row]));

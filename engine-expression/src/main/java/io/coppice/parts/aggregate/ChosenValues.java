@@ -105,6 +105,11 @@ final class ChosenValues extends Aggregator {
   }
 
   @Override
+  boolean ignoresRepeats() {
+    return choice != Choice.LAST;
+  }
+
+  @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     if (rows == 0) {
       return;

@@ -9,6 +9,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowHashes;
+import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.column.Vectors;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
@@ -21,6 +22,10 @@ final class DistinctValues extends Aggregator {
   private final boolean several;
   private final int width;
   private final boolean wide;
+
+  /** The type of the argument if it is one integer, and else null. */
+  private final DataType integers;
+
   private final RowHashes hashes;
   private final Hash128Slot hash = new Hash128Slot();
   private final long[] low = new long[KeyColumns.BLOCK];
@@ -33,6 +38,7 @@ final class DistinctValues extends Aggregator {
     this.several = arguments.size() > 1;
     this.width = arguments.get(0).widthBytes();
     this.wide = several || width <= 0 || width > 8;
+    this.integers = !wide && TypePredicates.heldAsLongs(arguments.get(0)) ? arguments.get(0) : null;
     this.hashes = new RowHashes(arguments);
     this.high = wide ? new long[KeyColumns.BLOCK] : null;
     this.pairs = new PairSet(wide);
@@ -47,12 +53,19 @@ final class DistinctValues extends Aggregator {
   void grow(int groups) {}
 
   @Override
+  boolean ignoresRepeats() {
+    return true;
+  }
+
+  @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
-    FieldVector vector = arguments.get(0);
+    List<FieldVector> arguments = integers == null ? BatchColumn.vectors(columns) : null;
+    FieldVector vector = integers == null ? arguments.get(0) : null;
     for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
-      if (!wide) {
+      if (integers != null) {
+        columns.get(0).numbers(integers).read(first, low, size);
+      } else if (!wide) {
         KeyColumns.words(vector, first, size, low);
       } else if (several) {
         hashed(arguments, groups, first, size);

@@ -61,6 +61,11 @@ final class ExactSets extends Aggregator {
   }
 
   @Override
+  boolean ignoresRepeats() {
+    return true;
+  }
+
+  @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     List<FieldVector> vectors = BatchColumn.vectors(columns);
     FieldVector first = vectors.get(0);

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -81,21 +82,60 @@ final class FilteredRows extends Combinator {
       missing = NullFlags.either(missing, arguments.get(i).nulls());
     }
     if (!condition && missing == null) {
-      see(groups, rows);
-      of.take(arguments, groups, rows);
+      pass(arguments, groups, rows);
       return;
     }
+    if (condition) {
+      boolean[] holds = Choices.truths(arguments.get(last).values(PlainType.UINT8), rows);
+      give(arguments.subList(0, last), holds, true, groups, rows);
+    } else {
+      give(arguments, missing, false, groups, rows);
+    }
+  }
+
+  /** Gives the function the rows with the wanted flag: most by a mask, and fewer as a selection. */
+  private void give(
+      List<BatchColumn> arguments, boolean[] flags, boolean wanted, int[] groups, int rows) {
     if (chosen.length < rows) {
       chosen = Heap.ints(rows);
+      kept = Heap.ints(rows);
     }
-    if (condition) {
-      keep(Choices.truths(arguments.get(last).values(PlainType.UINT8), rows), true, groups, rows);
-      give(arguments.subList(0, last), groups == ALL_OF_ONE, rows);
-    } else {
-      keep(missing, false, groups, rows);
-      see(chosen, rows);
-      give(arguments, groups == ALL_OF_ONE, rows);
+    int count = wanted ? NullFlags.count(flags, rows) : rows - NullFlags.count(flags, rows);
+    if (count == 0) {
+      return;
     }
+    if (of.masksRows() && !arguments.isEmpty() && count > rows - rows / 4) {
+      keep(flags, wanted, groups, rows);
+      pass(arguments, chosen, rows);
+      return;
+    }
+    boolean oneGroup = BlockAggregator.endOfRun(groups, 0, rows) == rows;
+    if (!oneGroup || !arguments.isEmpty()) {
+      NumberTests.listFlagged(flags, wanted, kept, rows);
+    }
+    if (!oneGroup) {
+      pickGroups(groups, count);
+    }
+    Selection selection = Selection.ascending(kept, count);
+    pass(
+        arguments.stream().map(argument -> argument.pick(selection)).toList(),
+        oneGroup ? groups : chosen,
+        count);
+  }
+
+  private void pickGroups(int[] groups, int count) {
+    int[] rows = kept;
+    int[] to = chosen;
+    for (int i = 0; i < count; i++) {
+      to[i] = groups[rows[i]];
+    }
+  }
+
+  private void pass(List<BatchColumn> arguments, int[] groups, int rows) {
+    if (!condition) {
+      see(groups, rows);
+    }
+    of.takeDistinct(arguments, groups, rows);
   }
 
   /**
@@ -112,39 +152,6 @@ final class FilteredRows extends Combinator {
   @Override
   boolean masksRows() {
     return true;
-  }
-
-  /** A loop that tests each row mispredicts its branches. Copying the chosen values costs less. */
-  private void give(List<BatchColumn> arguments, boolean oneGroup, int rows) {
-    if (of.masksRows() || arguments.isEmpty()) {
-      of.take(arguments, chosen, rows);
-      return;
-    }
-    int count = keepChosen(rows);
-    if (count > 0) {
-      Selection selection = Selection.ascending(kept, count);
-      of.take(
-          arguments.stream().map(argument -> argument.pick(selection)).toList(),
-          oneGroup ? ALL_OF_ONE : chosen,
-          count);
-    }
-  }
-
-  /** Lists the rows that are not left out in {@link #kept}, and moves their groups to the front. */
-  private int keepChosen(int rows) {
-    if (kept.length < rows) {
-      kept = Heap.ints(rows);
-    }
-    int[] groups = chosen;
-    int[] numbers = kept;
-    int count = 0;
-    for (int row = 0; row < rows; row++) {
-      int group = groups[row];
-      groups[count] = group;
-      numbers[count] = row;
-      count += ~group >>> 31;
-    }
-    return count;
   }
 
   private void see(int[] groups, int rows) {

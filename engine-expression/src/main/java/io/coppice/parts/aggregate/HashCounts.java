@@ -59,21 +59,26 @@ final class HashCounts extends Aggregator {
   }
 
   @Override
+  boolean ignoresRepeats() {
+    return true;
+  }
+
+  @Override
   void take(List<BatchColumn> columns, int[] groups, int count) {
-    List<FieldVector> vectors = BatchColumn.vectors(columns);
     if (longs.length < count) {
       longs = Heap.longs(count);
     }
     if (rows) {
+      List<FieldVector> vectors = BatchColumn.vectors(columns);
       for (int row = 0; row < count; row++) {
         longs[row] = groups[row] < 0 ? 0 : hashes.of(vectors, row);
       }
     } else {
       DataType type = arguments.get(0);
       if (values || ValueHashes.string(type)) {
-        ValueHashes.of(vectors.get(0), type, count, longs);
+        ValueHashes.of(columns.get(0), type, count, longs);
       } else {
-        ValueHashes.mixed(vectors.get(0), type, count, longs);
+        ValueHashes.mixed(columns.get(0), type, count, longs);
       }
       if (values && type.isFloat()) {
         asNumbers(type, count);

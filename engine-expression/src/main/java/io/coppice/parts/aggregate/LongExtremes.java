@@ -4,6 +4,8 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.Bounds;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
@@ -30,6 +32,11 @@ final class LongExtremes extends BlockAggregator {
   private boolean[] seen = new boolean[0];
   private final long[] values = new long[KeyColumns.BLOCK];
 
+  /** The column of the present block, and the block's first row. */
+  private NumberBuffer numbers;
+
+  private int start;
+
   LongExtremes(DataType type, boolean greatest) {
     super(type);
 
@@ -51,19 +58,26 @@ final class LongExtremes extends BlockAggregator {
 
   @Override
   void read(List<BatchColumn> arguments, int first, int size) {
-    arguments.get(0).numbers(type()).read(first, values, size);
+    numbers = arguments.get(0).numbers(type());
+    start = first;
   }
 
   @Override
   void addRun(int group, int from, int to) {
     long flip = order;
     long best = least[group];
+    Bounds bounds = numbers.knownBounds();
+    boolean ordered = type() != PlainType.UINT64 || bounds.min() >= 0;
+    if (seen[group] && ordered && best <= Math.min(bounds.min() ^ flip, bounds.max() ^ flip)) {
+      return; // no value of the column is better
+    }
+    numbers.read(start + from, values, to - from);
     long other = best;
-    for (int i = from; i < to - 1; i += 2) {
+    for (int i = 0; i < to - from - 1; i += 2) {
       best = Math.min(best, values[i] ^ flip);
       other = Math.min(other, values[i + 1] ^ flip);
     }
-    least[group] = Math.min(Math.min(best, other), values[to - 1] ^ flip);
+    least[group] = Math.min(Math.min(best, other), values[to - from - 1] ^ flip);
     seen[group] = true;
   }
 
@@ -72,8 +86,9 @@ final class LongExtremes extends BlockAggregator {
     long[] keys = least;
     boolean[] any = seen;
     long flip = order;
-    for (int i = from; i < to; i++) {
-      int group = groups[first + i];
+    numbers.read(start + from, values, to - from);
+    for (int i = 0; i < to - from; i++) {
+      int group = groups[first + from + i];
       if (group >= 0) {
         keys[group] = Math.min(keys[group], values[i] ^ flip);
         any[group] = true;

@@ -51,6 +51,11 @@ final class UniqUpTo extends Aggregator {
   }
 
   @Override
+  boolean ignoresRepeats() {
+    return true;
+  }
+
+  @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     List<FieldVector> vectors = BatchColumn.vectors(columns);
     DataType type = arguments.get(0);
@@ -58,7 +63,7 @@ final class UniqUpTo extends Aggregator {
     boolean wide = single && !ValueHashes.string(type) && type.widthBytes() > 8;
     long[] longs = Heap.longs(rows);
     if (single && !wide) {
-      ValueHashes.of(vectors.get(0), type, rows, longs);
+      ValueHashes.of(columns.get(0), type, rows, longs);
     }
     for (int row = 0; row < rows; row++) {
       if (groups[row] >= 0 && counts[groups[row]] <= most) {

@@ -75,6 +75,11 @@ final class UniqueArrays extends Aggregator {
   }
 
   @Override
+  boolean ignoresRepeats() {
+    return true;
+  }
+
+  @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     List<FieldVector> arguments = BatchColumn.vectors(columns);
     FieldVector values = arguments.get(0);

@@ -49,19 +49,24 @@ final class Uniques extends Aggregator {
   }
 
   @Override
+  boolean ignoresRepeats() {
+    return true;
+  }
+
+  @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> vectors = BatchColumn.vectors(columns);
     if (longs.length < rows) {
       longs = Heap.longs(rows);
     }
     if (combined) {
+      List<FieldVector> vectors = BatchColumn.vectors(columns);
       for (int row = 0; row < rows; row++) {
         if (groups[row] >= 0) {
           sample(groups[row]).add((int) hashes.of(vectors, row));
         }
       }
     } else {
-      ValueHashes.of(vectors.get(0), arguments.get(0), rows, longs);
+      ValueHashes.of(columns.get(0), arguments.get(0), rows, longs);
       int first = addRuns(groups, rows);
       for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, samples.length);
           i < taken;

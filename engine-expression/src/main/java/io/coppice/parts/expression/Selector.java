@@ -302,7 +302,10 @@ public final class Selector {
       return selectFew(batch, rows, count, allocator);
     }
     try {
-      return NumberTests.flagged(condition.truths(batch, allocator), true, rows, count);
+      boolean[] holds = condition.truths(batch, allocator);
+      return count == batch.rows()
+          ? NumberTests.listFlagged(holds, true, rows, count)
+          : NumberTests.flagged(holds, true, rows, count);
     } catch (EngineException e) {
       if (count == batch.rows()) {
         throw e;

@@ -554,6 +554,9 @@ public abstract sealed class TypedExpression {
     /** Whether computing it costs more than looking its result up in a table. */
     private final boolean costly;
 
+    /** Whether it chooses among {@link ConstantBranches}. */
+    private final boolean labels;
+
     @Internal
     public FunctionResult(
         String function, List<TypedExpression> arguments, Function.Resolved resolved, String text) {
@@ -590,6 +593,7 @@ public abstract sealed class TypedExpression {
       this.readsSeveral = several;
       this.onlyColumn = several ? null : only;
       this.costly = dear;
+      this.labels = ConstantBranches.applyTo(function, arguments, resolved.type());
     }
 
     Kernel kernel() {
@@ -609,17 +613,24 @@ public abstract sealed class TypedExpression {
 
     @Override
     CodedValues coded(Batch batch) {
-      if (onlyColumn == null || !repeatable || batch.ofDictionaries == null) {
+      boolean ofColumn = onlyColumn != null && repeatable;
+      if (batch.ofDictionaries == null || !(ofColumn || labels)) {
         return null;
       }
       if (!batch.coded.containsKey(text())) {
-        DictionaryEvaluation once =
-            new DictionaryEvaluation(this, onlyColumn, batch.ofDictionaries);
-        CodedValues column = batch.coded(onlyColumn);
-        batch.coded.put(
-            text(), column != null ? once.of(column) : costly ? once.ofFewIntegers(batch) : null);
+        CodedValues result = ofColumn ? ofOnlyColumn(batch) : null;
+        if (result == null && labels) {
+          result = ConstantBranches.of(this, resolved.kernel(), batch, batch.ofDictionaries);
+        }
+        batch.coded.put(text(), result);
       }
       return batch.coded.get(text());
+    }
+
+    private CodedValues ofOnlyColumn(Batch batch) {
+      DictionaryEvaluation once = new DictionaryEvaluation(this, onlyColumn, batch.ofDictionaries);
+      CodedValues column = batch.coded(onlyColumn);
+      return column != null ? once.of(column) : costly ? once.ofFewIntegers(batch) : null;
     }
 
     @Override

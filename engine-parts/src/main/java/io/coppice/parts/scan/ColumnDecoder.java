@@ -9,6 +9,7 @@ import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberMemory;
+import io.coppice.expression.vector.NumberRuns;
 import io.coppice.expression.vector.RowCodes;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
@@ -60,9 +61,14 @@ final class ColumnDecoder implements AutoCloseable {
     if (part.isSparse(name, type)) {
       return BatchColumn.of(readSparse(task, memory), type, memory);
     }
-    return isNumber(type.bare()) && part.isPlain(name, type)
-        ? BatchColumn.of(readNumbers(task, memory), type, task.rows(), memory)
-        : null;
+    if (!isNumber(type.bare()) || !part.isPlain(name, type)) {
+      return null;
+    }
+    Values numbers = readNumbers(task, memory);
+    CodedValues runs = numbers instanceof Values.Longs longs ? NumberRuns.of(longs) : null;
+    return runs != null
+        ? BatchColumn.of(numbers, runs, type, memory)
+        : BatchColumn.of(numbers, type, task.rows(), memory);
   }
 
   private static boolean isNumber(DataType bare) {
@@ -154,7 +160,7 @@ final class ColumnDecoder implements AutoCloseable {
         dictionaries.size() == 1
             ? dictionary
             : ScratchArrays.unlent(() -> Concatenation.of(dictionaries.toArray(new Values[0]))),
-        RowCodes.of(codes, rows));
+        RowCodes.of(codes, rows).inRuns());
   }
 
   private CodedValues readSparse(GranuleReader.Task task, BatchMemory memory) throws IOException {
@@ -170,7 +176,7 @@ final class ColumnDecoder implements AutoCloseable {
           int count = sparse.values().getValueCount();
           Values values = ArrowValues.readNarrow(sparse.values(), type, count);
           if (count == 1) {
-            return new CodedValues(values, RowCodes.ofRuns(new int[] {task.rows()}));
+            return new CodedValues(values, RowCodes.ofOneRun(0, task.rows()));
           }
           int[] codes = ScratchArrays.ints(task.rows());
           sparse.codes(codes);

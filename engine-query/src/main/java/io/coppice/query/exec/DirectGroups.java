@@ -1,7 +1,6 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.CodedValues;
@@ -9,7 +8,6 @@ import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +20,7 @@ import java.util.List;
 final class DirectGroups {
   private static final int MAX_PLACES = 1 << 18;
 
-  /** A smaller batch does not pay for the array. */
+  /** Fewer rows do not pay for the array. */
   private static final int MIN_ROWS = 64;
 
   /** So many batches go to the hash table behind one whose bounds are too wide. */
@@ -51,21 +49,14 @@ final class DirectGroups {
     this.types = types;
   }
 
-  /** Whether the values of a type are integers of up to 64 bits. */
-  static boolean takes(DataType type) {
-    DataType bare = type.bare();
-    return bare.widthBytes() > 0
-        && bare.widthBytes() <= Long.BYTES
-        && !bare.isFloat()
-        && !bare.isTuple()
-        && bare != PlainType.NOTHING
-        && !Types.bytes(bare);
+  /** Counts the rows of a batch. The more there have been, the larger the array may be. */
+  void count(int rows) {
+    rowsSeen += rows;
   }
 
   /** The groups of rows, in an array that is used again; null if their keys lie too far apart. */
   int[] of(List<BatchColumn> keys, int rows, Lookup lookup) {
-    rowsSeen += rows;
-    if (rows < MIN_ROWS && domains == null || skipped-- > 0) {
+    if (rowsSeen < MIN_ROWS || skipped-- > 0) {
       return null;
     }
     skipped = 0;

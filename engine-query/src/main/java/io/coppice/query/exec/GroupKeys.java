@@ -1,20 +1,24 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Groups;
+import io.coppice.parts.aggregate.values.TypePredicates;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@link Groups} for the columns of batches. A key that first comes with a dictionary is replaced
  * by {@link KeyNumbers}. If all keys are integers then, {@link DirectGroups} may spare the hash
- * table. Confined to one thread at a time.
+ * table. Of keys in runs, one row of each run is looked up. Confined to one thread at a time.
  */
 final class GroupKeys implements AutoCloseable {
   private final List<DataType> types;
@@ -24,6 +28,7 @@ final class GroupKeys implements AutoCloseable {
   private final KeyNumbers[] numbered;
 
   private Groups groups;
+  private int[] expanded = new int[0];
 
   /** Null unless all keys are grouped as integers. */
   private DirectGroups direct;
@@ -41,7 +46,8 @@ final class GroupKeys implements AutoCloseable {
       grouped.set(key, numbered[key] == null ? types.get(key) : KeyNumbers.TYPE);
     }
     groups = new Groups(grouped, allocator);
-    direct = grouped.stream().allMatch(DirectGroups::takes) ? new DirectGroups(grouped) : null;
+    direct =
+        grouped.stream().allMatch(TypePredicates::heldAsLongs) ? new DirectGroups(grouped) : null;
   }
 
   /** As {@link Groups#of}. */
@@ -57,16 +63,47 @@ final class GroupKeys implements AutoCloseable {
       }
       vectors &= keys.get(key).isVector();
     }
+    if (direct != null) {
+      direct.count(rows);
+    }
+    int[] ends = commonRuns(grouped);
+    if (ends == null) {
+      return find(grouped, rows, most, vectors);
+    }
+    Selection lasts =
+        Selection.ascending(Arrays.stream(ends).map(end -> end - 1).toArray(), ends.length);
+    int[] ofRuns =
+        find(grouped.stream().map(key -> key.pick(lasts)).toList(), ends.length, most, false);
+    expanded = expanded.length < rows ? Heap.ints(rows) : expanded;
+    for (int run = 0; run < ends.length; run++) {
+      Arrays.fill(expanded, run == 0 ? 0 : ends[run - 1], ends[run], ofRuns[run]);
+    }
+    return expanded;
+  }
+
+  private int[] find(List<BatchColumn> keys, int rows, int most, boolean vectors) {
     DirectGroups.Lookup lookup = (some, count) -> groups.of(BatchColumn.vectors(some), count, most);
-    int[] found = direct == null || vectors ? null : direct.of(grouped, rows, lookup);
-    return found != null ? found : lookup.of(grouped, rows);
+    int[] found = direct == null || vectors ? null : direct.of(keys, rows, lookup);
+    return found != null ? found : lookup.of(keys, rows);
+  }
+
+  /** The rows before which any key changes, and the end; null unless all keys are in runs. */
+  private static int[] commonRuns(List<BatchColumn> keys) {
+    IntStream ends = IntStream.empty();
+    for (BatchColumn key : keys) {
+      if (key.coded() == null || key.coded().codes().runEnds() == null) {
+        return null;
+      }
+      ends = IntStream.concat(ends, Arrays.stream(key.coded().codes().runEnds()));
+    }
+    return ends.filter(end -> end > 0).sorted().distinct().toArray();
   }
 
   private void chooseNumbered(List<BatchColumn> keys) {
     boolean changed = false;
     for (int key = 0; key < numbered.length; key++) {
       if (numbered[key] == null
-          && !DirectGroups.takes(types.get(key))
+          && !TypePredicates.heldAsLongs(types.get(key))
           && keys.get(key).coded() != null) {
         numbered[key] = new KeyNumbers(types.get(key), allocator);
         changed = true;

@@ -125,10 +125,7 @@ public final class GroupStates implements BatchSink {
     try {
       TypedExpression.Batch values = new TypedExpression.Batch(piece, memory);
       int[] of = groupsOf(Batches.evaluate(grouping.keys(), values), piece.rows());
-      if (of != null
-          && grouping.takesRowsByGroup()
-          && GroupOrder.pays(of, piece.rows(), count())
-          && piece.columns().stream().noneMatch(BatchColumn::isVector)) {
+      if (of != null && grouping.takesRowsByGroup() && GroupOrder.pays(of, piece.rows(), count())) {
         ColumnBatch ordered = piece.pick(order.of(of, piece.rows(), count()), memory);
         values = new TypedExpression.Batch(ordered, memory);
         of = order.groups();

@@ -10,6 +10,7 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
@@ -227,7 +228,9 @@ public final class JoinRows implements Rows {
   private JoinKeys probe(List<BatchColumn> keys, List<FieldVector> closest) {
     List<DataType> types = spec.keys().stream().map(key -> key.left().type()).toList();
     Optional<JoinKeys> own = table.keys().filter(JoinKeys::exact);
-    return own.isPresent() && closest.isEmpty() && types.stream().allMatch(DirectGroups::takes)
+    return own.isPresent()
+            && closest.isEmpty()
+            && types.stream().allMatch(TypePredicates::heldAsLongs)
         ? own.get().like(keys, types)
         : new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), closest);
   }

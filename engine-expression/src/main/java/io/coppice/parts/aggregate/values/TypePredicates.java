@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate.values;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.scalar.Types;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
@@ -9,6 +10,17 @@ import io.coppice.language.type.PlainType;
 /** The questions that aggregation asks about types. Stateless. */
 public final class TypePredicates {
   private TypePredicates() {}
+
+  /** Whether a column of the type holds integers of up to 64 bits, whatever they mean. */
+  public static boolean heldAsLongs(DataType type) {
+    DataType bare = type.bare();
+    return bare.widthBytes() > 0
+        && bare.widthBytes() <= Long.BYTES
+        && !bare.isFloat()
+        && !bare.isTuple()
+        && bare != PlainType.NOTHING
+        && !Types.bytes(bare);
+  }
 
   /** The type without LowCardinality at any depth. */
   public static DataType withoutDictionaries(DataType type) {

@@ -4,9 +4,11 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.IntHash;
 import io.coppice.base.hash.SipHash;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
+import java.util.UUID;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
@@ -73,10 +75,15 @@ public final class ValueHashes {
   }
 
   /** The 64 bits of each value. */
-  public static void of(FieldVector vector, DataType type, int rows, long[] to) {
+  public static void of(BatchColumn column, DataType type, int rows, long[] to) {
     if (rows == 0) {
       return;
     }
+    if (TypePredicates.heldAsLongs(type)) {
+      column.numbers(type).read(0, to, rows);
+      return;
+    }
+    FieldVector vector = column.vector();
     if (type == PlainType.STRING) {
       long data = Vectors.data(vector);
       long offsets = Vectors.offsets(vector);
@@ -103,15 +110,15 @@ public final class ValueHashes {
   }
 
   /** The mixed bits of numbers and times, as the estimating functions keep them. */
-  public static void mixed(FieldVector vector, DataType type, int rows, long[] to) {
+  public static void mixed(BatchColumn column, DataType type, int rows, long[] to) {
     if (type == PlainType.UINT128) {
       for (int row = 0; row < rows; row++) {
-        long at = Vectors.data(vector) + row * 16L;
+        long at = Vectors.data(column.vector()) + row * 16L;
         to[row] = SipHash.hash64(at, 16);
       }
       return;
     }
-    of(vector, type, rows, to);
+    of(column, type, rows, to);
     for (int row = 0; row < rows && type.widthBytes() <= 8; row++) {
       to[row] = IntHash.murmurFinalizer(to[row]);
     }
