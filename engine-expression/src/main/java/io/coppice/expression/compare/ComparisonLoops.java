@@ -2,6 +2,7 @@ package io.coppice.expression.compare;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Internal;
+import io.coppice.expression.call.ArgumentTest;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.convert.NumberConversions;
 import io.coppice.expression.scalar.Bits;
@@ -9,7 +10,10 @@ import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Sign;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Loops;
+import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberColumns;
+import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Overflow;
 import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
@@ -69,6 +73,17 @@ public final class ComparisonLoops {
   }
 
   public static Values signed(Sign sign, Values x, Values y) {
+    if (x.constant() && !y.constant()) {
+      return signed(sign.swapped(), y, x);
+    }
+    if (y.constant() && !x.constant()) {
+      ArgumentTest.Longs range =
+          (ArgumentTest.Longs)
+              ArgumentTest.longs(0, sign, ((Values.Longs) y).get(0), PlainType.INT64);
+      NumberBuffer numbers = ((Values.Longs) x).buffer();
+      return NullFlags.column(
+          NumberTests.flags(numbers, range.from(), range.to(), range.others()), false);
+    }
     return switch (sign) {
       case EQUALS -> Loops.longs(x, y, PlainType.BOOL, Bits::equal);
       case NOT_EQUALS -> Loops.longs(x, y, PlainType.BOOL, (u, v) -> u ^ v);
@@ -79,6 +94,12 @@ public final class ComparisonLoops {
   }
 
   public static Values floats(Sign sign, Values x, Values y) {
+    if (x.constant() && x instanceof Values.Longs whole) { // or it is converted for each row
+      return floats(sign, Values.Doubles.constant((double) whole.get(0)), y);
+    }
+    if (y.constant() && y instanceof Values.Longs whole) {
+      return floats(sign, x, Values.Doubles.constant((double) whole.get(0)));
+    }
     return switch (sign) {
       case EQUALS -> Loops.ofDoubles(x, y, PlainType.BOOL, (u, v) -> u == v ? 1 : 0);
       case NOT_EQUALS -> Loops.ofDoubles(x, y, PlainType.BOOL, (u, v) -> u == v ? 0 : 1);

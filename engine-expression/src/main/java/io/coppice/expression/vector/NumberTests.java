@@ -4,6 +4,7 @@ import static io.coppice.expression.vector.NumberBuffer.FLAGS;
 import static io.coppice.expression.vector.NumberBuffer.FLOAT32;
 import static io.coppice.expression.vector.NumberBuffer.INT16;
 import static io.coppice.expression.vector.NumberBuffer.INT32;
+import static io.coppice.expression.vector.NumberBuffer.INT64;
 import static io.coppice.expression.vector.NumberBuffer.INT8;
 import static io.coppice.expression.vector.NumberBuffer.UINT16;
 import static io.coppice.expression.vector.NumberBuffer.UINT32;
@@ -11,6 +12,7 @@ import static io.coppice.expression.vector.NumberBuffer.UINT8;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.parts.expression.Values;
+import java.util.Arrays;
 
 /**
  * Narrows a selection of rows by their numbers, with a loop for each width. Each method keeps the
@@ -27,17 +29,12 @@ public final class NumberTests {
   public static int between(
       NumberBuffer numbers, long from, long to, boolean others, int[] rows, int count) {
     long span = to - from;
-    if (span == -1) {
-      return others ? 0 : count;
-    }
-    if (span < 0) { // more than half of all numbers: the loops take the rest
+    if (span < -1) { // more than half of all numbers: the loops take the rest
       return between(numbers, to + 1, from - 1, !others, rows, count);
     }
-    Bounds bounds = numbers.knownBounds();
-    long first = bounds.min() - from;
-    long last = bounds.max() - from;
-    if (Long.compareUnsigned(first, last) <= 0 && outside(first, span) == outside(last, span)) {
-      return (outside(first, span) == 1) == others ? count : 0;
+    int common = outsideOfAll(numbers, from, span);
+    if (common >= 0) {
+      return (common == 1) == others ? count : 0;
     }
     long low = from - numbers.base;
     int flip = others ? 0 : 1;
@@ -51,6 +48,49 @@ public final class NumberTests {
       case FLAGS -> flagged(numbers.flags, (outside(1 - from, span) ^ flip) == 1, rows, count);
       default -> between(numbers.longs, -1, low, span, flip, rows, count, numbers.size);
     };
+  }
+
+  /**
+   * As {@link #between(NumberBuffer, long, long, boolean, int[], int)}, with a flag for each row.
+   */
+  public static boolean[] flags(NumberBuffer numbers, long from, long to, boolean others) {
+    long span = to - from;
+    if (span < -1) {
+      return flags(numbers, to + 1, from - 1, !others);
+    }
+    boolean[] flags = new boolean[numbers.size];
+    int common = outsideOfAll(numbers, from, span);
+    if (common >= 0) {
+      Arrays.fill(flags, (common == 1) == others);
+      return flags;
+    }
+    long low = from - numbers.base;
+    int flip = others ? 0 : 1;
+    switch (numbers.layout) {
+      case INT8, UINT8 -> flags(numbers.bytes, numbers.mask(), low, span, flip, flags);
+      case INT16, UINT16 -> flags(numbers.shorts, numbers.mask(), low, span, flip, flags);
+      case INT32, UINT32 -> flags(numbers.ints, numbers.mask(), low, span, flip, flags);
+      case INT64 -> flags(numbers.longs, -1, low, span, flip, flags);
+      default -> flags(new Values.Longs(numbers, null).values(), -1, low, span, flip, flags);
+    }
+    return flags;
+  }
+
+  /**
+   * 1 if the known bounds lie outside a range of integers, 0 if within it, and else -1.
+   *
+   * @param span not negative, or -1 for all numbers
+   */
+  private static int outsideOfAll(NumberBuffer numbers, long from, long span) {
+    Bounds bounds = numbers.knownBounds();
+    long first = bounds.min() - from;
+    long last = bounds.max() - from;
+    if (span == -1) {
+      return 0;
+    }
+    return Long.compareUnsigned(first, last) <= 0 && outside(first, span) == outside(last, span)
+        ? outside(first, span)
+        : -1;
   }
 
   /** Keeps the floats between two, both included, or else all others and NaN. */
@@ -204,5 +244,30 @@ public final class NumberTests {
       kept += (values[row] >= low & values[row] <= high) != others ? 1 : 0;
     }
     return kept;
+  }
+
+  private static void flags(byte[] values, long mask, long low, long span, int flip, boolean[] to) {
+    for (int row = 0; row < to.length; row++) {
+      to[row] = (outside((values[row] & mask) - low, span) ^ flip) != 0;
+    }
+  }
+
+  private static void flags(
+      short[] values, long mask, long low, long span, int flip, boolean[] to) {
+    for (int row = 0; row < to.length; row++) {
+      to[row] = (outside((values[row] & mask) - low, span) ^ flip) != 0;
+    }
+  }
+
+  private static void flags(int[] values, long mask, long low, long span, int flip, boolean[] to) {
+    for (int row = 0; row < to.length; row++) {
+      to[row] = (outside((values[row] & mask) - low, span) ^ flip) != 0;
+    }
+  }
+
+  private static void flags(long[] values, long mask, long low, long span, int flip, boolean[] to) {
+    for (int row = 0; row < to.length; row++) {
+      to[row] = (outside((values[row] & mask) - low, span) ^ flip) != 0;
+    }
   }
 }

@@ -21,6 +21,7 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.NumberRuns;
 import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.ResultVectors;
 import io.coppice.expression.vector.RowCodes;
@@ -142,10 +143,21 @@ public abstract sealed class TypedExpression {
       column =
           coded != null
               ? BatchColumn.of(coded, type, batch.memory)
-              : BatchColumn.of(valuesOf(batch), type, batch.rows, batch.memory);
+              : flatColumn(valuesOf(batch), batch);
       batch.results.put(text, column);
     }
     return column;
+  }
+
+  /** A function of a sorted column often is in runs, which a GROUP BY looks up once each. */
+  private BatchColumn flatColumn(Values values, Batch batch) {
+    CodedValues runs =
+        values instanceof Values.Longs longs && longs.size() == batch.rows
+            ? NumberRuns.of(longs)
+            : null;
+    return runs != null
+        ? BatchColumn.of(values, runs, type, batch.memory)
+        : BatchColumn.of(values, type, batch.rows, batch.memory);
   }
 
   /** The value, if it is the same for every row of every batch. */
@@ -557,6 +569,9 @@ public abstract sealed class TypedExpression {
     /** Whether it chooses among {@link ConstantBranches}. */
     private final boolean labels;
 
+    /** Whether it may be computed by {@link MonotonicBlocks}. */
+    private final boolean ofTimes;
+
     @Internal
     public FunctionResult(
         String function, List<TypedExpression> arguments, Function.Resolved resolved, String text) {
@@ -594,6 +609,8 @@ public abstract sealed class TypedExpression {
       this.onlyColumn = several ? null : only;
       this.costly = dear;
       this.labels = ConstantBranches.applyTo(function, arguments, resolved.type());
+      this.ofTimes =
+          same && !DictionaryEvaluation.isCheap(function) && MonotonicBlocks.applyTo(this);
     }
 
     Kernel kernel() {
@@ -625,6 +642,16 @@ public abstract sealed class TypedExpression {
         batch.coded.put(text(), result);
       }
       return batch.coded.get(text());
+    }
+
+    /** Null where the rows have to be computed one by one, also to show which of them fails. */
+    private Values byBlocks(Values[] values, int rows) {
+      try {
+        return MonotonicBlocks.of(this, resolved.kernel(), values, rows);
+      } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
+        return null;
+      }
     }
 
     private CodedValues ofOnlyColumn(Batch batch) {
@@ -726,7 +753,8 @@ public abstract sealed class TypedExpression {
                       : arguments.get(i).values(batch);
         }
         Heap.taking(ValueSizes.ofResult(type(), values, batch.rows()));
-        known = RowCost.run(resolved.kernel(), values, batch.rows());
+        known = ofTimes ? byBlocks(values, batch.rows()) : null;
+        known = known != null ? known : RowCost.run(resolved.kernel(), values, batch.rows());
         Cancellation.spend(
             0); // a lenient function may have taken the statement's end for a bad value
       }
