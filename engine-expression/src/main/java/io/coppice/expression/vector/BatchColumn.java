@@ -220,6 +220,36 @@ public final class BatchColumn {
     return (double) ValueSizes.ofContent(held) / Math.max(1, held.size());
   }
 
+  /** The exact size of the vectors of columns. Numbers and coded strings are not copied for it. */
+  public static long vectorBytes(List<BatchColumn> columns) {
+    long bytes = 0;
+    for (BatchColumn column : columns) {
+      bytes += column.rows == 0 ? 0 : column.vectorBytes();
+    }
+    return bytes;
+  }
+
+  private long vectorBytes() {
+    if (vector == null) {
+      try (FieldVector empty = emptyVector()) {
+        if (empty instanceof BaseFixedWidthVector) {
+          return empty.getBufferSizeFor(rows);
+        }
+        if (empty instanceof BaseVariableWidthVector
+            && coded() != null
+            && coded.dictionary() instanceof Values.Strings strings) {
+          int[] codes = memory.lendingTo(coded.codes()::ints);
+          long bytes = (rows + 7L) / 8 + 4 * (rows + 1L);
+          for (int row = 0; row < rows; row++) {
+            bytes += strings.length(codes[row]);
+          }
+          return bytes;
+        }
+      }
+    }
+    return Integer.toUnsignedLong(vector().getBufferSizeFor(rows));
+  }
+
   /** Whether the type is Nothing, of which every row is NULL. */
   public boolean isNothing() {
     if (type != null) {

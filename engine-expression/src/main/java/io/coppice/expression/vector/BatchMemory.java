@@ -21,6 +21,11 @@ public final class BatchMemory implements AutoCloseable {
     this.allocator = allocator;
   }
 
+  /** Memory for a look at columns that asks for no other form of an Arrow vector. */
+  public static BatchMemory ofVectors() {
+    return new BatchMemory(null);
+  }
+
   /** Computes something with arrays that are valid until the release. */
   public <T> T lendingTo(Supplier<T> work) {
     return scratch.lendingTo(work);

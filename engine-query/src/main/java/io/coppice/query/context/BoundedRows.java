@@ -4,21 +4,17 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
+import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.LimitRows;
-import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The result of a query, within {@code max_result_rows} and {@code max_result_bytes}. */
-public final class BoundedRows implements Rows {
-
-  private final Rows from;
+public final class BoundedRows extends ForwardedRows {
 
   /** The rows before any were cut off. */
   private final Rows whole;
@@ -30,7 +26,7 @@ public final class BoundedRows implements Rows {
   private long sizeBytes;
 
   private BoundedRows(Rows from, Rows whole, long maxRows, long maxBytes, boolean breaks) {
-    this.from = from;
+    super(from);
     this.whole = whole;
     this.maxRows = maxRows;
     this.maxBytes = maxBytes;
@@ -60,16 +56,11 @@ public final class BoundedRows implements Rows {
   }
 
   @Override
-  public List<OutputColumn> columns() {
-    return from.columns();
-  }
-
-  @Override
   public boolean next() throws IOException {
     if ((breaks && maxBytes > 0 && sizeBytes >= maxBytes) || !from.next()) {
       return false;
     }
-    rowCount += batch().getRowCount();
+    rowCount += batchRows();
     sizeBytes += maxBytes > 0 ? from.batchBytes() : 0;
     if (maxRows > 0 && rowCount > maxRows) {
       throw tooLarge("max_result_rows, " + maxRows + " rows");
@@ -88,11 +79,6 @@ public final class BoundedRows implements Rows {
   }
 
   @Override
-  public VectorSchemaRoot batch() {
-    return from.batch();
-  }
-
-  @Override
   public Optional<Rows> totals() throws IOException {
     return whole.totals();
   }
@@ -100,10 +86,5 @@ public final class BoundedRows implements Rows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return whole.rowsBeforeLimit();
-  }
-
-  @Override
-  public void close() throws IOException {
-    from.close();
   }
 }

@@ -5,13 +5,11 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
-import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The settings that limit the size of one step of a query. */
 public enum SizeLimit {
@@ -80,20 +78,14 @@ public enum SizeLimit {
     return limited ? new Checked(from, settings) : from;
   }
 
-  private final class Checked implements Rows {
-    private final Rows from;
+  private final class Checked extends ForwardedRows {
     private final Map<String, Literal> settings;
     private long rows;
     private long bytes;
 
     Checked(Rows from, Map<String, Literal> settings) {
-      this.from = from;
+      super(from);
       this.settings = settings;
-    }
-
-    @Override
-    public List<OutputColumn> columns() {
-      return from.columns();
     }
 
     @Override
@@ -101,25 +93,15 @@ public enum SizeLimit {
       if (!from.next()) {
         return false;
       }
-      rows += batch().getRowCount();
+      rows += batchRows();
       bytes += from.batchBytes();
       check(settings, rows, bytes);
       return true;
     }
 
     @Override
-    public VectorSchemaRoot batch() {
-      return from.batch();
-    }
-
-    @Override
     public Optional<Rows> totals() throws IOException {
       return from.totals();
-    }
-
-    @Override
-    public void close() throws IOException {
-      from.close();
     }
   }
 }

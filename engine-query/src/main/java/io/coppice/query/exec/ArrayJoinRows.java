@@ -1,20 +1,23 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.Concatenation;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -22,7 +25,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * A row for each element of some arrays, which have equal sizes. However long the arrays are, a
  * batch is of bounded size.
  */
-public final class ArrayJoinRows implements Rows {
+public final class ArrayJoinRows extends ColumnRows {
   private static final long BATCH_BYTES = 16 << 20;
 
   private final Rows from;
@@ -31,14 +34,18 @@ public final class ArrayJoinRows implements Rows {
   private final boolean left;
   private final int batchRows;
   private final Runnable check;
-  private final BufferAllocator allocator;
   private final Schema schema;
   private final int keptCount;
-  private final List<FieldVector> made = new ArrayList<>();
-  private Evaluation evaluation;
-  private List<FieldVector> kept = List.of();
-  private List<ListVector> lists = List.of();
-  private int[][] offsets;
+
+  /** The default value of each array's elements; null until it is needed. */
+  private final Values[] defaults;
+
+  /** For what is computed of the present batch of the input. */
+  private final BatchMemory inputMemory;
+
+  private ColumnBatch input;
+  private final List<BatchColumn> kept = new ArrayList<>();
+  private final List<Elements> lists = new ArrayList<>();
   private int rowCount;
   private int row;
   private int element;
@@ -48,7 +55,6 @@ public final class ArrayJoinRows implements Rows {
 
   private int[] places = new int[0];
   private int mostRows;
-  private VectorSchemaRoot batch;
 
   /**
    * @param columns some of the chain's, then one for the elements of each array
@@ -63,13 +69,15 @@ public final class ArrayJoinRows implements Rows {
       int batchRows,
       Runnable check,
       BufferAllocator allocator) {
+    super(allocator);
     this.from = from;
     this.columns = columns;
     this.arrays = arrays;
     this.left = left;
     this.batchRows = batchRows;
     this.check = check;
-    this.allocator = allocator;
+    this.inputMemory = new BatchMemory(allocator);
+    this.defaults = new Values[arrays.size()];
     this.schema = Batches.schema(columns);
     this.keptCount = columns.size() - arrays.size();
   }
@@ -80,48 +88,44 @@ public final class ArrayJoinRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
-    Vectors.close(made);
-    made.clear();
+  ColumnBatch nextBatch() throws IOException {
     int count = 0;
     while (count == 0) {
       check.run();
-      if (row == rowCount && !nextBatch()) {
-        return false;
+      if (row == rowCount && !nextInput()) {
+        return null;
       }
       count = list();
     }
-    for (FieldVector vector : kept) {
-      made.add(Gather.take(vector, rows, count, allocator));
+    Selection owners = Selection.ascending(rows, count);
+    List<BatchColumn> all = new ArrayList<>(columns.size());
+    for (BatchColumn column : kept) {
+      all.add(column.pick(owners, memory));
     }
-    for (int i = 0; i < lists.size(); i++) {
-      FieldVector vector = schema.getFields().get(keptCount + i).createVector(allocator);
-      made.add(vector);
-      elements(lists.get(i), count, vector, Defaults.of(columns.get(keptCount + i).type()));
+    for (Elements elements : lists) {
+      all.add(elements.listed(count));
     }
-    batch = Batches.of(schema, List.copyOf(made), count);
-    return true;
+    return input.with(schema, all, count);
   }
 
-  private boolean nextBatch() throws IOException {
-    release();
+  private boolean nextInput() throws IOException {
+    inputMemory.release();
+    kept.clear();
+    lists.clear();
     if (!from.next()) {
       return false;
     }
-    VectorSchemaRoot input = from.batch();
+    input = from.columnBatch(inputMemory);
     row = 0;
-    rowCount = input.getRowCount();
-    evaluation = new Evaluation(input, allocator);
-    lists = evaluation.of(arrays).stream().map(ListVector.class::cast).toList();
-    offsets = new int[lists.size()][rowCount + 1];
-    for (int i = 0; i < offsets.length && rowCount > 0; i++) {
-      Objects.checkFromIndexSize(
-          0, 4L * offsets[i].length, lists.get(i).getOffsetBuffer().capacity());
-      Memory.copy(Vectors.offsets(lists.get(i)), offsets[i], offsets[i].length);
+    rowCount = input.rows();
+    for (BatchColumn column : Batches.evaluate(arrays, input, inputMemory)) {
+      lists.add(new Elements(lists.size(), column));
     }
-    kept = columns.subList(0, keptCount).stream().map(one -> input.getVector(one.name())).toList();
-    mostRows =
-        (int) Math.max(1, Math.min(batchRows, BATCH_BYTES / new Block(kept, rowCount).rowBytes()));
+    for (int i = 0; i < keptCount; i++) {
+      kept.add(input.column(columns.get(i).name()));
+    }
+    long rowBytes = BatchColumn.vectorBytes(kept) / Math.max(1, rowCount) + 1;
+    mostRows = (int) Math.max(1, Math.min(batchRows, BATCH_BYTES / rowBytes));
     return true;
   }
 
@@ -146,56 +150,82 @@ public final class ArrayJoinRows implements Rows {
   }
 
   private int size(int at) {
-    int size = size(offsets[0], at);
-    for (int i = 1; i < offsets.length; i++) {
-      if (size(offsets[i], at) != size) {
+    int size = lists.get(0).bounds.length(at);
+    for (int i = 1; i < lists.size(); i++) {
+      if (lists.get(i).bounds.length(at) != size) {
         throw EngineException.of(
             ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
             "ARRAY JOIN: %s has %d elements in a row, and %s has %d",
             arrays.get(0).text(),
             size,
             arrays.get(i).text(),
-            size(offsets[i], at));
+            lists.get(i).bounds.length(at));
       }
     }
     return size;
   }
 
-  private static int size(int[] offsets, int at) {
-    return offsets[at + 1] - offsets[at];
-  }
+  /** The elements of one of the arrays in the present batch of the input. */
+  private final class Elements {
+    private final int number;
+    private final DataType type;
 
-  /**
-   * The elements of the listed rows are neighbours, with defaults for empty arrays between them.
-   */
-  private void elements(ListVector list, int count, FieldVector to, Defaults defaults) {
-    Vectors.reserve(to, count);
-    for (int start = 0, end; start < count; start = end) {
-      boolean empty = places[start] < 0;
-      end = start + 1;
-      while (end < count && (places[end] < 0) == empty) {
-        end++;
-      }
-      if (empty) {
-        defaults.appendMissing(to, start, end - start);
+    /** Only its offsets are read. */
+    private final Values.Lists bounds;
+
+    private final BatchColumn all;
+
+    /** All elements, then the default value; null until an empty array needs it. */
+    private BatchColumn withDefault;
+
+    Elements(int number, BatchColumn column) {
+      this.number = number;
+      this.type = columns.get(keptCount + number).type();
+      if (column.isVector()) {
+        ListVector vector = (ListVector) column.vector();
+        bounds = (Values.Lists) ArrowValues.offsetsOnly(vector);
+        all = BatchColumn.of(vector.getDataVector(), bounds.offsets[bounds.size()], inputMemory);
       } else {
-        int first = list.getElementStartIndex(rows[start]) + places[start];
-        Gather.appendRange(list.getDataVector(), first, end - start, to, start);
+        bounds = (Values.Lists) column.values(arrays.get(number).type());
+        Values held = bounds.elements;
+        int count = held.constant() ? bounds.offsets[bounds.size()] : held.size();
+        all = BatchColumn.of(held, type, count, inputMemory);
       }
     }
-    Vectors.finish(to, count);
-  }
 
-  private void release() {
-    if (evaluation != null) {
-      evaluation.close();
-      evaluation = null;
+    /** The element of each listed row. */
+    BatchColumn listed(int count) {
+      int[] chosen = memory.lendingTo(() -> ScratchArrays.ints(count));
+      int signs = 0;
+      for (int i = 0; i < count; i++) {
+        chosen[i] = places[i] < 0 ? all.rows() : bounds.from(rows[i]) + places[i];
+        signs |= places[i];
+      }
+      if (signs < 0) {
+        return withDefault().pick(Selection.of(chosen, count), memory);
+      }
+      if (bounds.constant()) {
+        return all.pick(Selection.of(chosen, count), memory);
+      }
+      // A vector of elements may have another field than the column.
+      return count == all.rows() && !all.isVector()
+          ? all
+          : all.pick(Selection.ascending(chosen, count), type, memory);
     }
-  }
 
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
+    private BatchColumn withDefault() {
+      if (defaults[number] == null) {
+        defaults[number] = Batches.defaultOf(type, memory.allocator());
+      }
+      if (withDefault == null) {
+        Values held = all.values(type);
+        Values both =
+            inputMemory.lendingTo(
+                () -> Concatenation.of(new Values[] {held.full(all.rows()), defaults[number]}));
+        withDefault = BatchColumn.of(both, type, both.size(), inputMemory);
+      }
+      return withDefault;
+    }
   }
 
   @Override
@@ -205,9 +235,6 @@ public final class ArrayJoinRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    Vectors.close(made);
-    made.clear();
-    release();
-    from.close();
+    Closing.all(memory, inputMemory, from);
   }
 }

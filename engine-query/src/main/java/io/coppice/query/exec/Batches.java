@@ -1,11 +1,15 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -90,6 +94,21 @@ public final class Batches {
         Vectors.close(taken);
       }
     }
+  }
+
+  /** The default value of a type as one row, which may be kept. It is no constant. */
+  static Values defaultOf(DataType type, BufferAllocator allocator) {
+    try (FieldVector vector = ArrowMapping.field("default", type).createVector(allocator)) {
+      Defaults.of(type).appendMissing(vector, 0, 1);
+      Vectors.finish(vector, 1);
+      return ArrowValues.read(vector, type);
+    }
+  }
+
+  /** The vectors of expressions over an Arrow batch; valid until the memory is released. */
+  static List<FieldVector> evaluate(
+      List<TypedExpression> expressions, VectorSchemaRoot batch, BatchMemory memory) {
+    return BatchColumn.vectors(evaluate(expressions, ColumnBatch.of(batch, memory), memory));
   }
 
   /** The columns of expressions over a batch. Equal expressions are computed once. */

@@ -1,6 +1,8 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -55,10 +57,12 @@ final class ChainStates implements GroupRows.States {
   private void partition() throws IOException {
     Chunk.Maker maker = new Chunk.Maker(PartitionedStates.USUAL_BITS);
     do {
-      int count = rows.batch().getRowCount();
+      int count = rows.batchRows();
       if (count > 0) {
-        try (Evaluation evaluation = new Evaluation(rows.batch(), resources.allocator())) {
-          List<FieldVector> inputs = evaluation.of(grouping.inputs());
+        try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+          List<FieldVector> inputs =
+              BatchColumn.vectors(
+                  Batches.evaluate(grouping.inputs(), rows.columnBatch(memory), memory));
           many.add(maker.of(grouping.keys(inputs), inputs, count, resources.allocator()));
         }
       }

@@ -6,44 +6,27 @@ import java.io.IOException;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/**
- * An operator that takes the columns of its input and gives columns. Arrow vectors are made only if
- * its consumer asks for them.
- */
+/** An operator that gives columns. Arrow vectors are made only if its consumer asks for them. */
 abstract class ColumnRows implements Rows {
-  final Rows from;
-
-  /** Released before each batch of the input. */
+  /** Released before each batch that it gives. */
   final BatchMemory memory;
 
   private ColumnBatch batch;
   private VectorSchemaRoot vectors;
 
-  /** The input is taken over. */
-  ColumnRows(Rows from, BufferAllocator allocator) {
-    this.from = from;
+  ColumnRows(BufferAllocator allocator) {
     this.memory = new BatchMemory(allocator);
   }
 
-  /** The rows that come of one batch of the input; null if there are none. */
-  abstract ColumnBatch apply(ColumnBatch input);
-
-  /** Whether no row of what is not read yet will go on. */
-  boolean exhausted() {
-    return false;
-  }
+  /** Makes the next batch; null at the end. */
+  abstract ColumnBatch nextBatch() throws IOException;
 
   @Override
   public boolean next() throws IOException {
     vectors = null;
-    do {
-      memory.release();
-      if (exhausted() || !from.next()) {
-        return false;
-      }
-      batch = apply(from.columnBatch(memory));
-    } while (batch == null);
-    return true;
+    memory.release();
+    batch = nextBatch();
+    return batch != null;
   }
 
   @Override
@@ -57,11 +40,5 @@ abstract class ColumnRows implements Rows {
       vectors = batch.toArrow();
     }
     return vectors;
-  }
-
-  @Override
-  public void close() throws IOException {
-    memory.close();
-    from.close();
   }
 }

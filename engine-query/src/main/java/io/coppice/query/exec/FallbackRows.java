@@ -1,6 +1,8 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -37,6 +39,11 @@ public final class FallbackRows implements Rows {
   @Override
   public VectorSchemaRoot batch() {
     return current.batch();
+  }
+
+  @Override
+  public ColumnBatch columnBatch(BatchMemory memory) {
+    return current.columnBatch(memory);
   }
 
   @Override

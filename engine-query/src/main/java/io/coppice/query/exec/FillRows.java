@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -201,11 +203,14 @@ public final class FillRows implements Rows {
       }
     }
     Block made = new Block(Batches.vectors(columns(), allocator), 1);
-    try (Evaluation values =
-        new Evaluation(
-            Batches.of(Batches.schema(byPlace(columns())), previous.vectors(), 1), allocator)) {
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      VectorSchemaRoot before =
+          Batches.of(Batches.schema(byPlace(columns())), previous.vectors(), 1);
+      TypedExpression.Batch values =
+          new TypedExpression.Batch(ColumnBatch.of(before, memory), memory);
       Map<Integer, FieldVector> computed = new HashMap<>();
-      spec.interpolated().forEach((column, value) -> computed.put(column, values.of(value)));
+      spec.interpolated()
+          .forEach((column, value) -> computed.put(column, value.column(values).vector()));
       write(key, computed, made.vectors(), 0);
       write(key, computed, output, count++);
     } catch (RuntimeException | Error e) {

@@ -1,43 +1,46 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Memory;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Vectors;
+import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CodedValues;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.RowCodes;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.UInt4Vector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Each batch of a chain once for each grouping set. Keys that are not in the set have their default
  * value, and the last column has the number of the set.
  */
-public final class GroupingSetRows implements Rows {
+public final class GroupingSetRows extends ColumnRows {
   private final Rows from;
   private final List<OutputColumn> columns;
   private final List<TypedExpression> keys;
   private final Iterable<Map.Entry<Integer, List<Integer>>> sets;
   private final Runnable check;
-  private final BufferAllocator allocator;
   private final Schema schema;
   private final int keptCount;
 
-  /** The default values of the present batch, by the number of the column. */
-  private final Map<Integer, FieldVector> made = new HashMap<>();
+  /** The default value of each key; null until it is needed. */
+  private final Values[] defaults;
+
+  /** For what is computed of the present batch of the input. */
+  private final BatchMemory inputMemory;
 
   private Iterator<Map.Entry<Integer, List<Integer>>> left = Collections.emptyIterator();
-  private Evaluation evaluation;
-  private UInt4Vector numbers;
-  private VectorSchemaRoot batch;
+  private ColumnBatch input;
+  private TypedExpression.Batch values;
 
   /**
    * @param columns some of the chain's, one for each key, and a UInt32
@@ -51,12 +54,14 @@ public final class GroupingSetRows implements Rows {
       Map<Integer, List<Integer>> sets,
       Runnable check,
       BufferAllocator allocator) {
+    super(allocator);
     this.from = from;
     this.columns = columns;
     this.keys = keys;
     this.sets = sets.entrySet();
     this.check = check;
-    this.allocator = allocator;
+    this.inputMemory = new BatchMemory(allocator);
+    this.defaults = new Values[keys.size()];
     this.schema = Batches.schema(columns);
     this.keptCount = columns.size() - keys.size() - 1;
   }
@@ -67,67 +72,41 @@ public final class GroupingSetRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
+  ColumnBatch nextBatch() throws IOException {
     check.run();
     while (!left.hasNext()) {
-      release();
+      inputMemory.release();
       if (!from.next()) {
-        return false;
+        return null;
       }
-      evaluation = new Evaluation(from.batch(), allocator);
-      numbers = (UInt4Vector) schema.getFields().get(columns.size() - 1).createVector(allocator);
+      input = from.columnBatch(inputMemory);
+      values = new TypedExpression.Batch(input, inputMemory);
       left = sets.iterator();
     }
     Map.Entry<Integer, List<Integer>> set = left.next();
-    VectorSchemaRoot input = from.batch();
-    int rows = input.getRowCount();
-    List<FieldVector> vectors = new ArrayList<>();
-    columns.subList(0, keptCount).forEach(column -> vectors.add(input.getVector(column.name())));
+    List<BatchColumn> all = new ArrayList<>(columns.size());
+    for (int i = 0; i < keptCount; i++) {
+      all.add(input.column(columns.get(i).name()));
+    }
     for (int key = 0; key < keys.size(); key++) {
-      vectors.add(
-          set.getValue().contains(key)
-              ? evaluation.of(keys.get(key))
-              : defaults(keptCount + key, rows));
+      all.add(set.getValue().contains(key) ? keys.get(key).column(values) : defaultOf(key));
     }
-    Vectors.reserve(numbers, rows);
-    long address = Vectors.data(numbers);
-    int number = set.getKey();
-    for (int row = 0; row < rows; row++) {
-      Memory.putInt(address + row * 4L, number);
-    }
-    Vectors.finish(numbers, rows);
-    vectors.add(numbers);
-    batch = Batches.of(schema, vectors, rows);
-    return true;
+    all.add(repeated(new Values.Longs(new long[] {set.getKey()}), PlainType.UINT32));
+    return input.with(schema, all, input.rows());
   }
 
-  private FieldVector defaults(int column, int rows) {
-    FieldVector vector = made.get(column);
-    if (vector == null) {
-      vector = schema.getFields().get(column).createVector(allocator);
-      made.put(column, vector);
-      Defaults.of(columns.get(column).type()).appendMissing(vector, 0, rows);
-      Vectors.finish(vector, rows);
+  private BatchColumn defaultOf(int key) {
+    DataType type = columns.get(keptCount + key).type();
+    if (defaults[key] == null) {
+      defaults[key] = Batches.defaultOf(type, memory.allocator());
     }
-    return vector;
+    return repeated(defaults[key], type);
   }
 
-  private void release() {
-    Vectors.close(List.copyOf(made.values()));
-    made.clear();
-    if (evaluation != null) {
-      evaluation.close();
-      evaluation = null;
-    }
-    if (numbers != null) {
-      numbers.close();
-      numbers = null;
-    }
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
+  /** One value for all rows. It is a run, so that the grouping looks it up once. */
+  private BatchColumn repeated(Values value, DataType type) {
+    RowCodes run = RowCodes.ofRuns(new int[] {input.rows()});
+    return BatchColumn.of(new CodedValues(value, run), type, memory);
   }
 
   @Override
@@ -137,7 +116,6 @@ public final class GroupingSetRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    release();
-    from.close();
+    Closing.all(memory, inputMemory, from);
   }
 }

@@ -11,8 +11,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** The rows of another chain under other names. */
-public final class NamedRows implements Rows {
-  private final Rows from;
+public final class NamedRows extends ForwardedRows {
   private final List<OutputColumn> columns;
   private final Schema schema;
 
@@ -20,7 +19,7 @@ public final class NamedRows implements Rows {
    * @param columns as many as the chain's, with their types
    */
   public NamedRows(Rows from, List<OutputColumn> columns) {
-    this.from = from;
+    super(from);
     this.columns = List.copyOf(columns);
     this.schema = Batches.schema(columns);
   }
@@ -37,11 +36,6 @@ public final class NamedRows implements Rows {
   @Override
   public List<OutputColumn> columns() {
     return columns;
-  }
-
-  @Override
-  public boolean next() throws IOException {
-    return from.next();
   }
 
   @Override
@@ -69,10 +63,5 @@ public final class NamedRows implements Rows {
   @Override
   public boolean resumes() {
     return from.resumes();
-  }
-
-  @Override
-  public void close() throws IOException {
-    from.close();
   }
 }

@@ -1,20 +1,23 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.Bounds;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Numbers one after the other: the table function {@code numbers}. */
-public final class NumbersRows implements Rows {
+public final class NumbersRows extends ColumnRows {
   public static final List<OutputColumn> COLUMNS =
       List.of(new OutputColumn("number", PlainType.UINT64));
 
-  private final FieldVector vector;
-  private final VectorSchemaRoot batch;
+  private final Schema schema = Batches.schema(COLUMNS);
+  private final DictionaryResults results = new DictionaryResults();
   private final int batchRows;
   private final long step;
   private long next;
@@ -27,13 +30,11 @@ public final class NumbersRows implements Rows {
 
   /** The same with {@code step} from each to the next. */
   public NumbersRows(long first, long count, long step, int batchRows, BufferAllocator allocator) {
+    super(allocator);
     this.step = step;
     this.batchRows = batchRows;
     this.next = first;
     this.left = count;
-    List<FieldVector> vectors = Batches.vectors(COLUMNS, allocator);
-    this.vector = vectors.get(0);
-    this.batch = Batches.of(Batches.schema(COLUMNS), vectors, 0);
   }
 
   @Override
@@ -42,30 +43,30 @@ public final class NumbersRows implements Rows {
   }
 
   @Override
-  public boolean next() {
+  ColumnBatch nextBatch() {
     if (left == 0) {
-      return false;
+      return null;
     }
     int rows = Long.compareUnsigned(left, batchRows) < 0 ? (int) left : batchRows;
-    Vectors.reserve(vector, rows);
-    long data = Vectors.data(vector);
+    NumberBuffer numbers =
+        memory.lendingTo(() -> NumberBuffer.forResults(NumberBuffer.INT64, rows));
+    long first = next;
     for (int row = 0; row < rows; row++) {
-      Memory.putLong(data + row * 8L, next);
-      next += step;
+      numbers.longs[row] = first + row * step;
     }
+    long last = numbers.longs[rows - 1];
+    if (step >= 0 && step <= Integer.MAX_VALUE && first <= last) {
+      numbers.within(new Bounds(first, last));
+    }
+    next = last + step;
     left -= rows;
-    Vectors.finish(vector, rows);
-    batch.setRowCount(rows);
-    return true;
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
+    BatchColumn column =
+        BatchColumn.of(new Values.Longs(numbers, null), PlainType.UINT64, rows, memory);
+    return new ColumnBatch(schema, List.of(column), rows, results);
   }
 
   @Override
   public void close() {
-    vector.close();
+    memory.close();
   }
 }

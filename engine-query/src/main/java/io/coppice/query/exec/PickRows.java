@@ -1,8 +1,10 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Selection;
+import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
 import org.apache.arrow.memory.BufferAllocator;
@@ -13,13 +15,15 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * selection, so nothing is copied here.
  */
 abstract class PickRows extends ColumnRows {
+  final Rows from;
   private final List<OutputColumn> columns;
   private final Schema schema;
   private int[] selected = new int[0];
   private long rowsTaken;
 
   PickRows(Rows from, int columnCount, BufferAllocator allocator) {
-    super(from, allocator);
+    super(allocator);
+    this.from = from;
     this.columns = List.copyOf(from.columns().subList(0, columnCount));
     this.schema = Batches.schema(columns);
   }
@@ -32,8 +36,25 @@ abstract class PickRows extends ColumnRows {
     return columns;
   }
 
+  /** Whether no row of what is not read yet will go on. */
+  boolean exhausted() {
+    return false;
+  }
+
   @Override
-  final ColumnBatch apply(ColumnBatch input) {
+  final ColumnBatch nextBatch() throws IOException {
+    while (!exhausted() && from.next()) {
+      ColumnBatch kept = keptOf(from.columnBatch(memory));
+      if (kept != null) {
+        return kept;
+      }
+      memory.release();
+    }
+    return null;
+  }
+
+  /** Null if no row goes on. */
+  private ColumnBatch keptOf(ColumnBatch input) {
     rowsTaken += input.rows();
     selected = selected.length < input.rows() ? Heap.ints(input.rows()) : selected;
     int count = pick(input, selected);
@@ -47,5 +68,10 @@ abstract class PickRows extends ColumnRows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return OptionalLong.of(rowsTaken);
+  }
+
+  @Override
+  public void close() throws IOException {
+    Closing.all(memory, from);
   }
 }

@@ -1,13 +1,16 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.expression.TypedExpression;
+import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Columns computed from those of another chain. */
 public final class ProjectRows extends ColumnRows {
+  private final Rows from;
   private final List<OutputColumn> columns;
   private final List<TypedExpression> expressions;
   private final Schema schema;
@@ -17,7 +20,8 @@ public final class ProjectRows extends ColumnRows {
       List<OutputColumn> columns,
       List<TypedExpression> expressions,
       BufferAllocator allocator) {
-    super(from, allocator);
+    super(allocator);
+    this.from = from;
     this.columns = List.copyOf(columns);
     this.expressions = List.copyOf(expressions);
     this.schema = Batches.schema(columns);
@@ -34,7 +38,16 @@ public final class ProjectRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch apply(ColumnBatch input) {
+  ColumnBatch nextBatch() throws IOException {
+    if (!from.next()) {
+      return null;
+    }
+    ColumnBatch input = from.columnBatch(memory);
     return input.with(schema, Batches.evaluate(expressions, input, memory), input.rows());
+  }
+
+  @Override
+  public void close() throws IOException {
+    Closing.all(memory, from);
   }
 }

@@ -1,5 +1,8 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.aggregate.RewrittenStates;
 import java.io.IOException;
@@ -8,18 +11,14 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Rows of a table whose states of sets are told as ClickHouse tells them once it has read them. */
-public final class RewrittenRows implements Rows {
+public final class RewrittenRows extends ColumnRows {
   private final Rows source;
-  private final BufferAllocator allocator;
-  private final List<FieldVector> made = new ArrayList<>();
-  private VectorSchemaRoot batch;
 
   private RewrittenRows(Rows source, BufferAllocator allocator) {
+    super(allocator);
     this.source = source;
-    this.allocator = allocator;
   }
 
   /** The rows, as they are if there are no such states; the source is taken over. */
@@ -34,36 +33,20 @@ public final class RewrittenRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
-    forget();
+  ColumnBatch nextBatch() throws IOException {
     if (!source.next()) {
-      return false;
+      return null;
     }
-    List<FieldVector> vectors = new ArrayList<>(source.batch().getFieldVectors());
-    for (int i = 0; i < vectors.size(); i++) {
+    ColumnBatch input = source.columnBatch(memory);
+    List<BatchColumn> told = new ArrayList<>(input.columns());
+    for (int i = 0; i < told.size(); i++) {
       if (RewrittenStates.differ(columns().get(i).type())) {
         AggregateType type = (AggregateType) columns().get(i).type();
-        FieldVector states = RewrittenStates.of(vectors.get(i), type, allocator);
-        made.add(states);
-        vectors.set(i, states);
+        FieldVector states = RewrittenStates.of(told.get(i).vector(), type, memory.allocator());
+        told.set(i, BatchColumn.of(memory.own(states), input.rows(), memory));
       }
     }
-    batch =
-        new VectorSchemaRoot(
-            vectors.stream().map(FieldVector::getField).toList(),
-            vectors,
-            source.batch().getRowCount());
-    return true;
-  }
-
-  private void forget() {
-    made.forEach(FieldVector::close);
-    made.clear();
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
+    return input.with(input.schema(), told, input.rows());
   }
 
   @Override
@@ -73,7 +56,6 @@ public final class RewrittenRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    forget();
-    source.close();
+    Closing.all(memory, source);
   }
 }

@@ -3,6 +3,8 @@ package io.coppice.query.exec;
 import io.coppice.base.check.Internal;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.TypeStructure;
 import io.coppice.parts.column.InMemorySize;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -39,12 +41,22 @@ public interface Rows extends AutoCloseable {
     return false;
   }
 
+  /** The number of rows in the present batch. */
+  @Internal
+  default int batchRows() {
+    return columnBatch(BatchMemory.ofVectors()).rows();
+  }
+
   /** The size of the present batch, as ClickHouse would hold it in memory. */
   default long batchBytes() {
-    VectorSchemaRoot batch = batch();
+    ColumnBatch batch = columnBatch(BatchMemory.ofVectors());
     long bytes = 0;
     for (int i = 0; i < columns().size(); i++) {
-      bytes += InMemorySize.of(batch.getVector(i), columns().get(i).type(), batch.getRowCount());
+      DataType type = columns().get(i).type();
+      bytes +=
+          type.structure() == TypeStructure.SCALAR && type.widthBytes() > 0
+              ? (long) batch.rows() * type.widthBytes()
+              : InMemorySize.of(batch.columns().get(i).vector(), type, batch.rows());
     }
     return bytes;
   }
@@ -70,8 +82,8 @@ public interface Rows extends AutoCloseable {
   void close() throws IOException;
 
   /** Types by name, the first of a name counting. */
-  default Map<String, io.coppice.language.type.DataType> types() {
-    Map<String, io.coppice.language.type.DataType> types = new LinkedHashMap<>();
+  default Map<String, DataType> types() {
+    Map<String, DataType> types = new LinkedHashMap<>();
     columns().forEach(column -> types.putIfAbsent(column.name(), column.type()));
     return types;
   }

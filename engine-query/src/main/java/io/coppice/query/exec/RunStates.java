@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
 import java.io.IOException;
@@ -298,8 +299,8 @@ public final class RunStates implements GroupRows.States {
       BufferAllocator allocator = resources.allocator();
       Chunk.Maker maker = makers.pollFirst();
       maker = maker == null ? new Chunk.Maker(bits) : maker;
-      try (Evaluation evaluation = new Evaluation(batch, allocator)) {
-        List<FieldVector> inputs = evaluation.of(grouping.inputs());
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        List<FieldVector> inputs = Batches.evaluate(grouping.inputs(), batch, memory);
         chunks.add(maker.of(grouping.keys(inputs), inputs, batch.getRowCount(), allocator));
       }
       makers.addFirst(maker);

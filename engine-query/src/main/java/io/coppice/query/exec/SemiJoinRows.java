@@ -6,29 +6,27 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.keys.SpilledIn;
-import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NullFlags;
-import io.coppice.expression.vector.ResultVectors;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Rows with the value of an {@code IN} whose set did not fit in memory. The rows keep their order
  * and their batches. Confined to one thread.
  */
-public final class SemiJoinRows implements Rows {
+public final class SemiJoinRows extends ColumnRows {
   /*
    * The set's keys are split into partitions once. The input is taken in rounds, so that a LIMIT
    * can end an endless one. A round writes its batches to a file as they come, and splits their keys
@@ -85,8 +83,7 @@ public final class SemiJoinRows implements Rows {
   private int batchesGiven;
   private int rowsGiven;
   private boolean ended;
-  private Block given;
-  private VectorSchemaRoot batch;
+  private final DictionaryResults results = new DictionaryResults();
 
   /**
    * @param columns some of the input's, and last the value of the test
@@ -98,6 +95,7 @@ public final class SemiJoinRows implements Rows {
       TypedExpression left,
       SpilledIn test,
       GroupResources resources) {
+    super(resources.allocator());
     this.from = from;
     this.columns = columns;
     this.schema = Batches.schema(columns);
@@ -124,27 +122,20 @@ public final class SemiJoinRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
-    releaseGiven();
+  ColumnBatch nextBatch() throws IOException {
     while (held == null || batchesGiven == held.batchCount()) {
       if (ended) {
-        return false;
+        return null;
       }
       joinRound();
     }
     SpillFile.Batch read = held.read(batchesGiven++);
-    List<FieldVector> vectors = new ArrayList<>(read.vectors());
-    given = new Block(vectors, read.rows());
-    int last = vectors.size();
-    vectors.add(schema.getFields().get(last).createVector(allocator));
-    ResultVectors.write(
-        marks(read.rows()),
-        columns.get(last).type().withoutLowCardinality(),
-        vectors.get(last),
-        read.rows());
+    read.vectors().forEach(memory::own);
+    List<BatchColumn> all = BatchColumn.of(read.vectors(), read.rows(), memory);
+    all.add(
+        BatchColumn.of(marks(read.rows()), columns.get(all.size()).type(), read.rows(), memory));
     rowsGiven += read.rows();
-    batch = Batches.of(schema, vectors, read.rows());
-    return true;
+    return new ColumnBatch(schema, all, read.rows(), results);
   }
 
   private Values marks(int rows) {
@@ -176,8 +167,10 @@ public final class SemiJoinRows implements Rows {
         resources.read().refuseIfCancelled();
         ended = !from.next();
         if (!ended) {
-          split(from.batch(), rows, keys);
-          rows += from.batch().getRowCount();
+          ColumnBatch input = from.columnBatch(memory);
+          split(input, rows, keys);
+          rows += input.rows();
+          memory.release();
         }
       }
       held.finish();
@@ -200,29 +193,31 @@ public final class SemiJoinRows implements Rows {
     return new KeyPartitions(test.hasLongKeys(), hasRows, partitionBits, files, resources);
   }
 
-  private void split(VectorSchemaRoot rows, int firstRow, KeyPartitions to) {
+  private void split(ColumnBatch rows, int firstRow, KeyPartitions to) {
     held.write(
-        columns.stream().limit(columns.size() - 1).map(one -> rows.getVector(one.name())).toList(),
-        rows.getRowCount());
-    try (Evaluation evaluation = new Evaluation(rows, allocator)) {
-      Values values = ArrowValues.readNarrow(evaluation.of(left), left.type(), rows.getRowCount());
-      for (int row = 0; values.nulls() != null && row < values.size(); row++) {
-        nulls.set(firstRow + row, values.isNull(row));
-      }
-      int[] candidates = test.candidates(values);
-      if (candidates.length == 0) {
-        return;
-      }
-      if (members == null) {
-        members = partitions(false);
-        splittingMembers = resources.workers().begin(this::splitMembers);
-      }
-      int count = candidates.length;
-      to.add(
-          test.keys(count == values.size() ? values : values.pick(candidates, count)),
-          candidates,
-          firstRow);
+        columns.stream()
+            .limit(columns.size() - 1)
+            .map(one -> rows.column(one.name()).vector())
+            .toList(),
+        rows.rows());
+    Values values =
+        Batches.evaluate(List.of(left), rows, memory).get(0).values(left.type()).full(rows.rows());
+    for (int row = 0; values.nulls() != null && row < values.size(); row++) {
+      nulls.set(firstRow + row, values.isNull(row));
     }
+    int[] candidates = test.candidates(values);
+    if (candidates.length == 0) {
+      return;
+    }
+    if (members == null) {
+      members = partitions(false);
+      splittingMembers = resources.workers().begin(this::splitMembers);
+    }
+    int count = candidates.length;
+    to.add(
+        test.keys(count == values.size() ? values : values.pick(candidates, count)),
+        candidates,
+        firstRow);
   }
 
   private Void splitMembers() {
@@ -280,22 +275,10 @@ public final class SemiJoinRows implements Rows {
     }
   }
 
-  private void releaseGiven() {
-    if (given != null) {
-      given.close();
-      given = null;
-    }
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
-  }
-
   @Override
   public void close() throws IOException {
     closed = true;
-    releaseGiven();
+    memory.close();
     if (splittingMembers != null) {
       Workers.settle(splittingMembers);
     }

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.statement.Join;
 import java.io.IOException;
 import java.util.List;
@@ -70,9 +71,11 @@ final class SpilledJoinRows implements AutoCloseable {
     while (from.next()) {
       check.run();
       VectorSchemaRoot batch = from.batch();
-      try (Evaluation values = new Evaluation(batch, allocator)) {
-        List<FieldVector> keys = spec.keys().stream().map(key -> values.of(key.left())).toList();
-        List<FieldVector> others = spec.closest().stream().map(by -> values.of(by.left())).toList();
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        List<FieldVector> keys =
+            Batches.evaluate(spec.keys().stream().map(key -> key.left()).toList(), batch, memory);
+        List<FieldVector> others =
+            Batches.evaluate(spec.closest().stream().map(by -> by.left()).toList(), batch, memory);
         left.add(
             new Block(batch.getFieldVectors(), batch.getRowCount()),
             new JoinKeys(keys, spec.nullSafe(), others));

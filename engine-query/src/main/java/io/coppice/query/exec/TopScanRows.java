@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
@@ -215,8 +216,8 @@ public final class TopScanRows implements Rows {
       Memory.putLong(address + row * 8L, (long) task << 32 | places[row]);
     }
     Vectors.finish(positions, count);
-    try (Evaluation evaluation = new Evaluation(rows, allocator)) {
-      List<FieldVector> vectors = evaluation.of(expressions);
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      List<FieldVector> vectors = Batches.evaluate(expressions, rows, memory);
       vectors.add(positions);
       best.add(new Block(vectors, count), 0, count);
     }

@@ -1,6 +1,8 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -15,7 +17,6 @@ public final class UnionRows implements Rows {
 
   private final List<OutputColumn> columns;
   private final Schema schema;
-  private VectorSchemaRoot batch;
 
   public UnionRows(List<Rows> parts) {
     this.parts = new ArrayDeque<>(parts);
@@ -31,9 +32,7 @@ public final class UnionRows implements Rows {
   @Override
   public boolean next() throws IOException {
     while (!parts.isEmpty()) {
-      Rows part = parts.element();
-      if (part.next()) {
-        batch = Batches.of(schema, part.batch().getFieldVectors(), part.batch().getRowCount());
+      if (parts.element().next()) {
         return true;
       }
       parts.remove().close();
@@ -43,7 +42,14 @@ public final class UnionRows implements Rows {
 
   @Override
   public VectorSchemaRoot batch() {
-    return batch;
+    VectorSchemaRoot batch = parts.element().batch();
+    return Batches.of(schema, batch.getFieldVectors(), batch.getRowCount());
+  }
+
+  @Override
+  public ColumnBatch columnBatch(BatchMemory memory) {
+    ColumnBatch batch = parts.element().columnBatch(memory);
+    return batch.with(schema, batch.columns(), batch.rows());
   }
 
   @Override

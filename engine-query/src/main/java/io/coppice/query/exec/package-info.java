@@ -1,5 +1,5 @@
 /**
- * The operators of a query: each pulls Arrow batches from its input. Start with {@link
+ * The operators of a query: each pulls batches from its input. Start with {@link
  * io.coppice.query.exec.Rows}.
  *
  * <p>Internal package.

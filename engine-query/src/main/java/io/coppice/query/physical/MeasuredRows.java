@@ -1,23 +1,19 @@
 package io.coppice.query.physical;
 
 import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.profile.Meter;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** An operator whose calls and output are charged to a meter. */
-public final class MeasuredRows implements Rows {
-  private final Rows from;
+public final class MeasuredRows extends ForwardedRows {
   private final Meter meter;
 
   private MeasuredRows(Rows from, Meter meter) {
-    this.from = from;
+    super(from);
     this.meter = meter;
   }
 
@@ -27,29 +23,14 @@ public final class MeasuredRows implements Rows {
   }
 
   @Override
-  public List<OutputColumn> columns() {
-    return from.columns();
-  }
-
-  @Override
   public boolean next() throws IOException {
     try (Meter.Span span = meter.enter()) {
       boolean more = from.next();
       if (more) {
-        meter.gave(from.batch());
+        meter.gave(from.columnBatch(BatchMemory.ofVectors()));
       }
       return more;
     }
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return from.batch();
-  }
-
-  @Override
-  public long batchBytes() {
-    return from.batchBytes();
   }
 
   @Override
@@ -60,11 +41,6 @@ public final class MeasuredRows implements Rows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return from.rowsBeforeLimit();
-  }
-
-  @Override
-  public ColumnBatch columnBatch(BatchMemory memory) {
-    return from.columnBatch(memory);
   }
 
   @Override

@@ -1,17 +1,15 @@
 package io.coppice.query.physical;
 
 import io.coppice.base.error.Closing;
-import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The rows of a whole query, with its totals and its count of rows before the LIMIT. */
-final class QueryRows implements Rows {
-  private final Rows from;
+final class QueryRows extends ForwardedRows {
   private final Opener totals;
   private final List<AutoCloseable> held;
   private final LimitCount limited;
@@ -23,25 +21,10 @@ final class QueryRows implements Rows {
 
   /** The rows and all that is held for them are taken over. */
   QueryRows(Rows from, Opener totals, List<AutoCloseable> held, LimitCount limited) {
+    super(from);
     this.limited = limited;
-    this.from = from;
     this.totals = totals;
     this.held = held;
-  }
-
-  @Override
-  public List<OutputColumn> columns() {
-    return from.columns();
-  }
-
-  @Override
-  public boolean next() throws IOException {
-    return from.next();
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return from.batch();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.coppice.query.profile;
 
+import io.coppice.base.check.Internal;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.parts.scan.BatchSink;
@@ -190,6 +192,12 @@ public final class Meter {
     gave(batch.getRowCount(), bytes);
   }
 
+  /** As {@link #gave(VectorSchemaRoot)}. */
+  @Internal
+  public void gave(ColumnBatch batch) {
+    gave(batch.rows(), BatchColumn.vectorBytes(batch.columns()));
+  }
+
   private void gave(long rows, long bytes) {
     if (measures()) {
       synchronized (this) {
@@ -247,7 +255,7 @@ public final class Meter {
 
           @Override
           public Span giving(ColumnBatch piece) {
-            gave(piece.toArrow());
+            gave(piece);
             return consumer.enter();
           }
 
