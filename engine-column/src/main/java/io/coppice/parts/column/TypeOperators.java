@@ -8,6 +8,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.dynamic.ValueOrdering;
 import io.coppice.parts.dynamic.ValueType;
 import java.util.List;
+import java.util.UUID;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.complex.ListVector;
@@ -260,7 +261,13 @@ public final class TypeOperators {
     };
   }
 
-  private static long sortKey(double value) {
+  /** The float that has a {@link #sortKey}. */
+  public static double ofSortKey(long key) {
+    return Double.longBitsToDouble(key < 0 ? ~(key ^ Long.MIN_VALUE) : key);
+  }
+
+  /** The {@link #sortKey} of a float. */
+  public static long sortKey(double value) {
     if (Double.isNaN(value)) {
       return Long.MAX_VALUE;
     }

@@ -166,8 +166,6 @@ final class GranuleReader implements AutoCloseable {
 
   private int[] selected = new int[0];
   private long rowsRead;
-  private int[] passed;
-  private int[] positions = new int[0];
 
   /**
    * @param masking whether rows that a lightweight DELETE has taken out are left out
@@ -209,11 +207,6 @@ final class GranuleReader implements AutoCloseable {
         .orElse(SharedDictionaries.NONE);
   }
 
-  /** Which of the last task's rows are in its batch, ascending; null if all are. */
-  int[] passed() {
-    return passed;
-  }
-
   long rowsRead() {
     return rowsRead;
   }
@@ -244,38 +237,26 @@ final class GranuleReader implements AutoCloseable {
    * returns how many.
    */
   int fill(Task task, VectorSchemaRoot to) throws IOException {
-    return fill(prefetch, task, to);
-  }
-
-  /** As {@link #fill}, for granules that do not follow the order of the scan. */
-  int fillAlone(Task task, VectorSchemaRoot to) throws IOException {
-    try (ScanPrefetch alone = ScanPrefetch.of(List.of(task), plans, marks).orElse(null)) {
-      return fill(Optional.ofNullable(alone), task, to);
-    }
-  }
-
-  private int fill(Optional<ScanPrefetch> ahead, Task task, VectorSchemaRoot to)
-      throws IOException {
     boolean selects = filter.isPresent() || (masking && task.part().masked());
     List<Task> pieces =
         kept.caches(task.part())
             ? task.bySegment()
             : selects && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
     if (selects || pieces.size() == 1) {
-      return fill(ahead, task, pieces, to);
+      return fill(pieces, to);
     }
     long rowsBefore = rowsRead;
     long bytesBefore = counters.uncompressedBytes;
     try {
       to.getFieldVectors()
           .forEach(vector -> reserve(vector, Math.min(task.rows(), MAX_PIECE_ROWS)));
-      return fill(ahead, task, pieces, to);
+      return fill(pieces, to);
     } catch (OutOfMemoryException e) {
       // One read of all granules bypasses the cache, and needs less because no vector has to grow.
       rowsRead = rowsBefore;
       counters.uncompressedBytes = bytesBefore;
       to.getFieldVectors().forEach(FieldVector::clear);
-      return fill(ahead, task, List.of(task), to);
+      return fill(List.of(task), to);
     }
   }
 
@@ -287,34 +268,17 @@ final class GranuleReader implements AutoCloseable {
     Vectors.reserve(vector, rows);
   }
 
-  private int fill(Optional<ScanPrefetch> ahead, Task task, List<Task> pieces, VectorSchemaRoot to)
-      throws IOException {
-    passed = null;
+  private int fill(List<Task> pieces, VectorSchemaRoot to) throws IOException {
     int filled = 0;
-    int before = 0;
     for (Task piece : pieces) {
       int at = filled;
-      int count = read(ahead, piece, to.getSchema(), rows -> rows.appendTo(to, at));
-      notePassed(before, piece.rows(), at, count, task);
-      filled += count;
-      before += piece.rows();
+      filled += read(prefetch, piece, to.getSchema(), rows -> rows.appendTo(to, at));
     }
     for (FieldVector vector : to.getFieldVectors()) {
       Vectors.finish(vector, filled);
     }
     to.setRowCount(filled);
     return filled;
-  }
-
-  /** Notes which rows of a piece that begins at row {@code first} of its task have passed. */
-  private void notePassed(int first, int rows, int at, int count, Task task) {
-    if (passed == null && count < rows) {
-      positions = positions.length < task.rows() ? Heap.ints(task.rows()) : positions;
-      passed = Selection.fillWithAll(positions, at);
-    }
-    for (int i = 0; passed != null && i < count; i++) {
-      passed[at + i] = first + (count == rows ? i : selected[i]);
-    }
   }
 
   /** Takes a batch, which is borrowed for the call. */
@@ -325,6 +289,18 @@ final class GranuleReader implements AutoCloseable {
   /** Gives the rows of a task that pass, if there are any, as the columns of a schema. */
   void read(Task task, Schema schema, Sink to) throws IOException {
     read(prefetch, task, schema, rows -> to.add(rows.batch(schema)));
+  }
+
+  /** As {@link #read(Task, Schema, Sink)}, for granules that do not follow the scan's order. */
+  void readAlone(Task task, Schema schema, Sink to) throws IOException {
+    try (ScanPrefetch alone = ScanPrefetch.of(List.of(task), plans, marks).orElse(null)) {
+      read(Optional.ofNullable(alone), task, schema, rows -> to.add(rows.batch(schema)));
+    }
+  }
+
+  /** While a sink has fewer rows than its task, the number of each among those of the task. */
+  int[] passed() {
+    return selected;
   }
 
   /** Ends a read that waits for a remote disk. Any thread may call it. */

@@ -2,6 +2,8 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.column.Vectors;
 import io.coppice.parts.stream.DirectMemory;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,7 +14,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -66,36 +67,50 @@ public final class ScanTasks implements AutoCloseable {
    * @param filtered whether it leaves out rows that fail the condition or are deleted
    */
   public Reader reader(List<String> columns, boolean filtered) {
-    List<FieldVector> vectors =
-        columns.stream().map(name -> schema.findField(name).createVector(allocator)).toList();
-    VectorSchemaRoot batch =
-        new VectorSchemaRoot(columns.stream().map(schema::findField).toList(), vectors, 0);
-    owned.add(batch);
     GranuleReader granules = (filtered ? filtering : unfiltered).get();
     owned.add(granules);
-    return new Reader(granules, batch);
+    return new Reader(granules, new Schema(columns.stream().map(schema::findField).toList()));
   }
 
-  /** Reads tasks into a batch that is valid until its next read. Confined to one thread. */
+  /** Takes the rows of a task in pieces, in their order. */
+  public interface Sink {
+    /** Takes rows, one at least, which are borrowed for the call. */
+    void add(ColumnBatch piece) throws IOException;
+  }
+
+  /** Reads tasks. Confined to one thread. */
   public final class Reader {
     private final GranuleReader granules;
-    private final VectorSchemaRoot batch;
+    private final Schema columns;
     private GranuleReader.Task whole;
-    private List<GranuleRange> read;
 
-    private Reader(GranuleReader granules, VectorSchemaRoot batch) {
+    /** For each range of the present piece, its first row in the piece, and that row's position. */
+    private int[] firstRows;
+
+    private int[] firstPositions;
+
+    /** Null if all rows of the present piece have passed. */
+    private int[] passed;
+
+    /** The rows that were last read as vectors, and their positions; null until then. */
+    private VectorSchemaRoot vectors;
+
+    private int[] positions;
+    private int filled;
+
+    private Reader(GranuleReader granules, Schema columns) {
       this.granules = granules;
-      this.batch = batch;
+      this.columns = columns;
     }
 
     /** Reads a whole task. */
-    public VectorSchemaRoot read(int task) throws IOException {
+    public void read(int task, Sink to) throws IOException {
       whole = tasks.get(task);
-      return fill(whole.ranges(), false);
+      read(whole, false, to);
     }
 
     /** Reads the granules of a task that hold the first {@code count} positions, which ascend. */
-    public VectorSchemaRoot read(int task, int[] positions, int count) throws IOException {
+    public void read(int task, int[] positions, int count, Sink to) throws IOException {
       whole = tasks.get(task);
       List<GranuleRange> chosen = new ArrayList<>();
       int next = 0;
@@ -113,53 +128,128 @@ public final class ScanTasks implements AutoCloseable {
           }
         }
       }
-      return fill(chosen, true);
+      read(new GranuleReader.Task(whole.place(), chosen), true, to);
     }
 
-    private VectorSchemaRoot fill(List<GranuleRange> ranges, boolean alone) throws IOException {
-      read = ranges;
-      try {
-        GranuleReader.Task task = new GranuleReader.Task(whole.place(), ranges);
-        if (alone) {
-          granules.fillAlone(task, batch);
-        } else {
-          granules.fill(task, batch);
+    private void read(GranuleReader.Task some, boolean alone, Sink to) throws IOException {
+      // The files of a remote part are fetched for a whole task.
+      for (GranuleReader.Task piece : some.part().remote() ? List.of(some) : some.bySegment()) {
+        GranuleReader.Sink sink =
+            batch -> {
+              locate(piece);
+              passed = batch.rows() < piece.rows() ? granules.passed() : null;
+              to.add(batch);
+            };
+        try {
+          if (alone) {
+            granules.readAlone(piece, columns, sink);
+          } else {
+            granules.read(piece, columns, sink);
+          }
+        } catch (OutOfMemoryException | OversizedAllocationException e) {
+          throw DirectMemory.lacking(e, "reading part " + whole.part().name());
         }
-        return batch;
-      } catch (OutOfMemoryException | OversizedAllocationException e) {
-        throw DirectMemory.lacking(e, "reading part " + whole.part().name());
       }
     }
 
-    /** The position of each row of the batch that was read last. */
-    public int[] positions() {
-      int[] positions = new int[batch.getRowCount()];
-      int[] passed = granules.passed();
+    private void locate(GranuleReader.Task piece) {
       LoadedPart part = whole.part();
-      int row = 0;
+      firstRows = new int[piece.ranges().size()];
+      firstPositions = new int[firstRows.length];
       int rowsRead = 0;
       int rowsBefore = 0;
-      int outer = 0;
-      for (GranuleRange range : read) {
-        // Each range that was read lies within one range of the task.
+      for (int i = 0, outer = 0; i < firstRows.length; i++) {
+        GranuleRange range = piece.ranges().get(i);
+        // Each range of the piece lies within one range of the task.
         while (whole.ranges().get(outer).to() < range.to()) {
           GranuleRange skipped = whole.ranges().get(outer++);
           rowsBefore += rows(part, skipped.from(), skipped.to());
         }
-        int shift =
-            rowsBefore + rows(part, whole.ranges().get(outer).from(), range.from()) - rowsRead;
+        firstRows[i] = rowsRead;
+        firstPositions[i] = rowsBefore + rows(part, whole.ranges().get(outer).from(), range.from());
         rowsRead += rows(part, range.from(), range.to());
-        for (; row < positions.length && (passed == null ? row : passed[row]) < rowsRead; row++) {
-          positions[row] = (passed == null ? row : passed[row]) + shift;
-        }
       }
-      return positions;
+    }
+
+    /** The position of a row of the piece that a sink has now. */
+    public int position(int row) {
+      return translate(passed == null ? row : passed[row], firstRows, firstPositions);
+    }
+
+    /**
+     * The row at a position, in the piece that a sink has now. The reader must not filter, and must
+     * have been asked for the position. A position of a later piece gives a row behind the last.
+     */
+    public int row(int position) {
+      return translate(position, firstPositions, firstRows);
+    }
+
+    /**
+     * Reads a whole task into a batch that is valid until the next read.
+     *
+     * @deprecated use {@link #read(int, Sink)}, which copies nothing
+     */
+    @Deprecated
+    public VectorSchemaRoot read(int task) throws IOException {
+      read(task, beginVectors(task));
+      return finishVectors();
+    }
+
+    /**
+     * Reads some granules into a batch that is valid until the next read.
+     *
+     * @deprecated use {@link #read(int, int[], int, Sink)}, which copies nothing
+     */
+    @Deprecated
+    public VectorSchemaRoot read(int task, int[] positions, int count) throws IOException {
+      read(task, positions, count, beginVectors(task));
+      return finishVectors();
+    }
+
+    /**
+     * The position of each row of the batch that was returned last.
+     *
+     * @deprecated use {@link #position}
+     */
+    @Deprecated
+    public int[] positions() {
+      return Arrays.copyOf(positions, vectors.getRowCount());
+    }
+
+    private Sink beginVectors(int task) {
+      if (vectors == null) {
+        vectors = VectorSchemaRoot.create(columns, allocator);
+        owned.add(vectors);
+      }
+      positions = new int[rowCount(task)];
+      filled = 0;
+      return piece -> {
+        for (int i = 0; i < piece.columns().size(); i++) {
+          piece.columns().get(i).appendTo(vectors.getVector(i), filled);
+        }
+        for (int row = 0; row < piece.rows(); row++) {
+          positions[filled++] = position(row);
+        }
+      };
+    }
+
+    private VectorSchemaRoot finishVectors() {
+      vectors.getFieldVectors().forEach(vector -> Vectors.finish(vector, filled));
+      vectors.setRowCount(filled);
+      return vectors;
     }
 
     /** The uncompressed bytes that it has read so far. */
     public long uncompressedBytes() {
       return granules.uncompressedBytes();
     }
+  }
+
+  /** Moves a number as far as the start of its range is moved. */
+  private static int translate(int number, int[] starts, int[] otherStarts) {
+    int found = starts.length == 1 ? 0 : Arrays.binarySearch(starts, number);
+    int range = found >= 0 ? found : -found - 2;
+    return number - starts[range] + otherStarts[range];
   }
 
   private static int rows(LoadedPart part, int from, int to) {

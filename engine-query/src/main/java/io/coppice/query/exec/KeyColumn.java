@@ -5,6 +5,10 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.TypeOperators.Representation;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.List;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -30,6 +34,9 @@ final class KeyColumn {
 
   /** The last byte of a string's word, if the string goes on. */
   private static final int CONTINUED = 9;
+
+  private static final VarHandle HIGH_BYTE_FIRST =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   private enum Kind {
     INTEGER,
@@ -61,13 +68,14 @@ final class KeyColumn {
   private final long mask;
   private final long flip;
 
-  private KeyColumn(FieldVector vector, TypeOperators type, SortKey key) {
+  /** A key of a type that is neither Nothing nor taken apart. */
+  KeyColumn(FieldVector vector, TypeOperators type, SortKey key) {
     this.vector = vector;
     this.type = type;
     this.kind = kind(type);
     this.nullable = type.nullable();
     this.direction = key.descending() ? -1 : 0;
-    this.nullWord = key.nullsFirst() ? Long.MIN_VALUE : Long.MAX_VALUE;
+    this.nullWord = nullWord(key);
     this.validity =
         nullable && vector.getNullCount() > 0 ? vector.getValidityBuffer().memoryAddress() : 0;
     this.data = kind == Kind.NESTED ? 0 : Vectors.data(vector);
@@ -77,7 +85,22 @@ final class KeyColumn {
         type.representation() != Representation.UNSIGNED
             && type.representation() != Representation.WIDE_UNSIGNED;
     this.mask = signed || stride >= 8 ? -1 : (1L << stride * 8) - 1;
-    this.flip = direction ^ (!signed && stride >= 8 ? Long.MIN_VALUE : 0);
+    this.flip = flip(type, key);
+  }
+
+  static long nullWord(SortKey key) {
+    return key.nullsFirst() ? Long.MIN_VALUE : Long.MAX_VALUE;
+  }
+
+  /** The bits in which a word differs from a value. */
+  static long flip(TypeOperators type, SortKey key) {
+    boolean unsigned = type.representation() == Representation.UNSIGNED && type.widthBytes() == 8;
+    return (key.descending() ? -1 : 0) ^ (unsigned ? Long.MIN_VALUE : 0);
+  }
+
+  /** Whether the values of a type have words. */
+  static boolean hasWords(TypeOperators type) {
+    return kind(type) != Kind.NESTED;
   }
 
   private static Kind kind(TypeOperators type) {
@@ -142,9 +165,27 @@ final class KeyColumn {
     if (kind == Kind.WIDE) {
       return saturated(row) ^ direction;
     }
-    long number = type.sortKey(vector, row);
-    // NaN stands next to NULL in either direction.
+    return numberWord(type.sortKey(vector, row), direction, nullWord);
+  }
+
+  /** The word of a float's sort key. NaN stands next to NULL in either direction. */
+  static long numberWord(long number, long direction, long nullWord) {
     return number == Long.MAX_VALUE ? nullWord ^ 1 : number ^ direction;
+  }
+
+  /** The word of a string on the heap, in ascending order. */
+  static long stringWord(Values.Strings strings, int level, int row) {
+    int start = strings.from(row) + level * 7;
+    int left = strings.to(row) - start;
+    long word = left >= 8 ? CONTINUED : left + 1;
+    if (start <= strings.bytes.length - Long.BYTES) {
+      word |= (long) HIGH_BYTE_FIRST.get(strings.bytes, start) & ~(-1L >>> 8 * Math.min(7, left));
+    } else {
+      for (int i = 0; i < left; i++) {
+        word |= (strings.bytes[start + i] & 0xFFL) << 56 - 8 * i;
+      }
+    }
+    return word ^ Long.MIN_VALUE;
   }
 
   private long integer(int row) {

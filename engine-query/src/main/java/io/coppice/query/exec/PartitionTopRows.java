@@ -2,6 +2,10 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
 import java.io.IOException;
@@ -25,7 +29,8 @@ public final class PartitionTopRows implements Rows {
   private final Rows from;
   private final Schema schema;
   private final List<SortKey> partition;
-  private final List<SortKey> order;
+  private final KeyWords keys;
+  private final BatchMemory memory;
   private final Top top;
   private final long heldBytes;
   private final long heapBytes;
@@ -62,7 +67,8 @@ public final class PartitionTopRows implements Rows {
     this.from = from;
     this.schema = Batches.schema(from.columns());
     this.partition = partition;
-    this.order = order;
+    this.keys = new KeyWords(from.columns(), order);
+    this.memory = new BatchMemory(resources.allocator());
     this.top = top;
     long share = resources.threshold().bytes() / 8;
     this.heldBytes = Math.min(MAX_HELD_BYTES, share);
@@ -89,7 +95,8 @@ public final class PartitionTopRows implements Rows {
     for (boolean full = false; !ended && !passesAll && !full; ) {
       ended = !from.next();
       if (!ended) {
-        add(new Block(from.batch().getFieldVectors(), from.batch().getRowCount()));
+        add(from.columnBatch(memory));
+        memory.release();
       }
       if (!passesAll && (ended || held.rows() >= compactAtRows || held.sizeBytes() > heldBytes)) {
         compact();
@@ -107,12 +114,12 @@ public final class PartitionTopRows implements Rows {
     return !ended;
   }
 
-  private void add(Block block) {
-    int[] of = read(block);
+  private void add(ColumnBatch input) {
+    int[] of = read(input.columns(), input.rows());
     long needed = 2L * Long.BYTES * top.count * partitionCount();
     passesAll = of == null || needed + sizeOfGroups() > heapBytes;
     if (passesAll) {
-      held.append(block, 0, block.rows());
+      held.append(new Block(BatchColumn.vectors(input.columns()), input.rows()), 0, input.rows());
       return;
     }
     if (least.length < top.count * partitionCount()) {
@@ -121,10 +128,10 @@ public final class PartitionTopRows implements Rows {
       Arrays.fill(least, known, least.length, Long.MAX_VALUE);
     }
     reserved.growTo((long) Long.BYTES * least.length + (groups == null ? 0 : groups.heapBytes()));
-    for (int row = 0; row < block.rows(); row++) {
+    for (int row = 0; row < input.rows(); row++) {
       offer(of[row] * top.count, words[row]);
     }
-    keep(block, of);
+    keep(input.columns(), input.rows(), of);
   }
 
   private int partitionCount() {
@@ -136,22 +143,19 @@ public final class PartitionTopRows implements Rows {
   }
 
   /** Fills {@link #words}, and gives the partition of each row; null if the order has no words. */
-  private int[] read(Block block) {
-    RowKeys keys = new RowKeys(columns(), order, block.vectors());
-    if (keys.count() == 0 || !keys.get(0).hasWords(0)) {
+  private int[] read(List<BatchColumn> all, int rows) {
+    keys.moveTo(all, memory);
+    if (!keys.hasFirstWord()) {
       return null;
     }
-    if (words.length < block.rows()) {
-      words = new long[block.rows()];
-      chosen = new int[block.rows()];
+    if (words.length < rows) {
+      words = new long[rows];
+      chosen = new int[rows];
     }
-    Arrays.setAll(chosen, row -> row);
-    keys.get(0).words(0, chosen, 0, block.rows(), words);
+    keys.words(0, 0, Selection.fillWithAll(chosen, rows), rows, words);
     return groups == null
-        ? new int[block.rows()]
-        : groups.of(
-            partition.stream().map(key -> block.vectors().get(key.column())).toList(),
-            block.rows());
+        ? new int[rows]
+        : groups.of(partition.stream().map(key -> all.get(key.column()).vector()).toList(), rows);
   }
 
   /** Enters a word among the least ones of the partition that begins at {@code first}. */
@@ -170,23 +174,25 @@ public final class PartitionTopRows implements Rows {
     }
   }
 
-  private void keep(Block block, int[] of) {
+  private void keep(List<BatchColumn> all, int rows, int[] of) {
     int count = 0;
-    for (int row = 0; row < block.rows(); row++) {
+    for (int row = 0; row < rows; row++) {
       if (words[row] <= least[(of[row] + 1) * top.count - 1]) {
         chosen[count++] = row;
       }
     }
     if (count > 0) {
-      held.append(block, chosen, count);
+      held.append(all, chosen, count);
     }
   }
 
   /** Drops the held rows that later rows have overtaken. */
   private void compact() {
     if (held.rows() > 0) {
-      try (Block all = held.take()) {
-        keep(all, read(all));
+      try (Block block = held.take()) {
+        List<BatchColumn> all = BatchColumn.of(block.vectors(), block.rows(), memory);
+        keep(all, block.rows(), read(all, block.rows()));
+        memory.release();
       }
     }
     compactAtRows = Math.max(MIN_HELD_ROWS, 2 * held.rows());
@@ -207,7 +213,7 @@ public final class PartitionTopRows implements Rows {
   @Override
   public void close() throws IOException {
     Closing.all(
-        Stream.<AutoCloseable>of(this::release, held, groups, reserved, from)
+        Stream.<AutoCloseable>of(this::release, memory, held, groups, reserved, from)
             .filter(Objects::nonNull)
             .toList());
   }

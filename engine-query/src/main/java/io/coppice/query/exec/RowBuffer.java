@@ -1,8 +1,12 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -24,7 +28,7 @@ final class RowBuffer implements AutoCloseable {
     return rows;
   }
 
-  /** The size of the rows, estimated from the average row of each batch that they came from. */
+  /** The size of the rows, estimated from the average row of each block that they came from. */
   long sizeBytes() {
     return sizeBytes;
   }
@@ -55,6 +59,21 @@ final class RowBuffer implements AutoCloseable {
       Gather.append(block.vectors().get(i), chosen, first, count, vectors().get(i), rows);
     }
     appended(block, count);
+  }
+
+  /** Copies the first {@code count} of some rows of columns, which are borrowed. */
+  void append(List<BatchColumn> batch, int[] chosen, int count) {
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      Selection selection = Selection.of(chosen, count);
+      List<BatchColumn> picked = new ArrayList<>(batch.size());
+      batch.forEach(column -> picked.add(column.pick(selection, memory)));
+      long bytes = count + BatchColumn.vectorBytes(picked);
+      for (int i = 0; i < columns.size(); i++) {
+        picked.get(i).appendTo(vectors().get(i), rows);
+      }
+      rows = Math.addExact(rows, count);
+      sizeBytes += bytes;
+    }
   }
 
   /** Adds a row of default values. */

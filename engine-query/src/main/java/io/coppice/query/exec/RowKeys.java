@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.apache.arrow.vector.FieldVector;
 
 /** The keys of ORDER BY over the vectors of one batch, which are borrowed. Immutable. */
@@ -9,9 +10,14 @@ final class RowKeys {
   private final KeyColumn[] keys;
 
   RowKeys(List<OutputColumn> columns, List<SortKey> order, List<FieldVector> vectors) {
+    this(columns, order, vectors::get);
+  }
+
+  /** Asks only for the vectors of the keys, by the numbers of their columns. */
+  RowKeys(List<OutputColumn> columns, List<SortKey> order, IntFunction<FieldVector> vectors) {
     List<KeyColumn> all = new ArrayList<>();
     for (SortKey key : order) {
-      KeyColumn.add(vectors.get(key.column()), columns.get(key.column()).type(), key, all);
+      KeyColumn.add(vectors.apply(key.column()), columns.get(key.column()).type(), key, all);
     }
     this.keys = all.toArray(new KeyColumn[0]);
   }

@@ -2,6 +2,9 @@ package io.coppice.query.exec;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -132,15 +135,19 @@ public final class SortRows implements Rows {
   private void sortInput() throws IOException {
     try (TopRows chunk = new TopRows(columns, keys, limit, allocator);
         SortJobs jobs = jobs()) {
-      try (Rows input = from) {
+      try (Rows input = from;
+          BatchMemory memory = new BatchMemory(allocator)) {
         from = null;
         while (input.next()) {
-          rowsTaken += input.batch().getRowCount();
+          ColumnBatch rows =
+              chunk.keepsAll() ? ColumnBatch.of(input.batch(), memory) : input.columnBatch(memory);
+          rowsTaken += rows.rows();
           // The first batch shows what the operators below take.
           if (sizes == null) {
             sizes = SortSizes.of(resources.threshold().bytes(), jobs.width(), limit);
           }
-          add(new Block(input.batch().getFieldVectors(), input.batch().getRowCount()), chunk, jobs);
+          add(rows, chunk, jobs);
+          memory.release();
         }
       }
       if (runs.isEmpty() && jobs.isEmpty()) {
@@ -160,14 +167,15 @@ public final class SortRows implements Rows {
     merge = merge(runs);
   }
 
-  private void add(Block borrowed, TopRows chunk, SortJobs jobs) throws IOException {
+  private void add(ColumnBatch borrowed, TopRows chunk, SortJobs jobs) throws IOException {
+    long rowBytes = 1 + (long) borrowed.columns().stream().mapToDouble(BatchColumn::rowBytes).sum();
     for (int row = 0, end; row < borrowed.rows(); row = end) {
       long room =
           Math.min(
               sizes.chunkRows() - chunk.rows(),
-              (sizes.chunkBytes() - chunk.sizeBytes()) / borrowed.rowBytes() + 1);
+              (sizes.chunkBytes() - chunk.sizeBytes()) / rowBytes + 1);
       end = row + (int) Math.min(borrowed.rows() - row, room);
-      chunk.add(borrowed, row, end);
+      chunk.add(borrowed.columns(), borrowed.rows(), row, end);
       if (chunk.rows() >= sizes.chunkRows() || chunk.sizeBytes() >= sizes.chunkBytes()) {
         resources.cancellation().check();
         if (jobs.full()) {

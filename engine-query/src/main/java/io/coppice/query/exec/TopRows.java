@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
@@ -20,6 +22,8 @@ final class TopRows implements AutoCloseable {
   private final long limit;
   private final BufferAllocator allocator;
   private final RowBuffer held;
+  private final KeyWords keys;
+  private final BatchMemory memory;
   private int stepRows = FIRST_STEP_ROWS;
   private int[] chosen = new int[0];
   private int[] tied = chosen;
@@ -39,6 +43,8 @@ final class TopRows implements AutoCloseable {
     this.limit = limit;
     this.allocator = allocator;
     this.held = new RowBuffer(columns, allocator);
+    this.keys = new KeyWords(columns, order);
+    this.memory = new BatchMemory(allocator);
   }
 
   int rows() {
@@ -54,13 +60,23 @@ final class TopRows implements AutoCloseable {
     return threshold == null ? Long.MAX_VALUE : threshold.firstWord(0);
   }
 
-  /** Offers the rows [from, to) of a block, which is borrowed. */
-  void add(Block block, int from, int to) {
-    if (limit >= Integer.MAX_VALUE) {
-      held.append(block, from, to);
+  /** Offers all rows of a block, which is borrowed. */
+  void add(Block block) {
+    add(BatchColumn.of(block.vectors(), block.rows(), memory), block.rows(), 0, block.rows());
+  }
+
+  /** Whether it drops no row, so that it copies vectors. */
+  boolean keepsAll() {
+    return limit >= Integer.MAX_VALUE;
+  }
+
+  /** Offers the rows [from, to) of columns with so many rows, which are borrowed. */
+  void add(List<BatchColumn> batch, int rows, int from, int to) {
+    if (keepsAll()) {
+      held.append(new Block(BatchColumn.vectors(batch), rows), from, to);
       return;
     }
-    RowKeys keys = new RowKeys(columns, order, block.vectors());
+    keys.moveTo(batch, memory);
     for (int start = from, end; start < to && limit > 0; start = end) {
       end = start + Math.min(stepRows, to - start);
       stepRows = Math.min(STEP_ROWS, stepRows * 2);
@@ -72,12 +88,13 @@ final class TopRows implements AutoCloseable {
       int count =
           threshold == null
               ? keys.atMost(Long.MAX_VALUE, start, end, chosen)
-              : beforeThreshold(keys, keys.atMost(bound(), start, end, tied));
-      if (count > 4 * limit && keys.count() > 0 && keys.get(0).hasWords(0)) {
-        count = narrow(keys.get(0), count);
+              : beforeThreshold(keys.atMost(bound(), start, end, tied));
+      if (count > 4 * limit && keys.hasFirstWord()) {
+        count = narrow(count);
       }
+      memory.release();
       if (count > 0) {
-        held.append(block, chosen, count);
+        held.append(batch, chosen, count);
         if (held.rows() >= (threshold == null ? limit : 2 * limit)) {
           compact();
         }
@@ -86,21 +103,21 @@ final class TopRows implements AutoCloseable {
   }
 
   /** Chooses those of the {@link #tied} rows that come before the threshold, word by word. */
-  private int beforeThreshold(RowKeys keys, int candidates) {
+  private int beforeThreshold(int candidates) {
     int count = 0;
     int open = candidates;
-    for (int key = 0, level = 0; open > 0 && key < keys.count(); ) {
-      KeyColumn column = keys.get(key);
+    for (int key = 0, level = 0; open > 0 && key < threshold.count(); ) {
+      KeyColumn column = threshold.get(key);
       if (!column.hasWords(level)) {
         for (int i = 0; i < open; i++) {
-          if (keys.compare(key, tied[i], threshold, 0) < 0) {
+          if (keys.vectors().compare(key, tied[i], threshold, 0) < 0) {
             chosen[count++] = tied[i];
           }
         }
         break;
       }
-      long bound = threshold.get(key).word(level, 0);
-      column.words(level, tied, 0, open, words);
+      long bound = column.word(level, 0);
+      keys.words(key, level, tied, open, words);
       int equal = 0;
       for (int i = 0; i < open; i++) {
         if (words[i] < bound) {
@@ -123,8 +140,8 @@ final class TopRows implements AutoCloseable {
    * reverse order would be copied whole. The rows are dealt into {@code limit} piles, and no row is
    * wanted that comes after the best of every pile.
    */
-  private int narrow(KeyColumn key, int count) {
-    key.words(0, chosen, 0, count, words);
+  private int narrow(int count) {
+    keys.words(0, 0, chosen, count, words);
     int piles = (int) limit;
     long[] best = Arrays.copyOf(words, piles);
     for (int start = piles; start < count; start += piles) {
@@ -132,14 +149,7 @@ final class TopRows implements AutoCloseable {
         best[i] = Math.min(best[i], words[start + i]);
       }
     }
-    long bound = Arrays.stream(best).max().orElseThrow();
-    int kept = 0;
-    for (int i = 0; i < count; i++) {
-      if (words[i] <= bound) {
-        chosen[kept++] = chosen[i];
-      }
-    }
-    return kept;
+    return KeyWords.keep(words, Arrays.stream(best).max().orElseThrow(), chosen, count);
   }
 
   /** Keeps the first {@code limit} rows, and makes the last of them the threshold. */
@@ -172,6 +182,7 @@ final class TopRows implements AutoCloseable {
   @Override
   public void close() {
     held.close();
+    memory.close();
     if (last != null) {
       last.close();
       last = null;

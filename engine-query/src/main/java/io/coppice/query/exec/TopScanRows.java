@@ -1,10 +1,14 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.scan.ScanTasks;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
@@ -36,6 +40,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *   <li>Each thread takes tasks of the scan, and keeps the keys and positions of its best rows.
  *   <li>If the first key is a stored number or time, that column is read first. Granules in which
  *       no value reaches the best threshold so far are not read further, not even for the filter.
+ *       The bounds of a cached column may tell that without a look at its rows.
  *   <li>The other columns are read for the winners, from the same parts.
  * </ol>
  */
@@ -150,9 +155,10 @@ public final class TopScanRows implements Rows {
       workers.each(
           Math.min(workers.threads(), tasks.count()),
           thread -> {
-            try (Block best = search()) {
+            try (Search search = new Search();
+                Block best = search.run()) {
               synchronized (all) {
-                all.add(best, 0, best.rows());
+                all.add(best);
               }
             } finally {
               tasksTaken.set(tasks.count()); // a failure stops the other threads too
@@ -163,30 +169,40 @@ public final class TopScanRows implements Rows {
     }
   }
 
-  /** The best rows of the tasks that this thread gets. */
-  private Block search() throws IOException {
-    List<String> read =
-        expressions.stream().flatMap(key -> key.columns().stream()).distinct().toList();
-    ScanTasks.Reader rows = tasks.reader(read, true);
-    ScanTasks.Reader probe = tasks.reader(probed.stream().toList(), false);
-    int[] reaching = new int[0];
-    try (TopRows best = new TopRows(keyColumns, order, limit, allocator);
-        FieldVector positions = new BigIntVector("position", allocator)) {
+  /** The work of one thread. */
+  private final class Search implements AutoCloseable {
+    private final ScanTasks.Reader rows =
+        tasks.reader(
+            expressions.stream().flatMap(key -> key.columns().stream()).distinct().toList(), true);
+    private final ScanTasks.Reader probe = tasks.reader(probed.stream().toList(), false);
+    private final TopRows best = new TopRows(keyColumns, order, limit, allocator);
+    private final KeyWords offeredKey = new KeyWords(keyColumns, order.subList(0, 1));
+    private final KeyWords probedKey = new KeyWords(keyColumns, order.subList(0, 1));
+    private final BatchMemory memory = new BatchMemory(allocator);
+    private int task;
+
+    /** The rows of a piece that reach the bound. */
+    private int[] chosen = new int[0];
+
+    /** The positions in the task at which the probed column reaches the bound. */
+    private int[] reaching = new int[0];
+
+    private int reachingCount;
+
+    /** The best rows of the tasks that this thread gets. */
+    Block run() throws IOException {
       for (int taken;
           !progress.exhausted() && (taken = tasksTaken.getAndIncrement()) < tasks.count(); ) {
         // Times and ids tend to grow with the scan, so their greatest values are at its end.
-        int task = order.get(0).descending() ? tasks.count() - 1 - taken : taken;
+        task = order.get(0).descending() ? tasks.count() - 1 - taken : taken;
         long bytes = rows.uncompressedBytes() + probe.uncompressedBytes();
         if (probed.isEmpty() || bound.get() == Long.MAX_VALUE) {
-          offer(rows.read(task), rows, task, positions, best);
+          rows.read(task, this::offer);
         } else {
-          VectorSchemaRoot first = probe.read(task);
-          int count = first.getRowCount();
-          reaching = reaching.length < count ? new int[count] : reaching;
-          RowKeys keys = new RowKeys(keyColumns, order.subList(0, 1), first.getFieldVectors());
-          count = keys.atMost(bound.get(), 0, count, reaching);
-          if (count > 0) {
-            offer(rows.read(task, reaching, count), rows, task, positions, best);
+          reachingCount = 0;
+          probe.read(task, this::noteReaching);
+          if (reachingCount > 0) {
+            rows.read(task, reaching, reachingCount, this::offer);
           }
         }
         bound.accumulateAndGet(best.bound(), Math::min);
@@ -196,30 +212,49 @@ public final class TopScanRows implements Rows {
       }
       return best.take();
     }
-  }
 
-  private void offer(
-      VectorSchemaRoot rows,
-      ScanTasks.Reader reader,
-      int task,
-      FieldVector positions,
-      TopRows best) {
-    int count = rows.getRowCount();
-    if (count == 0) {
-      return;
+    /** Fills {@link #chosen}; returns how many rows reach the bound. */
+    private int choose(KeyWords key, List<BatchColumn> piece, int count) {
+      chosen = chosen.length < count ? Heap.ints(count) : chosen;
+      key.moveTo(piece, memory);
+      return key.atMost(Math.min(bound.get(), best.bound()), 0, count, chosen);
     }
-    rowsOffered.addAndGet(count);
-    int[] places = reader.positions();
-    Vectors.reserve(positions, count);
-    long address = Vectors.data(positions);
-    for (int row = 0; row < count; row++) {
-      Memory.putLong(address + row * 8L, (long) task << 32 | places[row]);
+
+    private void noteReaching(ColumnBatch piece) {
+      int count = choose(probedKey, piece.columns(), piece.rows());
+      if (reaching.length < reachingCount + count) {
+        reaching = Heap.copyOf(reaching, tasks.rowCount(task));
+      }
+      for (int i = 0; i < count; i++) {
+        reaching[reachingCount++] = probe.position(chosen[i]);
+      }
+      memory.release();
     }
-    Vectors.finish(positions, count);
-    try (BatchMemory memory = new BatchMemory(allocator)) {
-      List<FieldVector> vectors = Batches.evaluate(expressions, rows, memory);
-      vectors.add(positions);
-      best.add(new Block(vectors, count), 0, count);
+
+    private void offer(ColumnBatch piece) {
+      rowsOffered.addAndGet(piece.rows());
+      List<BatchColumn> keys = Batches.evaluate(expressions, piece, memory);
+      int count = choose(offeredKey, keys, piece.rows());
+      if (count > 0) {
+        if (count < piece.rows()) {
+          Selection selection = Selection.ascending(chosen, count);
+          keys.replaceAll(key -> key.pick(selection, memory));
+        }
+        NumberBuffer positions =
+            memory.lendingTo(() -> NumberBuffer.forResults(NumberBuffer.INT64, count));
+        for (int i = 0; i < count; i++) {
+          positions.longs[i] = (long) task << 32 | rows.position(chosen[i]);
+        }
+        keys.add(BatchColumn.of(new Values.Longs(positions, null), PlainType.INT64, count, memory));
+        best.add(keys, count, 0, count);
+      }
+      memory.release();
+    }
+
+    @Override
+    public void close() {
+      best.close();
+      memory.close();
     }
   }
 
@@ -241,7 +276,8 @@ public final class TopScanRows implements Rows {
             ScanTasks.Reader free = readers.poll();
             ScanTasks.Reader reader = free == null ? tasks.reader(names, false) : free;
             pieces[piece] =
-                fetch(reader, Arrays.copyOfRange(positions, starts[piece], starts[piece + 1]));
+                fetch(
+                    reader, late, Arrays.copyOfRange(positions, starts[piece], starts[piece + 1]));
             readers.add(reader);
           });
       for (Block piece : pieces) {
@@ -261,15 +297,29 @@ public final class TopScanRows implements Rows {
   }
 
   /** The rows at some positions of one task, which ascend. */
-  private Block fetch(ScanTasks.Reader reader, long[] positions) throws IOException {
+  private Block fetch(ScanTasks.Reader reader, List<OutputColumn> late, long[] positions)
+      throws IOException {
     report();
-    int[] rows = LongStream.of(positions).mapToInt(position -> (int) position).toArray();
+    int[] places = LongStream.of(positions).mapToInt(position -> (int) position).toArray();
+    int[] rows = new int[places.length];
     long bytes = reader.uncompressedBytes();
-    VectorSchemaRoot granules = reader.read((int) (positions[0] >> 32), rows, rows.length);
-    bytesUnreported.addAndGet(reader.uncompressedBytes() - bytes);
-    int[] read = reader.positions();
-    Arrays.setAll(rows, i -> Arrays.binarySearch(read, rows[i]));
-    return Block.take(granules.getFieldVectors(), rows, 0, rows.length, allocator);
+    try (RowBuffer found = new RowBuffer(late, allocator)) {
+      reader.read(
+          (int) (positions[0] >> 32),
+          places,
+          places.length,
+          piece -> {
+            int count = 0;
+            for (int i = found.rows();
+                i < places.length && reader.row(places[i]) < piece.rows();
+                i++) {
+              rows[count++] = reader.row(places[i]);
+            }
+            found.append(piece.columns(), rows, count);
+          });
+      bytesUnreported.addAndGet(reader.uncompressedBytes() - bytes);
+      return found.take();
+    }
   }
 
   @Override

@@ -33,7 +33,7 @@ class SortingTest {
   private static final String SPILL = " SETTINGS max_bytes_before_external_sort = 1";
 
   /** Columns by name, computed from a random {@code h}. Few values make ties, extremes included. */
-  private static final List<String> COLUMNS =
+  static final List<String> COLUMNS =
       List.of(
           "toInt8(h) AS i8",
           "toUInt16(h) AS u16",
@@ -63,7 +63,7 @@ class SortingTest {
   private static final List<String> WHERES =
       List.of("", " WHERE i8 > 100", " WHERE id % 4000 < 70 OR s = 'ab'", " WHERE id > 2500");
 
-  private static List<String> table(int partRows) {
+  static List<String> table(int partRows) {
     String rows =
         "SELECT id, "
             + IntStream.range(0, COLUMNS.size())
@@ -98,7 +98,7 @@ class SortingTest {
     return " ORDER BY " + String.join(", ", keys);
   }
 
-  private static Engine engine(int threads, List<String> statements) throws IOException {
+  static Engine engine(int threads, List<String> statements) throws IOException {
     Engine engine =
         Engine.open(EngineConfig.on(new SimDisk(1)).withThreads(threads).withBackgroundThreads(0));
     for (String statement : statements) {
@@ -107,7 +107,7 @@ class SortingTest {
     return engine;
   }
 
-  private static List<String> lines(Engine engine, String sql) throws IOException {
+  static List<String> lines(Engine engine, String sql) throws IOException {
     return Texts.tsv(new Session(engine), engine.allocator(), sql).lines().toList();
   }
 

@@ -1,0 +1,173 @@
+package io.coppice.query.exec;
+
+import static io.coppice.query.exec.SortingTest.engine;
+import static io.coppice.query.exec.SortingTest.lines;
+import static io.coppice.query.exec.SortingTest.table;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.seed.Seeds;
+import io.coppice.engine.Engine;
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CodedValues;
+import io.coppice.expression.vector.Compactor;
+import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.RowCodes;
+import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Values;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.apache.arrow.vector.FieldVector;
+import org.junit.jupiter.api.Test;
+
+/** Operators give the same rows for every form in which a column comes. */
+class ColumnFormsTest {
+  private static final List<String> NAMES =
+      SortingTest.COLUMNS.stream().map(column -> column.replaceAll(".* AS ", "")).toList();
+
+  /** Takes a column of a batch. */
+  private interface Check {
+    void of(OutputColumn declared, BatchColumn column, BatchMemory memory);
+  }
+
+  /** Checks each column as a vector, flat, compact, coded, in runs, constant and selected. */
+  private static void forEachForm(Random random, Check check) throws IOException {
+    try (Engine engine = engine(1, table(300));
+        QueryResult result = new Session(engine).execute("SELECT * FROM t ORDER BY id")) {
+      assertThat(result.next()).isTrue();
+      int rows = result.batch().getRowCount();
+      List<OutputColumn> columns = BorrowedRows.columns(result.batch().getSchema());
+      for (int i = 0; i < columns.size(); i++) {
+        DataType type = columns.get(i).type();
+        FieldVector vector = result.batch().getVector(i);
+        Values flat = ArrowValues.readNarrow(vector, type, rows);
+        int[] few = random.ints(40, 0, rows).toArray();
+        RowCodes codes = RowCodes.of(random.ints(rows, 0, few.length).toArray(), rows);
+        RowCodes runs = RowCodes.ofRuns(new int[] {7, 7, rows / 2, rows});
+        try (BatchMemory memory = new BatchMemory(engine.allocator())) {
+          for (BatchColumn form :
+              List.of(
+                  BatchColumn.of(vector, rows, memory),
+                  BatchColumn.of(flat, type, rows, memory),
+                  new Compactor().of(flat).open(type, memory),
+                  BatchColumn.of(new CodedValues(flat.pick(few, few.length), codes), type, memory),
+                  BatchColumn.of(new CodedValues(flat, codes), type, memory),
+                  BatchColumn.of(new CodedValues(flat.pick(few, 4), runs), type, memory),
+                  BatchColumn.of(flat.constantAt(few[0]), type, rows, memory))) {
+            int[] some = random.ints(rows / 3, 0, rows).sorted().toArray();
+            check.of(columns.get(i), form.pick(Selection.ascending(some, some.length)), memory);
+            check.of(columns.get(i), form, memory);
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void keysHaveTheWordsOfTheirVectors() throws IOException {
+    Random random = new Random(Seeds.seed());
+    forEachForm(
+        random,
+        (declared, column, memory) -> {
+          for (int i = 0; i < 4; i++) {
+            compareWords(declared, column, new SortKey(0, i % 2 == 0, i < 2), memory, random);
+          }
+        });
+  }
+
+  private static void compareWords(
+      OutputColumn declared, BatchColumn column, SortKey key, BatchMemory memory, Random random) {
+    int rows = column.rows();
+    RowKeys expected = new RowKeys(List.of(declared), List.of(key), List.of(column.vector()));
+    KeyWords keys = new KeyWords(List.of(declared), List.of(key));
+    keys.moveTo(List.of(column), memory);
+    String what = declared + " " + key;
+    assertThat(keys.hasFirstWord()).as(what).isEqualTo(expected.get(0).hasWords(0));
+    int[] open = Offsets.first(rows);
+    for (int next = 0; open.length > 0 && expected.get(0).hasWords(next); next++) {
+      int level = next;
+      long[] words = new long[open.length];
+      keys.words(0, level, open, open.length, words);
+      assertThat(words)
+          .as(what)
+          .isEqualTo(
+              IntStream.of(open).mapToLong(row -> expected.get(0).word(level, row)).toArray());
+      open =
+          IntStream.of(open)
+              .filter(row -> !expected.get(0).isLast(level, expected.get(0).word(level, row)))
+              .toArray();
+    }
+    long[] bounds = random.ints(6, 0, rows).mapToLong(expected::firstWord).sorted().toArray();
+    for (int i = bounds.length - 1; i >= 0; i--) {
+      int from = random.nextInt(2) * random.nextInt(rows);
+      int[] wanted = new int[rows];
+      int[] found = new int[rows];
+      assertThat(Arrays.copyOf(found, keys.atMost(bounds[i], from, rows, found)))
+          .as(what)
+          .isEqualTo(Arrays.copyOf(wanted, expected.atMost(bounds[i], from, rows, wanted)));
+    }
+  }
+
+  @Test
+  void sizesAreThoseOfVectors() throws IOException {
+    forEachForm(
+        new Random(Seeds.seed()),
+        (declared, column, memory) ->
+            assertThat(BatchColumn.vectorBytes(List.of(column)))
+                .as(declared.toString())
+                .isEqualTo(column.vector().getBufferSize()));
+  }
+
+  @Test
+  void arrayJoinsAndGroupingSetsGiveTheRowsOfUnions() throws IOException {
+    try (Engine engine = engine(2, table(150))) {
+      for (String name : NAMES) {
+        String counts = "SELECT toString(x) AS k, lc, count() FROM ";
+        String present = "SELECT C AS x, lc FROM t WHERE id % 3 > 0 AND i8 > -100";
+        String absent =
+            "SELECT defaultValueOfArgumentType(C), lc FROM t WHERE id % 3 = 0 AND i8 > -100";
+        assertSameRows(
+            engine,
+            name,
+            counts
+                + "t LEFT ARRAY JOIN arrayFilter(y -> id % 3 > 0, [C, C]) AS x WHERE i8 > -100"
+                + " GROUP BY k, lc",
+            counts
+                + "("
+                + String.join(" UNION ALL ", present, present, absent)
+                + ") GROUP BY k, lc");
+        assertSameRows(
+            engine,
+            name,
+            "SELECT C, u, count() FROM t GROUP BY GROUPING SETS ((C), (id % 5 AS u))",
+            "SELECT C, 0, count() FROM t GROUP BY C UNION ALL"
+                + " SELECT defaultValueOfArgumentType(any(C)), id % 5 AS u, count() FROM t GROUP BY u");
+      }
+      assertSameRows(
+          engine,
+          "s",
+          "SELECT x, y, C, count() FROM t ARRAY JOIN a AS x, arrayEnumerate(a) AS y GROUP BY ALL",
+          "SELECT a[y], y, C, count() FROM t, (SELECT arrayJoin([1, 2]) AS y) AS n"
+              + " WHERE y <= length(a) GROUP BY ALL");
+    }
+  }
+
+  /** The first query runs three times, so that it also reads the cache. C stands for a column. */
+  private static void assertSameRows(Engine engine, String column, String query, String other)
+      throws IOException {
+    List<String> expected =
+        lines(engine, other.replaceAll("\\bC\\b", column)).stream().sorted().toList();
+    String sql = query.replaceAll("\\bC\\b", column);
+    assertThat(expected).isNotEmpty();
+    for (int round = 0; round < 3; round++) {
+      assertThat(lines(engine, sql).stream().sorted().toList()).as(sql).isEqualTo(expected);
+    }
+  }
+}
