@@ -9,13 +9,14 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Concatenation;
-import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.complex.ListVector;
@@ -50,10 +51,18 @@ public final class ArrayJoinRows extends ColumnRows {
   private int row;
   private int element;
 
-  /** The row and the place in its arrays of each row that is given; -1 for an empty array. */
-  private int[] rows = new int[0];
+  /** The rows of the input that the present batch is of begin here, behind so many elements. */
+  private int firstRow;
 
-  private int[] places = new int[0];
+  private int firstElement;
+
+  /** Where each of those rows begins in the present batch, and where the last one ends. */
+  private int[] offsets;
+
+  /** Whether one of them has empty arrays, for which it gets default values. */
+  private boolean takesDefaults;
+
+  private int[] listed = new int[1];
   private int mostRows;
 
   /**
@@ -97,7 +106,10 @@ public final class ArrayJoinRows extends ColumnRows {
       }
       count = list();
     }
-    Selection owners = Selection.ascending(rows, count);
+    int[] rows = new int[offsets.length - 1];
+    Arrays.setAll(rows, i -> firstRow + i);
+    Selection owners =
+        Selection.ascending(memory.lendingTo(() -> Offsets.sequences(rows, 0, offsets)), count);
     List<BatchColumn> all = new ArrayList<>(columns.size());
     for (BatchColumn column : kept) {
       all.add(column.pick(owners, memory));
@@ -118,6 +130,7 @@ public final class ArrayJoinRows extends ColumnRows {
     input = from.columnBatch(inputMemory);
     row = 0;
     rowCount = input.rows();
+    listed = listed.length <= rowCount ? Heap.ints(rowCount + 1) : listed;
     for (BatchColumn column : Batches.evaluate(arrays, input, inputMemory)) {
       lists.add(new Elements(lists.size(), column));
     }
@@ -131,21 +144,27 @@ public final class ArrayJoinRows extends ColumnRows {
 
   /** Lists the next rows to give; returns how many. */
   private int list() {
+    firstRow = row;
+    firstElement = element;
+    int least = left ? 1 : 0;
+    int smallest = 1;
     int count = 0;
+    int taken = 0;
     for (; row < rowCount; row++, element = 0) {
       int size = size(row);
-      for (int end = left ? Math.max(1, size) : size; element < end; element++) {
-        if (count == mostRows) {
-          return count;
-        }
-        if (count == rows.length) {
-          rows = Heap.copyOf(rows, Math.max(1024, 4 * count));
-          places = Heap.copyOf(places, rows.length);
-        }
-        rows[count] = row;
-        places[count++] = size == 0 ? -1 : element;
+      int rest = Math.max(least, size) - element;
+      smallest = Math.min(smallest, size);
+      if (rest > mostRows - count) {
+        element += mostRows - count;
+        count = mostRows;
+        listed[++taken] = count;
+        break;
       }
+      count += rest;
+      listed[++taken] = count;
     }
+    takesDefaults = smallest < least;
+    offsets = Arrays.copyOf(listed, taken + 1);
     return count;
   }
 
@@ -195,21 +214,19 @@ public final class ArrayJoinRows extends ColumnRows {
 
     /** The element of each listed row. */
     BatchColumn listed(int count) {
-      int[] chosen = memory.lendingTo(() -> ScratchArrays.ints(count));
-      int signs = 0;
-      for (int i = 0; i < count; i++) {
-        chosen[i] = places[i] < 0 ? all.rows() : bounds.from(rows[i]) + places[i];
-        signs |= places[i];
+      // A vector of elements may have another field than the column, so it is not handed on.
+      if (count == all.rows() && !takesDefaults && !bounds.constant() && !all.isVector()) {
+        return all;
       }
-      if (signs < 0) {
-        return withDefault().pick(Selection.of(chosen, count), memory);
+      int[] starts = new int[offsets.length - 1];
+      int absent = all.rows();
+      for (int i = 0; i < starts.length; i++) {
+        starts[i] = bounds.length(firstRow + i) == 0 ? absent : bounds.from(firstRow + i);
       }
-      if (bounds.constant()) {
-        return all.pick(Selection.of(chosen, count), memory);
-      }
-      // A vector of elements may have another field than the column.
-      return count == all.rows() && !all.isVector()
-          ? all
+      starts[0] += firstElement;
+      int[] chosen = memory.lendingTo(() -> Offsets.ranges(starts, offsets));
+      return takesDefaults || bounds.constant()
+          ? (takesDefaults ? withDefault() : all).pick(Selection.of(chosen, count), type, memory)
           : all.pick(Selection.ascending(chosen, count), type, memory);
     }
 
