@@ -308,6 +308,22 @@ final class KeyColumn {
     return count;
   }
 
+  /** Sets the flag of each row from 1 on that differs from the row before it. */
+  void markChanges(boolean[] changes) {
+    if (kind == Kind.INTEGER && validity == 0) {
+      long last = integer(0);
+      for (int row = 1; row < changes.length; row++) {
+        long word = integer(row);
+        changes[row] |= word != last;
+        last = word;
+      }
+      return;
+    }
+    for (int row = 1; row < changes.length; row++) {
+      changes[row] = changes[row] || compare(row - 1, this, row) != 0;
+    }
+  }
+
   /** Compares a row with a row of another vector of the same key. */
   int compare(int row, KeyColumn other, int otherRow) {
     boolean absent = isNull(row);

@@ -60,6 +60,13 @@ final class RowKeys {
     return low;
   }
 
+  /** Sets the flag of each row from 1 on in which a key differs from the row before it. */
+  void markChanges(boolean[] changes) {
+    for (KeyColumn key : keys) {
+      key.markChanges(changes);
+    }
+  }
+
   /** The first word of a row, or the greatest word if the first key has none. */
   long firstWord(int row) {
     return keys.length > 0 && keys[0].hasWords(0) ? keys[0].word(0, row) : Long.MAX_VALUE;

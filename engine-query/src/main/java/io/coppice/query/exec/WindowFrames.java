@@ -52,21 +52,23 @@ final class WindowFrames {
     piece = next;
     count = next.block().rows();
     bounds.clear();
-    RowKeys ordered = next.ordered();
-    RowKeys partitions = new RowKeys(columns, partition, next.block().vectors());
-    partitionStarts = Heap.ints(count);
-    peerStarts = Heap.ints(count);
-    peerStarts[0] = peerStart;
-    for (int row = 1; row < count; row++) {
-      boolean same = partitions.compare(0, row - 1, partitions, row) == 0;
-      partitionStarts[row] = same ? partitionStarts[row - 1] : row;
-      peerStarts[row] =
-          same && ordered.compare(0, row - 1, ordered, row) == 0
-              ? peerStarts[row - 1]
-              : first + row;
-    }
+    boolean[] changes = new boolean[count];
+    new RowKeys(columns, partition, next.block().vectors()).markChanges(changes);
+    partitionStarts = starts(changes, 0, 0);
+    next.ordered().markChanges(changes);
+    peerStarts = starts(changes, first, peerStart);
     partitionEnds = ends(partitionStarts, input.rowCount());
     peerEnds = ends(peerStarts, continuedUntil >= next.end() ? continuedUntil : lastPeersEnd());
+  }
+
+  /** For each row, the last change up to it; {@code first} is the number of the piece's row 0. */
+  private int[] starts(boolean[] changes, int first, int ofFirst) {
+    int[] starts = Heap.ints(count);
+    starts[0] = ofFirst;
+    for (int row = 1; row < count; row++) {
+      starts[row] = changes[row] ? first + row : starts[row - 1];
+    }
+    return starts;
   }
 
   private int[] ends(int[] starts, int ofLast) {

@@ -1,15 +1,17 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.Vectors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -17,7 +19,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * window's order. Whole partitions are computed in memory. One that is too large for that is
  * written to a temporary file, and computed in pieces.
  */
-public final class WindowRows implements Rows {
+public final class WindowRows extends ColumnRows {
   /** The bounds of a row's partition, peers and frame, and the number of its value. */
   private static final int ROW_BYTES = 32;
 
@@ -31,7 +33,6 @@ public final class WindowRows implements Rows {
   private final BufferAllocator allocator;
   private final Schema schema;
   private final RowBuffer pending;
-  private final RowBuffer slice;
   private final Reserved reserved;
 
   private final SpillThreshold threshold;
@@ -43,14 +44,16 @@ public final class WindowRows implements Rows {
   private WindowValues values;
   private WindowInput.Piece piece;
 
-  /** The results for the piece. */
-  private final List<FieldVector> held = new ArrayList<>();
+  /** For the results of the piece. */
+  private final BatchMemory pieceMemory;
 
-  private Block computed = new Block(List.of(), 0);
+  private final DictionaryResults results = new DictionaryResults();
+
+  /** The piece with its results, and its first row that has not been given. */
+  private ColumnBatch computed;
+
   private int row;
-  private Block given;
   private boolean ended;
-  private VectorSchemaRoot batch;
 
   /**
    * @param columns the first of the chain's, then one for each call
@@ -63,6 +66,7 @@ public final class WindowRows implements Rows {
       List<WindowCall> calls,
       int batchRows,
       GroupResources resources) {
+    super(resources.allocator());
     this.from = from;
     this.columns = columns;
     this.partition = partition;
@@ -75,7 +79,7 @@ public final class WindowRows implements Rows {
     this.allocator = resources.allocator();
     this.schema = Batches.schema(columns);
     this.pending = new RowBuffer(from.columns(), allocator);
-    this.slice = new RowBuffer(columns, allocator);
+    this.pieceMemory = new BatchMemory(allocator);
     this.reserved = new Reserved(allocator, "a window");
   }
 
@@ -85,21 +89,23 @@ public final class WindowRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
-    releaseGiven();
+  ColumnBatch nextBatch() throws IOException {
     try {
-      if (row == computed.rows() && !nextPiece()) {
-        return false;
+      if ((computed == null || row == computed.rows()) && !nextPiece()) {
+        return null;
       }
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
-    int end = (int) Math.min(computed.rows(), (long) row + batchRows);
-    slice.append(computed, row, end);
-    row = end;
-    given = slice.take();
-    batch = Batches.of(schema, given.vectors(), given.rows());
-    return true;
+    int count = Math.min(computed.rows() - row, batchRows);
+    int[] rows = memory.lendingTo(() -> ScratchArrays.ints(count));
+    for (int i = 0; i < count; i++) {
+      rows[i] = row + i;
+    }
+    row += count;
+    return count == computed.rows()
+        ? computed
+        : computed.pick(Selection.ascending(rows, count), memory);
   }
 
   private boolean nextPiece() throws IOException {
@@ -213,30 +219,20 @@ public final class WindowRows implements Rows {
 
   private void compute() {
     Block rows = piece.block();
-    reserved.growTo((long) rows.rows() * ROW_BYTES);
+    reserved.growTo((long) rows.rows() * (ROW_BYTES + 4L * calls.size()));
     values.moveTo(piece);
     int keptCount = columns.size() - calls.size();
-    List<FieldVector> vectors = new ArrayList<>(rows.vectors().subList(0, keptCount));
-    for (int i = 0; i < calls.size(); i++) {
-      FieldVector result = schema.getFields().get(keptCount + i).createVector(allocator);
-      held.add(result);
-      vectors.add(result);
-      values.compute(calls.get(i), result);
+    List<BatchColumn> all =
+        BatchColumn.of(rows.vectors().subList(0, keptCount), rows.rows(), pieceMemory);
+    for (WindowCall call : calls) {
+      all.add(values.compute(call, columns.get(all.size()).type(), pieceMemory));
     }
-    computed = new Block(vectors, rows.rows());
+    computed = new ColumnBatch(schema, all, rows.rows(), results);
     row = 0;
   }
 
-  private void releaseGiven() {
-    if (given != null) {
-      given.close();
-      given = null;
-    }
-  }
-
   private void releaseHeld() {
-    Vectors.close(held);
-    held.clear();
+    pieceMemory.release();
     if (piece != null) {
       input.release(piece);
       piece = null;
@@ -252,14 +248,9 @@ public final class WindowRows implements Rows {
   }
 
   @Override
-  public VectorSchemaRoot batch() {
-    return batch;
-  }
-
-  @Override
   public void close() throws IOException {
-    releaseGiven();
+    memory.close();
     releaseHeld();
-    Closing.all(this::releaseInput, files, pending, slice, reserved, from);
+    Closing.all(this::releaseInput, files, pending, reserved, from);
   }
 }

@@ -1,11 +1,16 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
+import io.coppice.parts.table.ArrowMapping;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -25,9 +30,9 @@ final class WindowValues implements AutoCloseable {
   private WindowInput.Piece piece;
 
   /** The dense ranks of the row before the piece, and of its last row. */
-  private long denseBefore;
+  private int denseBefore;
 
-  private long denseLast;
+  private int denseLast;
 
   /**
    * @param input borrowed
@@ -47,23 +52,37 @@ final class WindowValues implements AutoCloseable {
     frames.moveTo(next);
   }
 
-  /** Fills an empty vector with the value for each row of the piece. */
-  void compute(WindowCall call, FieldVector to) {
+  /** The value for each row of the piece; valid until the memory is released. */
+  BatchColumn compute(WindowCall call, DataType type, BatchMemory memory) {
     check.run();
-    Block arguments = WindowInput.of(piece, call.arguments());
-    Vectors.reserve(to, arguments.rows());
-    switch (call.kind()) {
-      case AGGREGATE ->
-          aggregations
-              .computeIfAbsent(call, this::aggregation)
-              .compute(frames.starts(call.frame()), frames.ends(call.frame()), to);
-      case LAG, LEAD, NTH_VALUE -> pick(call, arguments.vectors(), to);
-      default -> rank(call.kind(), arguments.vectors(), Vectors.data(to));
-    }
-    Vectors.finish(to, arguments.rows());
+    List<FieldVector> arguments = WindowInput.of(piece, call.arguments()).vectors();
+    int rows = piece.block().rows();
+    BatchColumn result =
+        switch (call.kind()) {
+          case AGGREGATE, LAG, LEAD, NTH_VALUE ->
+              BatchColumn.of(ofFrames(call, arguments, type, memory), rows, memory);
+          case PERCENT_RANK, CUME_DIST -> BatchColumn.of(shares(call.kind()), type, rows, memory);
+          default -> BatchColumn.of(ranks(call.kind(), arguments), type, rows, memory);
+        };
     if (piece.end() == input.rowCount()) {
       close();
     }
+    return result;
+  }
+
+  private FieldVector ofFrames(
+      WindowCall call, List<FieldVector> arguments, DataType type, BatchMemory memory) {
+    FieldVector to = memory.own(ArrowMapping.field("value", type).createVector(allocator));
+    Vectors.reserve(to, piece.block().rows());
+    if (call.kind() == WindowCall.Kind.AGGREGATE) {
+      aggregations
+          .computeIfAbsent(call, this::aggregation)
+          .compute(frames.starts(call.frame()), frames.ends(call.frame()), to);
+    } else {
+      pick(call, arguments, to);
+    }
+    Vectors.finish(to, piece.block().rows());
+    return to;
   }
 
   private FrameAggregation aggregation(WindowCall call) {
@@ -71,28 +90,41 @@ final class WindowValues implements AutoCloseable {
         call.aggregate().orElseThrow(), input, call.arguments(), check, allocator);
   }
 
-  private void rank(WindowCall.Kind kind, List<FieldVector> arguments, long address) {
-    long dense = denseBefore;
-    for (int at = 0; at < piece.block().rows(); at++) {
+  private Values ranks(WindowCall.Kind kind, List<FieldVector> arguments) {
+    int[] ranks = Heap.ints(piece.block().rows());
+    int dense = denseBefore;
+    for (int at = 0; at < ranks.length; at++) {
       int row = piece.first() + at;
       int start = frames.partitionStarts[at];
-      int size = frames.partitionEnds[at] - start;
-      int before = frames.peerStarts[at] - start;
       dense = row == start ? 1 : row == frames.peerStarts[at] ? dense + 1 : dense;
-      long bits =
+      ranks[at] =
           switch (kind) {
-            case ROW_NUMBER -> row - start + 1L;
-            case RANK -> before + 1L;
+            case ROW_NUMBER -> row - start + 1;
+            case RANK -> frames.peerStarts[at] - start + 1;
             case DENSE_RANK -> dense;
-            case PERCENT_RANK ->
-                Double.doubleToRawLongBits(before / (double) Math.max(1, size - 1));
-            case CUME_DIST ->
-                Double.doubleToRawLongBits((frames.peerEnds[at] - start) / (double) size);
-            default -> bucket(row - start, size, number(kind, arguments.get(0), at, 1));
+            default ->
+                (int)
+                    bucket(
+                        row - start,
+                        frames.partitionEnds[at] - start,
+                        number(kind, arguments.get(0), at, 1));
           };
-      Memory.putLong(address + at * 8L, bits);
     }
     denseLast = dense;
+    return new Values.Longs(NumberBuffer.of(ranks), null);
+  }
+
+  private Values shares(WindowCall.Kind kind) {
+    double[] shares = Heap.doubles(piece.block().rows());
+    for (int at = 0; at < shares.length; at++) {
+      int start = frames.partitionStarts[at];
+      int size = frames.partitionEnds[at] - start;
+      shares[at] =
+          kind == WindowCall.Kind.PERCENT_RANK
+              ? (frames.peerStarts[at] - start) / (double) Math.max(1, size - 1)
+              : (frames.peerEnds[at] - start) / (double) size;
+    }
+    return new Values.Doubles(shares, false, null);
   }
 
   /** The first buckets have one row more than the others. */

@@ -153,6 +153,13 @@ class ColumnFormsTest {
       assertSameRows(
           engine,
           "s",
+          "SELECT id, x, y FROM t LEFT ARRAY JOIN a AS x, arrayEnumerate(a) AS y WHERE id < 99"
+              + " SETTINGS max_block_size = 3",
+          "SELECT id, a[y], if(empty(a), 0, y) FROM t, (SELECT arrayJoin([1, 2]) AS y) AS n"
+              + " WHERE id < 99 AND y <= greatest(1, length(a))");
+      assertSameRows(
+          engine,
+          "s",
           "SELECT x, y, C, count() FROM t ARRAY JOIN a AS x, arrayEnumerate(a) AS y GROUP BY ALL",
           "SELECT a[y], y, C, count() FROM t, (SELECT arrayJoin([1, 2]) AS y) AS n"
               + " WHERE y <= length(a) GROUP BY ALL");
