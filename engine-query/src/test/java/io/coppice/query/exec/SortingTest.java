@@ -12,6 +12,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
 import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.parts.scan.ScanTasks;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -182,6 +184,25 @@ class SortingTest {
       assertThat(session.read().bytes()).isLessThan(4_000_000);
       assertThat(lines(engine, "EXPLAIN " + sql).stream().map(String::strip))
           .contains("Top-N threshold column: time", "Lazily read columns: text, _part_offset");
+    }
+  }
+
+  @SuppressWarnings("deprecation") // released programs read tasks so
+  @Test
+  void tasksAreStillReadAsVectorsWithPositions() throws IOException {
+    List<String> statements =
+        List.of(
+            "CREATE TABLE t ENGINE = MergeTree ORDER BY k SETTINGS index_granularity = 100 AS"
+                + " SELECT toUInt32(number) AS k FROM numbers(20000)");
+    try (Engine engine = engine(1, statements);
+        ScanTasks tasks =
+            engine.table("t").scan().where("k % 70 = 1").openTasks(engine.allocator())) {
+      ScanTasks.Reader reader = tasks.reader(List.of("k"), true);
+      assertThat(reader.read(0).getRowCount()).isEqualTo(286);
+      assertThat(reader.positions()).startsWith(1, 71).endsWith(19_951);
+      VectorSchemaRoot some = reader.read(0, new int[] {150, 19_000}, 2);
+      assertThat(some.getVector(0)).hasToString("[141, 19041]");
+      assertThat(reader.positions()).containsExactly(141, 19_041);
     }
   }
 
