@@ -77,7 +77,7 @@ final class KeyWords {
     }
   }
 
-  /** As {@link RowKeys#atMost}. The bound must not be above that of an earlier call. */
+  /** As {@link RowKeys#atMost}. The bound is the greatest word, or above no earlier bound. */
   int atMost(long bound, int from, int to, int[] rows) {
     if (bound == Long.MAX_VALUE) {
       return listAll(from, to, rows);

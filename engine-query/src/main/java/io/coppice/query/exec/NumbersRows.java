@@ -51,10 +51,11 @@ public final class NumbersRows extends ColumnRows {
     NumberBuffer numbers =
         memory.lendingTo(() -> NumberBuffer.forResults(NumberBuffer.INT64, rows));
     long first = next;
+    long last = first - step;
     for (int row = 0; row < rows; row++) {
-      numbers.longs[row] = first + row * step;
+      last += step;
+      numbers.longs[row] = last;
     }
-    long last = numbers.longs[rows - 1];
     if (step >= 0 && step <= Integer.MAX_VALUE && first <= last) {
       numbers.within(new Bounds(first, last));
     }

@@ -76,6 +76,15 @@ final class TopRows implements AutoCloseable {
       held.append(new Block(BatchColumn.vectors(batch), rows), from, to);
       return;
     }
+    add(batch, from, to, true);
+  }
+
+  /** Offers all rows of columns whose first words the caller has compared with a bound. */
+  void addReaching(List<BatchColumn> batch, int rows) {
+    add(batch, 0, rows, false);
+  }
+
+  private void add(List<BatchColumn> batch, int from, int to, boolean testsBound) {
     keys.moveTo(batch, memory);
     for (int start = from, end; start < to && limit > 0; start = end) {
       end = start + Math.min(stepRows, to - start);
@@ -88,7 +97,8 @@ final class TopRows implements AutoCloseable {
       int count =
           threshold == null
               ? keys.atMost(Long.MAX_VALUE, start, end, chosen)
-              : beforeThreshold(keys.atMost(bound(), start, end, tied));
+              : beforeThreshold(
+                  keys.atMost(testsBound ? bound() : Long.MAX_VALUE, start, end, tied));
       if (count > 4 * limit && keys.hasFirstWord()) {
         count = narrow(count);
       }

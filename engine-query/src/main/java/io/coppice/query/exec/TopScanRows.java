@@ -246,7 +246,7 @@ public final class TopScanRows implements Rows {
           positions.longs[i] = (long) task << 32 | rows.position(chosen[i]);
         }
         keys.add(BatchColumn.of(new Values.Longs(positions, null), PlainType.INT64, count, memory));
-        best.add(keys, count, 0, count);
+        best.addReaching(keys, count);
       }
       memory.release();
     }

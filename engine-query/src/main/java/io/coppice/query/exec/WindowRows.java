@@ -156,11 +156,17 @@ public final class WindowRows extends ColumnRows {
   /** The first row of the last partition among some rows. */
   private int lastPartition(Block rows) {
     RowKeys keys = new RowKeys(from.columns(), partition, rows.vectors());
-    int last = partition.isEmpty() ? 0 : Math.max(0, rows.rows() - 1);
-    while (last > 0 && keys.compare(0, last - 1, keys, last) == 0) {
-      last--;
+    int low = 0;
+    int high = rows.rows() - 1;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (keys.compare(0, middle, keys, rows.rows() - 1) == 0) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
     }
-    return last;
+    return low;
   }
 
   /** Makes an input of pending rows that are too many. */
