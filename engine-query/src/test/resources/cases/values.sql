@@ -486,3 +486,27 @@ SELECT count() FROM t WHERE e NOT IN ('1');
 -- 3	2	2	0
 -- 3
 -- 2
+
+-- case count_of_a_nullable_simple_aggregate: NULL is not counted behind the type's alias
+CREATE TABLE t (id UInt8, v SimpleAggregateFunction(anyLast, Nullable(Int32)), s SimpleAggregateFunction(anyLast, Nullable(String)), INDEX i v TYPE minmax GRANULARITY 1, PROJECTION p (SELECT id, count() GROUP BY id)) ENGINE = MergeTree ORDER BY id SETTINGS index_granularity = 2;
+INSERT INTO t VALUES (1, NULL, NULL), (2, 0, ''), (3, 5, 'a');
+SELECT count(v), count(s) FROM t;
+SELECT id, count(v) FROM t GROUP BY id ORDER BY id;
+SELECT count(v) FROM (SELECT v FROM t UNION ALL SELECT v FROM t);
+SELECT id, count(v) OVER (ORDER BY id) FROM t ORDER BY id;
+SELECT countIf(v IS NULL), countIf(NOT (v > 1)) FROM t WHERE NOT (v > 1) OR v IS NULL;
+SELECT v, count() FROM t GROUP BY v WITH ROLLUP ORDER BY ALL SETTINGS group_by_use_nulls = 1;
+-- expect:
+-- 2	2
+-- 1	0
+-- 2	1
+-- 3	1
+-- 4
+-- 1	0
+-- 2	1
+-- 3	2
+-- 1	1
+-- 0	1
+-- 5	1
+-- \N	1
+-- \N	3

@@ -318,7 +318,10 @@ final class KeyCondition {
     }
     int key = KeySpace.index(chain.column().name());
     boolean floats = floating(compiled.type());
-    boolean unordered = floats || compiled.type().nullable() || space.types().get(key).nullable();
+    boolean unordered =
+        floats
+            || compiled.type().storage().nullable()
+            || space.types().get(key).storage().nullable();
     Optional<Compared> at = compared(side, constant, unordered);
     if (at.isEmpty()) {
       return UNKNOWN;

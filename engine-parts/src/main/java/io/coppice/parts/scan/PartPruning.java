@@ -249,7 +249,9 @@ final class PartPruning implements Pruning {
 
   /** Whether a type has values that pass neither a condition nor its opposite. */
   private static boolean unordered(DataType type) {
-    return type.nullable() || KeyCondition.partlyOrdered(type) || type.storage().isFloat();
+    return type.storage().nullable()
+        || KeyCondition.partlyOrdered(type)
+        || type.storage().isFloat();
   }
 
   private Optional<ConditionText> text(Predicate written, KeySpace space, PredicateBinder binder) {

@@ -194,7 +194,7 @@ public final class AggregatePlan {
 
   /** The arguments that count has to read: none if its argument is never NULL. */
   private static List<TypedExpression> counted(List<TypedExpression> arguments) {
-    return arguments.stream().noneMatch(argument -> argument.type().nullable())
+    return arguments.stream().noneMatch(argument -> argument.type().storage().nullable())
         ? List.of()
         : arguments;
   }

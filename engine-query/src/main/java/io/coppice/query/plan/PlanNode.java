@@ -361,7 +361,8 @@ public sealed interface PlanNode {
                   call ->
                       call.name().equalsIgnoreCase("count")
                           && call.arguments().stream()
-                              .noneMatch(argument -> compiler.typeOf(argument).nullable()));
+                              .noneMatch(
+                                  argument -> compiler.typeOf(argument).storage().nullable()));
     }
 
     /** The order of some of the keys, if the table is read in it. */

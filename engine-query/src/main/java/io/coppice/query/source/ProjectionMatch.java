@@ -121,6 +121,7 @@ final class ProjectionMatch {
 
   private boolean countsRows(FunctionCall call) {
     return call.name().equals("count")
-        && call.arguments().stream().noneMatch(argument -> compiler.typeOf(argument).nullable());
+        && call.arguments().stream()
+            .noneMatch(argument -> compiler.typeOf(argument).storage().nullable());
   }
 }

@@ -117,7 +117,8 @@ public final class SummaryPlan {
   private static Optional<FunctionCall> call(
       FunctionCall call, Map<String, DataType> types, ExpressionCompiler compiler) {
     if (call.name().equals("count")
-        && call.arguments().stream().noneMatch(argument -> compiler.typeOf(argument).nullable())) {
+        && call.arguments().stream()
+            .noneMatch(argument -> compiler.typeOf(argument).storage().nullable())) {
       return Optional.of(FunctionCall.of("sum", Identifier.of(PartSummaries.ROWS)));
     }
     boolean least = call.name().equals("min");
