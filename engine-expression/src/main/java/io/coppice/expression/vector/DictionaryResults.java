@@ -1,6 +1,7 @@
 package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
@@ -56,6 +57,7 @@ public final class DictionaryResults {
           result = ScratchArrays.unlent(computation);
         } catch (EngineException e) {
           Heap.rethrowIfFull(e);
+          Cancellation.spend(0); // throws again if the statement has ended
         }
         computed = true;
       }

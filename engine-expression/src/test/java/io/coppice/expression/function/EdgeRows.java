@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Edge values of each type, and what an expression gives for them here and in ClickHouse. */
 final class EdgeRows {
@@ -336,12 +337,24 @@ final class EdgeRows {
   }
 
   boolean compiles(String text) {
+    return compile(text).isPresent();
+  }
+
+  /** An expression of the columns; empty if it is refused. */
+  Optional<TypedExpression> compile(String text) {
     try {
-      ExpressionCompiler.of(schema).compile(Parser.expression(text));
-      return true;
+      return Optional.of(ExpressionCompiler.of(schema).compile(Parser.expression(text)));
     } catch (EngineException e) {
-      return false;
+      return Optional.empty();
     }
+  }
+
+  DataType type(String column) {
+    return schema.get(column);
+  }
+
+  Values values(String column) {
+    return batch.get(column);
   }
 
   private String prepare() {

@@ -112,8 +112,8 @@ class FunctionEdgesPeerTest {
     }
   }
 
-  @Test
-  void whereBothAnswerTheTypesAndValuesAreEqual() throws IOException {
+  /** The calls of all deterministic functions. */
+  static Set<String> calls() throws IOException {
     Set<String> calls = new LinkedHashSet<>();
     Set<String> evaluated = ExpressionCompiler.functions();
     for (FunctionDeclaration function : Functions.all()) {
@@ -124,6 +124,12 @@ class FunctionEdgesPeerTest {
       }
     }
     lines("edge-calls.txt").forEach(line -> expand(line, calls));
+    return calls;
+  }
+
+  @Test
+  void whereBothAnswerTheTypesAndValuesAreEqual() throws IOException {
+    Set<String> calls = calls();
     String only = System.getProperty("coppice.only", "");
     calls.removeIf(Pattern.compile(only).asPredicate().negate());
     try (ChdbPeer peer = ChdbPeer.start()) {

@@ -1,0 +1,320 @@
+package io.coppice.expression.vector;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.bytes.Memory;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
+import io.coppice.expression.call.ArgumentTest;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BinaryOperator;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** The narrow forms of vectors at the edges of their widths, which random queries seldom meet. */
+class VectorEdgesTest {
+  private static final long[] EDGES =
+      LongStream.of(0, 1L << 7, 1L << 8, 1L << 16, 1L << 31, 1L << 32, 1L << 63)
+          .flatMap(edge -> LongStream.of(edge - 1, edge, edge + 1, -edge))
+          .distinct()
+          .sorted()
+          .toArray();
+
+  private final Random random = new Random(Seeds.seed());
+  private final BatchMemory memory = new BatchMemory(null);
+
+  /** Buffers of each layout, with and without a base and known bounds. */
+  private static List<NumberBuffer> buffers() {
+    List<NumberBuffer> all = new ArrayList<>();
+    for (int layout = NumberBuffer.INT8; layout <= NumberBuffer.INT64; layout++) {
+      all.add(
+          Loops.copy(NumberBuffer.of(EDGES, false), NumberBuffer.allocate(layout, EDGES.length)));
+    }
+    for (long least : EDGES) {
+      all.add(NumberBuffer.of(new long[] {least}, true));
+      for (long span : new long[] {0, 1, 255, 256, 65_536, 0xFFFFFFFFL}) {
+        all.add(
+            NumberBuffer.of(new long[] {least, least + span, least + span / 2}, false).narrowed());
+      }
+    }
+    for (boolean[] flags : new boolean[][] {{true, false}, {true, true}, {false, false}}) {
+      all.add(NumberBuffer.of(flags));
+      all.add(NumberBuffer.of(flags).narrowed());
+    }
+    return all;
+  }
+
+  private static boolean within(long value, long from, long to) {
+    return Long.compareUnsigned(value - from, to - from) <= 0;
+  }
+
+  private static int[] rows(int count, IntPredicate kept) {
+    return IntStream.range(0, count).filter(kept).toArray();
+  }
+
+  @Test
+  void aRangeKeepsItsIntegersInEachLayout() {
+    for (NumberBuffer numbers : buffers()) {
+      for (long from : EDGES) {
+        for (long to : EDGES) {
+          boolean others = random.nextBoolean();
+          int[] rows = Offsets.first(numbers.size).clone();
+          int count = NumberTests.between(numbers, from, to, others, rows, numbers.size);
+          int[] expected = rows(numbers.size, row -> within(numbers.get(row), from, to) != others);
+          if (!Arrays.equals(rows, 0, count, expected, 0, expected.length)) {
+            throw new AssertionError(
+                "%d to %d, %s, of layout %d and %s"
+                    .formatted(from, to, others, numbers.layout, numbers.bounds()));
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void twoRangesAsOneKeepWhatBothKeep() {
+    NumberBuffer numbers = NumberBuffer.of(EDGES, false);
+    int joined = 0;
+    for (int round = 0; round < 5000; round++) {
+      ArgumentTest one = new ArgumentTest.Longs(0, edge(), edge(), random.nextBoolean());
+      ArgumentTest other = new ArgumentTest.Longs(0, edge(), edge(), random.nextBoolean());
+      for (ArgumentTest both : one.and(other).stream().toList()) {
+        assertThat(kept(numbers, both))
+            .as("%s, %s", one, other)
+            .isEqualTo(kept(numbers, one, other));
+        joined++;
+      }
+    }
+    assertThat(joined).isGreaterThan(500);
+  }
+
+  private long edge() {
+    return EDGES[random.nextInt(EDGES.length)];
+  }
+
+  private static int[] kept(NumberBuffer numbers, ArgumentTest... tests) {
+    int[] rows = Offsets.first(numbers.size).clone();
+    int count = numbers.size;
+    for (ArgumentTest test : tests) {
+      count = test.select(new Values.Longs(numbers, null), rows, count);
+    }
+    return Arrays.copyOf(rows, count);
+  }
+
+  @Test
+  void aRangeOfFloatsHasBothZerosAndNoNan() {
+    double[] values = {Double.NaN, -0.0, 0.0, Double.MIN_VALUE, Double.NEGATIVE_INFINITY};
+    for (boolean others : List.of(false, true)) {
+      int[] rows = {0, 1, 2, 3, 4};
+      int count = NumberTests.between(NumberBuffer.of(values, false), 0.0, -0.0, others, rows, 5);
+      assertThat(Arrays.copyOf(rows, count))
+          .isEqualTo(others ? new int[] {0, 3, 4} : new int[] {1, 2});
+    }
+  }
+
+  @Test
+  void boundsAndSumsAreThoseOfTheRowsInEachLayout() {
+    for (NumberBuffer numbers : buffers()) {
+      long[] all = IntStream.range(0, numbers.size).mapToLong(numbers::get).toArray();
+      Bounds exact =
+          new Bounds(
+              LongStream.of(all).min().orElseThrow(), LongStream.of(all).max().orElseThrow());
+      assertThat(numbers.knownBounds().contains(exact)).isTrue();
+      assertThat(numbers.bounds()).isEqualTo(exact);
+      assertThat(NumberFolds.sum(numbers, 0, all.length)).isEqualTo(LongStream.of(all).sum());
+      if (exact.count() < 1 << 20) {
+        int[] sums = new int[all.length];
+        NumberFolds.addDistances(numbers, exact.min(), 3, sums, sums.length);
+        assertThat(sums)
+            .isEqualTo(LongStream.of(all).mapToInt(x -> (int) (x - exact.min()) * 3).toArray());
+      }
+    }
+  }
+
+  @Test
+  void arithmeticOnBoundsIsExactOrThrows() {
+    for (int round = 0; round < 3000; round++) {
+      Bounds a = bounds();
+      Bounds b = bounds();
+      checkArithmetic(a, b, Bounds::plus, BigInteger::add);
+      checkArithmetic(a, b, Bounds::minus, BigInteger::subtract);
+      checkArithmetic(a, b, (x, y) -> x.times(y), BigInteger::multiply);
+    }
+    assertThat(Bounds.ALL.count()).isEqualTo(Long.MAX_VALUE);
+    assertThat(new Bounds(0, Long.MAX_VALUE).count()).isEqualTo(Long.MAX_VALUE);
+    assertThat(new Bounds(-1, 254).count()).isEqualTo(256);
+    assertThat(new Bounds(0, Long.MAX_VALUE / 3).sumFits(3)).isTrue();
+    assertThat(new Bounds(0, Long.MAX_VALUE / 3 + 1).sumFits(3)).isFalse();
+    assertThat(new Bounds(Long.MIN_VALUE / 3 - 1, 0).sumFits(3)).isFalse();
+  }
+
+  private Bounds bounds() {
+    long one = edge();
+    long other = edge();
+    return new Bounds(Math.min(one, other), Math.max(one, other));
+  }
+
+  private static void checkArithmetic(
+      Bounds a, Bounds b, BinaryOperator<Bounds> tested, BinaryOperator<BigInteger> exact) {
+    List<BigInteger> corners = new ArrayList<>();
+    for (long x : new long[] {a.min(), a.max()}) {
+      for (long y : new long[] {b.min(), b.max()}) {
+        corners.add(exact.apply(BigInteger.valueOf(x), BigInteger.valueOf(y)));
+      }
+    }
+    corners.sort(null);
+    if (corners.stream().anyMatch(corner -> corner.bitLength() >= Long.SIZE)) {
+      assertThatThrownBy(() -> tested.apply(a, b)).isInstanceOf(ArithmeticException.class);
+    } else {
+      assertThat(tested.apply(a, b))
+          .isEqualTo(new Bounds(corners.get(0).longValue(), corners.get(3).longValue()));
+    }
+  }
+
+  @Test
+  void codesOfEachWidthAndRunsArePickedSelectedAndLookedUpAlike() {
+    for (int size : new int[] {1, 5, 256, 257, 65_536, 65_537}) {
+      int[] codes = random.ints(300, Math.max(0, size - 6), size).sorted().toArray();
+      int[] ends = new int[size]; // most runs are empty
+      Arrays.stream(codes).forEach(code -> ends[code]++);
+      Arrays.parallelPrefix(ends, Integer::sum);
+      byte[] passing = new byte[size];
+      IntStream.range(0, size).forEach(code -> passing[code] = (byte) random.nextInt(2));
+      int[] byCode = IntStream.range(0, size).map(code -> 2 * code - 1).toArray();
+      RowCodes plain = RowCodes.of(codes, codes.length);
+      for (RowCodes form : List.of(plain, plain.narrowed(size), RowCodes.ofRuns(ends))) {
+        assertThat(form.ints()).isEqualTo(codes);
+        int[] sums = new int[codes.length];
+        form.addLookedUp(byCode, sums);
+        assertThat(sums).isEqualTo(Arrays.stream(codes).map(code -> byCode[code]).toArray());
+
+        int[] rows = rows(codes.length, row -> row % 3 > 0);
+        assertThat(Arrays.copyOf(rows, form.select(passing, rows, rows.length)))
+            .isEqualTo(rows(codes.length, row -> row % 3 > 0 && passing[codes[row]] == 1));
+
+        int[] mixed = random.ints(200, 0, 200).toArray();
+        int[] sorted = Arrays.stream(mixed).sorted().toArray(); // with repetitions, as in a join
+        for (Selection some : List.of(Selection.of(mixed, 200), Selection.ascending(sorted, 200))) {
+          assertThat(form.pick(some).ints())
+              .isEqualTo(Arrays.stream(some.rows()).map(row -> codes[row]).toArray());
+        }
+      }
+    }
+  }
+
+  @Test
+  void appendedBitsKeepThoseBeforeAndStayWithinTheirBytes() {
+    long bits = Memory.allocate(8);
+    try {
+      for (int at = 0; at <= 17; at++) {
+        for (int count = 0; count <= 26; count++) {
+          long before = random.nextLong();
+          long wanted = random.nextLong();
+          boolean inverted = random.nextBoolean();
+          boolean[] flags = new boolean[count + random.nextInt(2) * 9];
+          for (int i = 0; i < flags.length; i++) {
+            flags[i] = ((wanted >>> i & 1) == 1) != inverted;
+          }
+          Memory.putLong(bits, before);
+          NullFlags.appendBits(flags, bits, at, count, inverted);
+          long written = (1L << count) - 1 << at;
+          long free = (1L << (at + count + 7 & ~7)) - (1L << at + count);
+          assertThat(Memory.getLong(bits) & ~free)
+              .as("%d bits at %d", count, at)
+              .isEqualTo((before & ~written | wanted << at & written) & ~free);
+        }
+      }
+    } finally {
+      Memory.free(bits);
+    }
+  }
+
+  @Test
+  void compactedIntegersHaveTheNarrowestWidthOfTheirSpan() {
+    long[] spans = {255, 256, 65_535, 65_536, (1L << 32) - 1, 1L << 32};
+    int[] widths = {1, 2, 2, 4, 4, 8};
+    for (int i = 0; i < spans.length; i++) {
+      for (long least : new long[] {Long.MIN_VALUE, -1, 0, Long.MAX_VALUE - spans[i]}) {
+        long[] given = {least + spans[i], least, least + 1};
+        BatchColumn column =
+            new Compactor().of(new Values.Longs(given)).open(PlainType.INT64, memory);
+        assertThat(column.numbers(PlainType.INT64).widthBytes()).isEqualTo(widths[i]);
+        assertThat(((Values.Longs) column.values(PlainType.INT64)).values()).isEqualTo(given);
+      }
+    }
+  }
+
+  @Test
+  void onlyLongRunsAreKeptAsRuns() {
+    for (int run : new int[] {1, 63, 64, 511, 512, 513, 2047, 2048}) {
+      long[] given = LongStream.range(0, 2048).map(row -> Long.MAX_VALUE - row / run % 2).toArray();
+      BatchColumn column =
+          new Compactor().of(new Values.Longs(given)).open(PlainType.INT64, memory);
+      assertThat(column.coded() != null).as("runs of %d", run).isEqualTo(run >= 64);
+      assertThat(((Values.Longs) column.values(PlainType.INT64)).values()).isEqualTo(given);
+    }
+  }
+
+  @Test
+  void piecesOfStringsShareADictionaryUntilItGrowsAndKeepTheirValues() {
+    List<IntFunction<String>> pieces =
+        List.of(
+            row -> "v" + row % 256,
+            row -> "v" + row % 7,
+            row -> "v" + row % 257,
+            row -> "\0".repeat(row % 20),
+            row -> "u" + row,
+            row -> "");
+    Compactor compactor = new Compactor();
+    List<Values.Strings> given = pieces.stream().map(VectorEdgesTest::strings).toList();
+    List<CompactColumn> compact = given.stream().map(compactor::of).toList();
+    assertThat(compact.get(1).dictionary()).isNotNull().isSameAs(compact.get(0).dictionary());
+    assertThat(compact.get(2).dictionary()).isNotSameAs(compact.get(0).dictionary());
+    assertThat(compact.get(4).dictionary()).isNull();
+    DataType type = new DataType.NullableType(PlainType.STRING);
+    for (int piece = 0; piece < given.size(); piece++) {
+      Values.Strings read = (Values.Strings) compact.get(piece).open(type, memory).values(type);
+      assertThat(read.nulls()).isEqualTo(given.get(piece).nulls());
+      for (int row = 0; row < read.size(); row++) {
+        assertThat(read.get(row)).isEqualTo(given.get(piece).get(row));
+      }
+    }
+  }
+
+  @Test
+  void theEndOfAStatementIsNotTakenForABadValueOfADictionary() {
+    Values numbers = new Values.Longs(new long[1 << 20]);
+    Cancellation statement = new Cancellation();
+    statement.cancel("the test ends it");
+    try (Cancellation.Binding bound = statement.bind()) {
+      DictionaryResults.Entry entry = new DictionaryResults.Entry();
+      assertThatThrownBy(
+              () -> entry.result(Values.class, () -> Loops.longs(numbers, PlainType.INT8, x -> -x)))
+          .isInstanceOf(EngineException.class)
+          .hasMessageContaining("the test ends it");
+    }
+  }
+
+  /** The first row is NULL, and has a string under it. */
+  private static Values.Strings strings(IntFunction<String> ofRow) {
+    Values.StringsBuilder builder = new Values.StringsBuilder(2000);
+    IntStream.range(0, 2000)
+        .forEach(row -> builder.add(ofRow.apply(row).getBytes(StandardCharsets.UTF_8)));
+    boolean[] nulls = new boolean[2000];
+    nulls[0] = true;
+    return builder.build(nulls);
+  }
+}
