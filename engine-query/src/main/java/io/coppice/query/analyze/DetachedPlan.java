@@ -173,6 +173,26 @@ record DetachedPlan(PlanNode root) {
         : node;
   }
 
+  /** Whether a window keeps only its first rows, and a filter of its result has a value. */
+  boolean mayLimitWindowBy(Literal value) {
+    return mayLimitWindowBy(root, value);
+  }
+
+  private static boolean mayLimitWindowBy(PlanNode node, Literal value) {
+    if (node instanceof PlanNode.Filter filter
+        && keepsFirstRows(filter.input())
+        && Expressions.any(filter.condition(), value::equals)) {
+      return true;
+    }
+    return node.inputs().stream().anyMatch(input -> mayLimitWindowBy(input, value));
+  }
+
+  /** Rules that run after the choice of the limit may put steps between a filter and its window. */
+  private static boolean keepsFirstRows(PlanNode node) {
+    return node instanceof PlanNode.Window window && window.top().isPresent()
+        || node instanceof PlanNode.Unary step && keepsFirstRows(step.input());
+  }
+
   /** The heap that it takes, about. */
   long sizeBytes() {
     return sizeBytes(root);

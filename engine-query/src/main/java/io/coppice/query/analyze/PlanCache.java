@@ -30,6 +30,7 @@ final class PlanCache {
    * A plan is made for real values, and at first serves only those. When the shape comes with other values, it
    * is planned again. If the two plans differ in nothing but these values, they become parameters of the plan.
    * A value that a rule has used, as the 3 of row_number() OVER (…) <= 3, makes the plans differ in more.
+   * Of two such bounds the rule uses the smaller, and the plan does not show which, so neither becomes a parameter.
    */
   private static final long MAX_BYTES = Math.min(16L << 20, Heap.budgetBytes() / 64);
   private static final long MAX_ENTRY_BYTES = MAX_BYTES / 8;
@@ -78,10 +79,12 @@ final class PlanCache {
 
     /** This entry with more parameters if it gives the plan of a newer one; else the newer one. */
     Entry with(Entry newer) {
+      BitSet all = parametersFor(newer.values);
       return lookups.equals(newer.lookups)
               && functions.equals(newer.functions)
+              && all.stream().mapToObj(values::get).noneMatch(plan::mayLimitWindowBy)
               && planFor(newer.values).equals(newer.plan)
-          ? new Entry(plan, values, parametersFor(newer.values), lookups, functions, sizeBytes)
+          ? new Entry(plan, values, all, lookups, functions, sizeBytes)
           : newer;
     }
   }

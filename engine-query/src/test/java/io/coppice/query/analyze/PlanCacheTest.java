@@ -111,6 +111,21 @@ class PlanCacheTest {
   }
 
   @Test
+  void neitherOfTwoBoundsOfARankIsAParameter() throws IOException {
+    String query =
+        "SELECT count() FROM (SELECT row_number() OVER (ORDER BY v) AS n FROM t WHERE k > ?)"
+            + " WHERE n <= ? AND n < ?";
+    for (long[] bounds : new long[][] {{2, 50}, {7, 3}, {8, 6}, {4, 60}, {4, 70}, {4, 2}}) {
+      assertThat(numbers(query, 100, bounds[0], bounds[1]))
+          .containsExactly(Math.min(bounds[0], bounds[1] - 1));
+    }
+    numbers(query, 200, 4, 2);
+    long before = hits();
+    assertThat(numbers(query, 999, 4, 2)).containsExactly(0L);
+    assertThat(hits() - before).as("a value below the window").isOne();
+  }
+
+  @Test
   void aValueIsNotTakenForAnEqualLiteralOfAView() throws IOException {
     sql("CREATE VIEW w AS SELECT * FROM t WHERE k > 5");
     for (long key = 5; key < 10; key++) {
