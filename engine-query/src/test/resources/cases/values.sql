@@ -510,3 +510,19 @@ SELECT v, count() FROM t GROUP BY v WITH ROLLUP ORDER BY ALL SETTINGS group_by_u
 -- 5	1
 -- \N	1
 -- \N	3
+
+-- case enum_in_a_query_of_texts: the rows of a query give names only, unlike a list
+CREATE TABLE t (e Enum8('b' = 1, 'a' = 2)) ENGINE = MergeTree ORDER BY e;
+INSERT INTO t VALUES ('a'), ('b'), ('b');
+SELECT countIf(e IN (SELECT '1')), countIf(e NOT IN (SELECT '1')), countIf(e IN (SELECT arrayJoin(['1', 'a']))), countIf(e IN (SELECT 1)), countIf(toString(toInt8(e)) IN (SELECT '1')) FROM t;
+SELECT countIf((e, 1) IN (SELECT '1', 1)), countIf((e, 1) IN (SELECT ('b', 1))), countIf([e] IN (SELECT ['1'])), countIf([e] IN (SELECT ['a'])), countIf(e IN (SELECT toNullable('1'))) FROM t;
+SELECT countIf(e IN (SELECT toString(number) FROM numbers(9000))) FROM t;
+SELECT min(e) IN (SELECT '1'), min(e) IN (SELECT 'b') FROM t;
+ALTER TABLE t DELETE WHERE e IN (SELECT arrayJoin(['1', 'a'])) SETTINGS mutations_sync = 1;
+SELECT groupArray(e) FROM t;
+-- expect:
+-- 0	3	1	2	2
+-- 0	2	0	1	0
+-- 0
+-- 0	1
+-- ['b','b']

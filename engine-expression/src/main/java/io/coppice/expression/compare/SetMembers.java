@@ -231,8 +231,12 @@ public final class SetMembers {
   }
 
   private Optional<Values> equalToText(Values.Strings text, DataType from, DataType to) {
-    if (to instanceof EnumType names && !new EnumNames(names).isNameOrNumber(text.get(0))) {
-      return Optional.empty();
+    if (to instanceof EnumType type) {
+      // Only a list may give an element by its number, as in ClickHouse.
+      EnumNames names = new EnumNames(type);
+      if (!(written ? names.isNameOrNumber(text.get(0)) : names.isName(text.get(0)))) {
+        return Optional.empty();
+      }
     }
     if (to.isFixedString() || (from != PlainType.STRING && to == PlainType.STRING)) {
       byte[] bytes = text.get(0);

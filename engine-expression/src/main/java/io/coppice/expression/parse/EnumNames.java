@@ -36,6 +36,11 @@ public final class EnumNames {
         : null;
   }
 
+  /** Whether a text is the name of an element. */
+  public boolean isName(byte[] text) {
+    return valueOf(text, 0, text.length) != null;
+  }
+
   /** Whether a text is the name or the number of an element. */
   public boolean isNameOrNumber(byte[] text) {
     return valueOfNameOrNumber(text, 0, text.length) != null;

@@ -525,7 +525,7 @@ public final class NameResolver {
     if (right.bare() instanceof Subquery subquery && !subquery.exists()) {
       subqueries.dependOnStatement();
       try {
-        return Optional.of(subqueries.set(subquery, subqueries.mayHoldDates(left, source.types())));
+        return Optional.of(subqueries.set(subquery, subqueries.subject(left, source.types())));
       } catch (OuterNames.Correlated e) {
         throw OuterNames.refused("behind IN");
       }
@@ -539,7 +539,7 @@ public final class NameResolver {
       List<String> parts = identifier.parts();
       return subqueries.set(
           parts.size() == 1 ? TableName.of(parts.get(0)) : TableName.of(parts.get(0), parts.get(1)),
-          subqueries.mayHoldDates(left, source.types()));
+          subqueries.subject(left, source.types()));
     }
     return Optional.empty();
   }

@@ -26,6 +26,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
 import io.coppice.query.context.SessionFunctions;
 import io.coppice.query.context.SetOperand;
+import io.coppice.query.context.SetSubject;
 import io.coppice.query.context.SizeLimit;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -341,19 +342,20 @@ public final class Subqueries implements AutoCloseable {
   /**
    * The rows of a query as the right side of IN.
    *
-   * @param besideDates whether the left side may hold a date
+   * @param subject the left side
    */
-  Expression set(Subquery subquery, boolean besideDates) {
+  Expression set(Subquery subquery, SetSubject subject) {
     if (left != Left.NOTHING) {
       return new Subquery(planner.selfContained((Query.Body) subquery.body()), false);
     }
-    Expression key = FunctionCall.of("set", subquery, new Literal.BoolLiteral(besideDates));
+    Expression key =
+        FunctionCall.of("set", subquery, new Literal.StringLiteral(subject.toString()));
     return once(
         key,
         meter -> meter.set(key),
         () -> {
           try (Rows rows = rows(planner, (Query.Body) subquery.body())) {
-            return set(rows, besideDates);
+            return set(rows, subject);
           }
         });
   }
@@ -369,9 +371,9 @@ public final class Subqueries implements AutoCloseable {
   }
 
   /** The rows of a table as a set, if there is such a table. */
-  Optional<Expression> set(TableName name, boolean besideDates) {
+  Optional<Expression> set(TableName name, SetSubject subject) {
     return planner.knows(name)
-        ? Optional.of(set(new Subquery(Trees.all(name), false), besideDates))
+        ? Optional.of(set(new Subquery(Trees.all(name), false), subject))
         : Optional.empty();
   }
 
@@ -398,12 +400,12 @@ public final class Subqueries implements AutoCloseable {
     return context.settings();
   }
 
-  /** Whether an expression of these columns may hold a date. */
-  boolean mayHoldDates(Expression side, Map<String, DataType> columns) {
-    return QueryConstants.mayHoldDates(context, side, columns);
+  /** The facts about the left side of an IN over these columns. */
+  SetSubject subject(Expression side, Map<String, DataType> columns) {
+    return SetSubject.of(context, side, columns);
   }
 
-  private Expression set(Rows rows, boolean besideDates) throws IOException {
+  private Expression set(Rows rows, SetSubject subject) throws IOException {
     List<OutputColumn> columns = rows.columns();
     ValueSet members =
         new ValueSet(
@@ -411,7 +413,7 @@ public final class Subqueries implements AutoCloseable {
                 columns.stream().map(OutputColumn::type).toList(),
                 this::hold)
             .spillingTo(overflow());
-    SetOperand operand = new SetOperand(members, columns, maxConstants.getAsLong(), besideDates);
+    SetOperand operand = new SetOperand(members, columns, maxConstants.getAsLong(), subject);
     while (!context.read().checksView() && rows.next()) {
       operand.add(rows.batch().getFieldVectors(), rows.batch().getRowCount());
       SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());

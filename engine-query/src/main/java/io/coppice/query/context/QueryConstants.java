@@ -1,13 +1,11 @@
 package io.coppice.query.context;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ConstantText;
 import io.coppice.parts.expression.LeafTypes;
@@ -16,11 +14,12 @@ import io.coppice.query.exec.OutputColumn;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.FieldVector;
 
 /** Converts between the values of vectors and constant expressions. Stateless. */
@@ -32,53 +31,39 @@ public final class QueryConstants {
     return ConstantExpressions.typed(Values.of(vector, type), row, type);
   }
 
-  /**
-   * Copies a batch, and gives each of its rows as a member of a list after IN.
-   *
-   * @param besideDates whether the left side of IN may hold a date. In a list, a DateTime would
-   *     stand for its day then; a DateTime64 does not
-   */
-  public static IntFunction<Expression> members(
-      List<OutputColumn> columns, List<FieldVector> vectors, boolean besideDates) {
+  /** Some rows of a batch as members of a list after IN, in which a DateTime64 is no day. */
+  public static Stream<Expression> members(
+      List<OutputColumn> columns, List<FieldVector> vectors, int[] rows, SetSubject subject) {
+    List<DataType> types = columns.stream().map(OutputColumn::type).toList();
     List<Values> all =
-        IntStream.range(0, columns.size())
-            .mapToObj(i -> Values.of(vectors.get(i), columns.get(i).type()))
+        IntStream.range(0, types.size())
+            .mapToObj(i -> Values.of(vectors.get(i), types.get(i)))
             .toList();
-    return row -> {
-      List<Expression> values = new ArrayList<>();
-      for (int i = 0; i < columns.size(); i++) {
-        DataType type = columns.get(i).type();
-        Expression value = ConstantExpressions.comparable(all.get(i), row, type);
-        values.add(
-            besideDates && LeafTypes.any(type, DataType.DateTimeType.class::isInstance)
-                ? FunctionCall.of(
-                    "CAST",
-                    value,
-                    new Literal.StringLiteral(
-                        LeafTypes.map(type.bare(), QueryConstants::wideTime).text()))
-                : value);
-      }
-      return values.size() == 1
-          ? values.get(0)
-          : new FunctionCall("tuple", List.of(), values, false);
-    };
+    return Arrays.stream(rows)
+        .filter(row -> !subject.rulesOut(all, types, row))
+        .mapToObj(row -> member(all, types, row, subject.mayHoldDates()));
+  }
+
+  private static Expression member(
+      List<Values> columns, List<DataType> types, int row, boolean besideDates) {
+    List<Expression> values = new ArrayList<>();
+    for (int i = 0; i < types.size(); i++) {
+      DataType type = types.get(i);
+      Expression value = ConstantExpressions.comparable(columns.get(i), row, type);
+      values.add(
+          besideDates && LeafTypes.any(type, DataType.DateTimeType.class::isInstance)
+              ? FunctionCall.of(
+                  "CAST",
+                  value,
+                  new Literal.StringLiteral(
+                      LeafTypes.map(type.bare(), QueryConstants::wideTime).text()))
+              : value);
+    }
+    return values.size() == 1 ? values.get(0) : new FunctionCall("tuple", List.of(), values, false);
   }
 
   private static DataType wideTime(DataType type) {
     return type.isDateTime() ? new DataType.DateTime64Type(0, type.zone()) : type;
-  }
-
-  /** Whether the left side of IN has a date, or a type that these columns do not determine. */
-  public static boolean mayHoldDates(
-      Context context, Expression side, Map<String, DataType> columns) {
-    try {
-      return LeafTypes.any(
-          context.compiler(columns).typeOf(side),
-          leaf -> leaf == PlainType.DATE || leaf == PlainType.DATE32);
-    } catch (EngineException e) {
-      Heap.rethrowIfFull(e);
-      return true;
-    }
   }
 
   /** The value of a LIMIT or OFFSET, or of an argument that must be a number of rows. */

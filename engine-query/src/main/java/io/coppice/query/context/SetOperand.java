@@ -5,7 +5,6 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -23,20 +22,21 @@ public final class SetOperand {
   private final ValueSet members;
   private final List<OutputColumn> columns;
   private final long maxConstants;
-  private final boolean besideDates;
+  private final SetSubject subject;
   private final List<Expression> constants = new ArrayList<>();
-  private boolean small = true;
+  private boolean small;
 
   /**
    * @param members empty, with the types of the columns
-   * @param besideDates whether the left side of IN may hold a date
+   * @param subject the left side of IN
    */
   public SetOperand(
-      ValueSet members, List<OutputColumn> columns, long maxConstants, boolean besideDates) {
+      ValueSet members, List<OutputColumn> columns, long maxConstants, SetSubject subject) {
     this.members = members;
     this.columns = columns;
     this.maxConstants = maxConstants;
-    this.besideDates = besideDates;
+    this.subject = subject;
+    this.small = subject.takesListOf(columns);
   }
 
   /** Adds the rows of vectors, which are borrowed. */
@@ -47,9 +47,7 @@ public final class SetOperand {
             && members.size() <= maxConstants
             && members.heapBytes() <= MAX_CONSTANT_BYTES;
     if (small && fresh.length > 0) {
-      Arrays.stream(fresh)
-          .mapToObj(QueryConstants.members(columns, vectors, besideDates))
-          .forEach(constants::add);
+      QueryConstants.members(columns, vectors, fresh, subject).forEach(constants::add);
     }
   }
 

@@ -12,6 +12,7 @@ import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
 import io.coppice.query.context.SetOperand;
+import io.coppice.query.context.SetSubject;
 import io.coppice.query.exec.JoinSpec;
 import io.coppice.query.exec.JoinTable;
 import io.coppice.query.exec.OutputColumn;
@@ -158,7 +159,8 @@ final class JoinFilters {
   /** The right side of IN for the first keys of a vector; empty if all are NULL. */
   private Optional<Expression> members(OutputColumn column, FieldVector keys, int rows) {
     ValueSet set = new ValueSet("_join" + ++setCount, List.of(column.type()), bytes -> {});
-    SetOperand operand = new SetOperand(set, List.of(column), SetOperand.FEW_CONSTANTS, false);
+    SetOperand operand =
+        new SetOperand(set, List.of(column), SetOperand.FEW_CONSTANTS, SetSubject.OF_SAME_TYPE);
     int[] all = IntStream.range(0, rows).toArray();
     try (FieldVector exact = Gather.take(keys, all, rows, context.allocator())) {
       operand.add(List.of(exact), rows);

@@ -19,6 +19,7 @@ import io.coppice.query.analyze.Subqueries;
 import io.coppice.query.analyze.TableFilters;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
+import io.coppice.query.context.SetSubject;
 import io.coppice.query.context.SizeLimit;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -27,7 +28,6 @@ import io.coppice.query.source.DeclaredColumns;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -137,16 +137,14 @@ public final class MutationResolver {
     for (Expression argument : call.arguments()) {
       arguments.add(
           argument instanceof Subquery set
-              ? set(
-                  (Query.Body) set.body(),
-                  QueryConstants.mayHoldDates(context, arguments.get(0), columns))
+              ? set((Query.Body) set.body(), SetSubject.of(context, arguments.get(0), columns))
               : asWritten(form.arguments().get(arguments.size()), argument, columns));
     }
     return new FunctionCall(call.name(), call.parameters(), arguments, form.operator());
   }
 
   /** The distinct rows without NULL, which is a member of no set. */
-  private Expression set(Query.Body body, boolean besideDates) {
+  private Expression set(Query.Body body, SetSubject subject) {
     hasSubqueries = true;
     List<Expression> members = new ArrayList<>();
     try (Rows rows = planner.plan(body)) {
@@ -156,8 +154,8 @@ public final class MutationResolver {
               "set", rows.columns().stream().map(OutputColumn::type).toList(), moreBytes -> {});
       while (rows.next()) {
         List<FieldVector> vectors = rows.batch().getFieldVectors();
-        Arrays.stream(distinct.add(vectors, rows.batch().getRowCount()))
-            .mapToObj(QueryConstants.members(rows.columns(), vectors, besideDates))
+        int[] fresh = distinct.add(vectors, rows.batch().getRowCount());
+        QueryConstants.members(rows.columns(), vectors, fresh, subject)
             .map(this::counted)
             .forEach(members::add);
         SizeLimit.SET.check(context.settings(), members.size(), bytes);
