@@ -165,6 +165,20 @@ class ShardedSelectPeerTest {
   }
 
   @Test
+  void theModernEngineGetsNoSettingThatItLacks() throws IOException {
+    String own = " SETTINGS use_columns_cache = 0, coppice_use_plan_cache = 0";
+    String numbers = "(SELECT number AS id FROM numbers(9)" + own + ")";
+    assertThat(
+            differencesAsInitiator(
+                List.of(
+                    "SELECT count() FROM t" + own,
+                    "SELECT count() FROM (SELECT id FROM t" + own + ")",
+                    "SELECT count() FROM t WHERE id IN " + numbers,
+                    "SELECT count() FROM t JOIN " + numbers + " AS few USING (id)")))
+        .isEmpty();
+  }
+
+  @Test
   void pathsOfDocumentsGoToShardsInBothDirections() throws IOException {
     assertThat(differencesAsInitiator(DOCUMENT_QUERIES)).isEmpty();
     String remote =

@@ -138,9 +138,10 @@ public final class QueryKeys {
           "A SELECT uses skip indexes. A search has its text index's tokenizer either way.");
   public static final SettingKey<Boolean> USE_COLUMNS_CACHE =
       KEYS.flag(
-          "use_columns_cache",
-          true,
-          "A scan takes decoded columns from the cache, and adds those that it reads again.");
+              "use_columns_cache",
+              true,
+              "A scan takes decoded columns from the cache, and adds those that it reads again.")
+          .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> USE_QUERY_CONDITION_CACHE =
       KEYS.flag(
           "use_query_condition_cache",

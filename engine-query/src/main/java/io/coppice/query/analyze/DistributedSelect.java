@@ -38,6 +38,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -153,6 +154,11 @@ final class DistributedSelect {
     @Override
     public Map<String, DataType> types() {
       return source.types();
+    }
+
+    @Override
+    public Set<String> convertedColumns() {
+      return first.convertedColumns();
     }
 
     @Override

@@ -29,6 +29,7 @@ import io.coppice.query.shard.Trees;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,7 @@ final class DistributedSource implements Relation {
   /** The ALIAS columns of a Distributed table, which the shards need not have. */
   private final Map<String, Expression> aliases = new HashMap<>();
 
+  private final Set<String> converted = new HashSet<>();
   private final Map<ReadGuard, Boolean> guards = new LinkedHashMap<>();
 
   private DistributedSource(
@@ -99,19 +101,37 @@ final class DistributedSource implements Relation {
     types.put(SHARD_NUM, PlainType.UINT32);
   }
 
-  static DistributedSource of(DistributedTable table, Optional<String> alias) {
+  static DistributedSource of(Context context, DistributedTable table, Optional<String> alias) {
     String name = table.name().table();
-    return new DistributedSource(
-        new ShardedTable(
-            table.cluster(),
-            new Select.Source.Table(table.remoteTable(), Optional.empty()),
-            table.shardingKey()),
-        table.columns(),
-        alias
-            .map(one -> List.of(List.of(one)))
-            .orElseGet(
-                () ->
-                    List.of(List.of(table.name().database().orElseThrow(), name), List.of(name))));
+    DistributedSource source =
+        new DistributedSource(
+            new ShardedTable(
+                table.cluster(),
+                new Select.Source.Table(table.remoteTable(), Optional.empty()),
+                table.shardingKey()),
+            table.columns(),
+            alias
+                .map(one -> List.of(List.of(one)))
+                .orElseGet(
+                    () ->
+                        List.of(
+                            List.of(table.name().database().orElseThrow(), name), List.of(name))));
+    context
+        .find(table.remoteTable().in(table.name().database().orElseThrow()))
+        .ifPresent(shard -> shard.columns().forEach(source::compareType));
+    return source;
+  }
+
+  private void compareType(ColumnDefinition onShard) {
+    DataType declared = types.getOrDefault(onShard.name(), onShard.type());
+    if (!declared.withoutLowCardinality().equals(onShard.type().withoutLowCardinality())) {
+      converted.add(onShard.name());
+    }
+  }
+
+  /** The columns that have another type in this server's own shard; none if it has no shard. */
+  Set<String> convertedColumns() {
+    return converted;
   }
 
   /** That of {@code remote()} or {@code cluster()}. One shard is asked for the columns. */

@@ -15,6 +15,7 @@ import io.coppice.language.parse.TableReferences;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
@@ -22,6 +23,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.SessionFunctions;
 import io.coppice.query.exec.ColumnNames;
@@ -31,6 +33,7 @@ import io.coppice.query.shard.Trees;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -126,7 +129,8 @@ public final class QualifiedNames extends TableRewriter {
   }
 
   @Override
-  protected Select clauses(Select select) {
+  protected Select clauses(Select written) {
+    Select select = runsOnce() ? withoutOwnSettings(written) : written;
     String name = QueryKeys.ADDITIONAL_TABLE_FILTERS.name();
     Literal filters = select.settings().get(name);
     if (filters == null || place == Place.SERVERS_WITH_DATABASE) {
@@ -135,6 +139,13 @@ public final class QualifiedNames extends TableRewriter {
     String text = select.text(0);
     return select.withSetting(
         name, TableFilters.qualified(context, filters, key -> TableReferences.isAlias(key, text)));
+  }
+
+  /** ClickHouse refuses a setting that it does not know in the text of a query. */
+  private static Select withoutOwnSettings(Select select) {
+    Map<String, Literal> known = new LinkedHashMap<>(select.settings());
+    known.keySet().removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.OWN));
+    return select.withSettings(known);
   }
 
   @Override

@@ -421,7 +421,8 @@ public final class QueryPlanner {
       return keyed.get();
     }
     if (storage instanceof DistributedTable distributed) {
-      return ShardGuards.around(context, DistributedSource.of(distributed, alias), analysis);
+      return ShardGuards.around(
+          context, DistributedSource.of(context, distributed, alias), analysis);
     }
     if (storage.table().isEmpty()) {
       return PartlessRelations.of(context, storage, alias, analysis);

@@ -50,7 +50,10 @@ public final class Optimizer {
     boolean across = QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(settings);
     PlanNode plan = withReads(analyzed, compilers, reach, across);
     if (has(plan, node -> node instanceof PlanNode.Exchange || node instanceof PlanNode.Union)) {
-      plan = new TopNPushdown(across).of(rewrite(plan, new ShardPushdown(compilers, across)));
+      boolean fromOutside = across && !convertsAnswers(plan);
+      plan =
+          new TopNPushdown(fromOutside)
+              .of(rewrite(plan, new ShardPushdown(compilers, fromOutside)));
     }
     SemiJoins semiJoins = new SemiJoins(compilers);
     List<Rule> rules =
@@ -98,9 +101,7 @@ public final class Optimizer {
             .of(rewrite(plan, new BindSearches(compilers.apply(Map.of()))));
     ColumnPruning pruning = new ColumnPruning(across);
     if (across && has(plan, PlanNode.Subquery.class::isInstance)) {
-      plan =
-          rewrite(
-              pruning.of(rewrite(plan, new NeedlessSorts(compilers))), new LayerMerge(compilers));
+      plan = mergeLayers(pruning.of(rewrite(plan, new NeedlessSorts(compilers))), compilers);
     }
     plan = rewrite(plan, new FilterPushdown());
     if (!has(plan, Optimizer::isPlanned)) {
@@ -110,7 +111,20 @@ public final class Optimizer {
         rewrite(
             pruning.of(plan),
             node -> isPlanned(node) ? planned((PlanNode.Read) node, compilers, across) : node);
-    return across ? rewrite(plan, new LayerMerge(compilers)) : plan;
+    return across ? mergeLayers(plan, compilers) : plan;
+  }
+
+  private static PlanNode mergeLayers(
+      PlanNode plan, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    return convertsAnswers(plan) ? plan : rewrite(plan, new LayerMerge(compilers));
+  }
+
+  /**
+   * Whether shards send columns of other types than are declared. The queries around theirs need
+   * the declared types, so their work stays on this server.
+   */
+  private static boolean convertsAnswers(PlanNode plan) {
+    return has(plan, node -> node instanceof PlanNode.Exchange rows && rows.convertsItems());
   }
 
   private static boolean isPlanned(PlanNode node) {

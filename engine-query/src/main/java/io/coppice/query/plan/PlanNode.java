@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -152,6 +153,9 @@ public sealed interface PlanNode {
       /** The columns of their table, or of all tables where there are joins. */
       Map<String, DataType> types();
 
+      /** The columns that are known to have other types on the shards than in {@link #types}. */
+      Set<String> convertedColumns();
+
       /** Whether they join or merge rows in a way that the SELECT does not show. */
       boolean combineRows();
 
@@ -173,6 +177,17 @@ public sealed interface PlanNode {
     /** Writes expressions over the columns as expressions over the shards' table. */
     Substitution values() {
       return new Substitution(columns, items(), shards.types());
+    }
+
+    /** Whether an item may get its declared type only when it has arrived here. */
+    boolean convertsItems() {
+      Set<String> converted = shards.convertedColumns();
+      Predicate<Expression> isConverted =
+          part ->
+              part instanceof Expression.Identifier column
+                  && (converted.contains(column.name())
+                      || column.parts().stream().anyMatch(converted::contains));
+      return items().stream().anyMatch(item -> Expressions.any(item, isConverted));
     }
 
     /** Whether the shards may test a further condition before they compute the items. */

@@ -169,6 +169,34 @@ class ShardPushdownTest {
   }
 
   @Test
+  void queriesAroundADistributedTableSeeItsDeclaredTypes() throws IOException {
+    session.update(
+        "CREATE TABLE other (k UInt64, v UInt8, s Int8) ENGINE = Distributed(twice, default, t)");
+    session.update("CREATE VIEW of_other AS SELECT * FROM other");
+    for (String from : List.of("(SELECT * FROM other)", "merge('^other$')", "of_other")) {
+      assertThat(rows("SELECT s FROM " + from + " ORDER BY s DESC LIMIT 1")).containsExactly("19");
+      assertThat(rows("SELECT max(s + 1) FROM " + from)).containsExactly("20");
+      assertThat(rows("SELECT bitNot(k) FROM " + from + " WHERE k = 0"))
+          .containsExactly("18446744073709551615", "18446744073709551615");
+      assertThat(sent("SELECT sum(v) FROM " + from))
+          .containsExactly("SELECT sumState(v) AS __c1 FROM default.t");
+    }
+    assertThat(sent("SELECT sum(k) FROM other"))
+        .containsExactly("SELECT sumState(k) AS __c1 FROM default.t");
+  }
+
+  @Test
+  void theTextForShardsHasNoSettingThatClickHouseLacks() throws IOException {
+    String query =
+        "SELECT count() FROM cluster(twice, view(SELECT k FROM t SETTINGS use_columns_cache = 0,"
+            + " max_block_size = 7, coppice_use_plan_cache = 0))";
+    assertThat(String.join(" ", sent(query)))
+        .contains("max_block_size = 7")
+        .doesNotContain("use_columns_cache", "coppice_");
+    assertThat(rows(query)).containsExactly("40");
+  }
+
+  @Test
   void aConditionAroundASubquerySkipsShards() throws IOException {
     session.update("SET optimize_skip_unused_shards = 1, force_optimize_skip_unused_shards = 1");
     for (String from : LAYERS) {
