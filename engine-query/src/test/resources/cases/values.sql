@@ -526,3 +526,23 @@ SELECT groupArray(e) FROM t;
 -- 0
 -- 0	1
 -- ['b','b']
+
+-- case subcolumn_as_key_of_subtotals: an aggregate function sees the rows' values of the key
+CREATE TABLE t (id UInt32, c Tuple(a Int64, b String), o JSON(a UInt32), n Nullable(Int8)) ENGINE = MergeTree ORDER BY id;
+INSERT INTO t VALUES (1, (5, 'x'), '{"a":3}', NULL), (2, (7, 'x'), '{"a":4}', 1);
+SELECT c.a AS k, sum(c.a + 1) FROM t GROUP BY k WITH ROLLUP ORDER BY ALL;
+SELECT o.a, c.b, sum(o.a), max(c.b), grouping(c.b) FROM t GROUP BY o.a, c.b WITH CUBE ORDER BY ALL;
+SELECT n.null, sum(n.null) FROM t GROUP BY GROUPING SETS ((n.null), ()) ORDER BY ALL;
+-- expect:
+-- 0	14
+-- 5	6
+-- 7	8
+-- 0		7	x	1
+-- 0	x	7	x	0
+-- 3		3	x	1
+-- 3	x	3	x	0
+-- 4		4	x	1
+-- 4	x	4	x	0
+-- 0	0
+-- 0	1
+-- 1	1

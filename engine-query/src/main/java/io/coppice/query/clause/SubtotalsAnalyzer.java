@@ -56,6 +56,9 @@ public final class SubtotalsAnalyzer {
     for (Expression key : keys) {
       AggregatePlan.refuseAggregates(key, "GROUP BY");
       DataType type = compiler.compile(key).declaredType();
+      if (key instanceof Identifier column) {
+        taken.add(column.name()); // an aggregate function must still find a subcolumn by its name
+      }
       String name = Expressions.free(ColumnNames.of(key), taken::contains);
       taken.add(name);
       made.add(new OutputColumn(name, nulls ? JoinCondition.nullable(type) : type));
