@@ -126,10 +126,7 @@ record RandomColumn(String type, String values, Family family, String path) {
       }
       int wrapper = random.nextInt(type.family == Family.STRING ? 2 : 7);
       boolean negativeZero = type.values.contains("-0."); // a stored dictionary makes it 0
-      if (wrapper == 0
-          && type.family != Family.DECIMAL
-          && !type.name.startsWith("Enum")
-          && !negativeZero) {
+      if (wrapper == 0 && !type.name.matches("(Decimal|Enum|DateTime64).*") && !negativeZero) {
         name = "LowCardinality(" + name + ")";
       } else if (wrapper == 2) {
         name = "SimpleAggregateFunction(anyLast, " + name + ")";
@@ -179,9 +176,10 @@ record RandomColumn(String type, String values, Family family, String path) {
     return choices[random.nextInt(choices.length)];
   }
 
-  /** The value for a number. */
+  /** The value for a number. A mutation of ClickHouse cannot cast to LowCardinality of a number. */
   String at(String number) {
-    return cast(values.replace("@", "toUInt64(" + number + ")"), type);
+    String plain = type.replaceFirst("^LowCardinality\\((.*)\\)$", "$1");
+    return cast(values.replace("@", "toUInt64(" + number + ")"), plain);
   }
 
   boolean isScalar() {
@@ -194,6 +192,6 @@ record RandomColumn(String type, String values, Family family, String path) {
 
   /** The same values as another type. */
   RandomColumn as(String other) {
-    return new RandomColumn(other, cast(values, type), family, path);
+    return new RandomColumn(other, at("@"), family, path);
   }
 }

@@ -280,7 +280,10 @@ final class RandomVectorQueries {
 
   private String join() {
     Value key = key();
-    String on = key.family == Family.FLOAT ? "toString(" + key.sql + ")" : key.sql;
+    // 26.7 pairs unequal keys of LowCardinality(UInt256).
+    boolean wide =
+        key.column != null && key.column.type().matches("LowCardinality.*(128|256|UUID|IPv6).*");
+    String on = wide || key.family == Family.FLOAT ? "toString(" + key.sql + ")" : key.sql;
     String sides = "SELECT id AS %1$sid, %2$s AS %1$sk, id %% 2 AS %1$sp, %3$s AS %1$sv FROM $%4$s";
     String right =
         random.nextBoolean()

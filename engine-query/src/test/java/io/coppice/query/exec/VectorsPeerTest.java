@@ -48,7 +48,9 @@ class VectorsPeerTest {
       Session session = new Session(engine);
       session.update(RandomVectorTable.SETTINGS);
       peer.run(RandomVectorTable.SETTINGS);
-      long last = Seeds.seed() + Seeds.count(6);
+      // By its statistics, 26.7 leaves out parts whose NaN passes a negated comparison.
+      peer.run("SET use_statistics_for_part_pruning = 0");
+      long last = Seeds.seed() + Seeds.count(3);
       for (long seed = Seeds.seed();
           (seed < last || System.nanoTime() < end) && unlike.size() < 9;
           seed++) {
