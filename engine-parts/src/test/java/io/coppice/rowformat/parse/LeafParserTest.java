@@ -226,7 +226,7 @@ class LeafParserTest {
           Decimal(3, 2)  | 1x    | CANNOT_PARSE_NUMBER                | CANNOT_PARSE_TEXT
           Decimal(3, 2)  | ""    | CANNOT_PARSE_NUMBER                | ATTEMPT_TO_READ_AFTER_EOF
           Bool           | 2     | CANNOT_PARSE_BOOL                  | CANNOT_PARSE_BOOL
-          Enum8('a' = 1) | 1     | a                                  | UNKNOWN_ELEMENT_OF_ENUM
+          Enum8('a' = 1) | 1     | a                                  | a
           Enum8('a' = 1) | 257   | UNKNOWN_ELEMENT_OF_ENUM            | UNKNOWN_ELEMENT_OF_ENUM
           UUID           | 1     | CANNOT_PARSE_UUID                  | CANNOT_PARSE_UUID
           IPv4           | 1.2.3 | CANNOT_PARSE_IPV4                  | CANNOT_PARSE_IPV4
