@@ -59,6 +59,11 @@ SELECT arrayMap(x -> round(x), finalizeAggregation(dd)), finalizeAggregation(bf)
 -- expect:
 -- [49,89]	[49,89]	[7]	3
 
+-- case fractional_limit: uniqUpTo drops the fraction of its limit, also in a state
+SELECT finalizeAggregation(uniqUpToState(0.5)(number)), finalizeAggregation(uniqUpToState(2.5)(number)) FROM numbers(9);
+-- expect:
+-- 1	3
+
 -- case random_rows: generateRandom fills every kind of column, and a seed repeats its rows
 CREATE TABLE noise (i Int16, w UInt256, f Float32, d Decimal(9, 3), s String, fs FixedString(5), lc LowCardinality(Nullable(String)), e Enum8('a' = -1, 'b' = 7), day Date, t DateTime, t3 DateTime64(3), u UUID, ip IPv4, ip6 IPv6, b Bool, a Array(Array(Int8)), m Map(String, Float64), p Tuple(x Int8, y String)) ENGINE = MergeTree ORDER BY i;
 INSERT INTO noise SELECT * FROM generateRandom('i Int16, w UInt256, f Float32, d Decimal(9, 3), s String, fs FixedString(5), lc LowCardinality(Nullable(String)), e Enum8(''a'' = -1, ''b'' = 7), day Date, t DateTime, t3 DateTime64(3), u UUID, ip IPv4, ip6 IPv6, b Bool, a Array(Array(Int8)), m Map(String, Float64), p Tuple(x Int8, y String)', 1, 30, 2) LIMIT 1000;

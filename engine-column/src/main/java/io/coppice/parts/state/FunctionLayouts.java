@@ -8,6 +8,8 @@ import static io.coppice.parts.state.StateLayout.row;
 import static io.coppice.parts.state.StateLayout.value;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -352,8 +354,18 @@ final class FunctionLayouts {
     return type.isStringOrFixedString() || type == PlainType.IPV6 ? 64 : 32;
   }
 
+  /** The first parameter without its fraction, as the functions read it. */
   private static int parameter(AggregateType type, int otherwise) {
-    return type.parameters().isEmpty() ? otherwise : Integer.parseInt(type.parameters().get(0));
+    if (type.parameters().isEmpty()) {
+      return otherwise;
+    }
+    String text = type.parameters().get(0);
+    try {
+      return (int) Double.parseDouble(text);
+    } catch (NumberFormatException e) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_CONVERT_TYPE, "the parameter %s of %s is not a number", text, type);
+    }
   }
 
   /** A count in one byte, and the values unless they are too many. */

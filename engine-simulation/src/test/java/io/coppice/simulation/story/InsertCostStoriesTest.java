@@ -122,7 +122,9 @@ class InsertCostStoriesTest extends TwoReplicas {
   void concurrentInsertsShareAPartAndEachKeepsItsIdAndAnswer() {
     create(NO_MERGES);
     insert(a, 5);
-    a.ensemble().beforeNext(COMMIT, () -> seconds(1)); // the others arrive meanwhile
+    // Two parts are written at a time. The other inserts arrive while both commits wait.
+    a.ensemble().beforeNext(COMMIT, () -> seconds(1));
+    a.ensemble().beforeNext(COMMIT, () -> seconds(1));
     List<InsertResult> results =
         IntStream.range(0, 12).mapToObj(x -> world.begin(() -> insert(a, x))).toList().stream()
             .map(SimWorld.Task::join)
