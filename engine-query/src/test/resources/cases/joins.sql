@@ -193,3 +193,11 @@ SELECT sum(n) FROM (SELECT k % 2 AS g, count() AS n FROM t GROUP BY g WITH TOTAL
 -- 0	0
 -- 1	0
 -- 5
+
+-- case missing_enum_key: a missing Enum is its first value, whether it is a key or not
+CREATE TABLE t (id UInt32, e Enum8('x' = 1, 'y' = 2)) ENGINE = MergeTree ORDER BY id;
+INSERT INTO t VALUES (1, 'x'), (2, 'y');
+SELECT l.id, r.k, r.v FROM t AS l LEFT JOIN (SELECT e AS k, e AS v FROM t WHERE id = 2) AS r ON l.e = r.k ORDER BY 1;
+-- expect:
+-- 1	x	x
+-- 2	y	y

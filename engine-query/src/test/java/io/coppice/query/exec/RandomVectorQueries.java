@@ -284,6 +284,8 @@ final class RandomVectorQueries {
     boolean wide =
         key.column != null && key.column.type().matches("LowCardinality.*(128|256|UUID|IPv6).*");
     String on = wide || key.family == Family.FLOAT ? "toString(" + key.sql + ")" : key.sql;
+    // Without NULLs, 26.7 fills a missing Enum key with 0 or with its default, by the join's plan.
+    boolean enumKey = key.column != null && key.column.type().contains("Enum");
     String sides = "SELECT id AS %1$sid, %2$s AS %1$sk, id %% 2 AS %1$sp, %3$s AS %1$sv FROM $%4$s";
     String right =
         random.nextBoolean()
@@ -303,6 +305,6 @@ final class RandomVectorQueries {
                 "SELECT lid, lk, lv, rid, rk, rv FROM @ WHERE (ifNull(lid, 0) + ifNull(rid, 0)) % 11 = 0")
             .replace("@", from)
         + " SETTINGS join_use_nulls = "
-        + random.nextInt(2);
+        + (random.nextInt(2) == 1 || enumKey ? 1 : 0);
   }
 }
