@@ -239,10 +239,12 @@ public final class Workloads {
           .equals(Answers.text(sql, timer.uncached(), engine.allocator()))) {
         throw new IllegalStateException("the flat form gives other rows: " + query.name());
       }
+      // The peers empty the processors' caches between rounds, so both forms run without them.
+      Times alone = timer.measure(sql, rounds, null);
       Times ofFlat = timer.measure(flat, rounds, null);
       print(
           "flat form; the layers take %.2f and %.2f times as long"
-              .formatted(times.uncached() / ofFlat.uncached(), times.cached() / ofFlat.cached()),
+              .formatted(alone.uncached() / ofFlat.uncached(), alone.cached() / ofFlat.cached()),
           ofFlat);
     }
     return times;
