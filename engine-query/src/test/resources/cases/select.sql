@@ -317,3 +317,10 @@ SELECT 'x'::Dynamic EXCEPT ALL SELECT 'y'::Dynamic;
 -- 1	1a	Float64	UInt32	2
 -- x
 -- x
+
+-- case constant_operands: true constants in an AND leave its other operands to decide
+CREATE TABLE t (k UInt64, f Nullable(Float64)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (0, 0.5), (256, NULL), (512, 0);
+SELECT (SELECT sum(k) FROM t WHERE 1 = 1 AND k), (SELECT max(k) FROM t WHERE f AND 'a' = 'a'), (SELECT count() FROM t WHERE k AND NULL), (SELECT count() FROM t WHERE k AND 1 = 2);
+-- expect:
+-- 768	0	0	0
