@@ -324,3 +324,10 @@ INSERT INTO t VALUES (0, 0.5), (256, NULL), (512, 0);
 SELECT (SELECT sum(k) FROM t WHERE 1 = 1 AND k), (SELECT max(k) FROM t WHERE f AND 'a' = 'a'), (SELECT count() FROM t WHERE k AND NULL), (SELECT count() FROM t WHERE k AND 1 = 2);
 -- expect:
 -- 768	0	0	0
+
+-- case constant_hint: a false hint skips all granules, although it is true for each row
+CREATE TABLE t (k UInt64) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1), (2);
+SELECT groupArray(k) FROM t WHERE indexHint(0) AND k < 9 AND 1 = 1;
+-- expect:
+-- []

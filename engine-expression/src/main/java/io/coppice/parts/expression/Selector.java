@@ -71,7 +71,7 @@ public final class Selector {
   /**
    * The conditions that an expression joins by {@code and}, the cheapest first. A row is kept by
    * all of them exactly when the expression is true for it. A condition that may fail stays after
-   * all that are written before it. {@code indexHint} is left out.
+   * all that are written before it. {@code indexHint} and true constants are left out.
    *
    * @param condition filterable
    */
@@ -114,10 +114,17 @@ public final class Selector {
             && call.arguments().stream().allMatch(TypedExpression::filterable);
     if (splits) {
       ((TypedExpression.FunctionResult) condition).arguments().forEach(part -> split(part, to));
-    } else if (!(condition instanceof TypedExpression.FunctionResult call
-        && call.function().equals("indexHint"))) {
+    } else if (!alwaysTrue(condition)) {
       to.add(condition);
     }
+  }
+
+  private static boolean alwaysTrue(TypedExpression condition) {
+    return (condition instanceof TypedExpression.FunctionResult call
+            && call.function().equals("indexHint"))
+        || (condition.constantValue().orElse(null) instanceof Values.Longs value
+            && !value.isNull(0)
+            && value.get(0) != 0);
   }
 
   private int cost() {

@@ -1,12 +1,10 @@
 package io.coppice.query.source;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
@@ -41,7 +39,6 @@ import io.coppice.query.exec.ScanRows;
 import io.coppice.query.exec.SortKey;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TopScanRows;
-import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
@@ -237,29 +234,6 @@ public final class TableSource implements Source {
     return condition.constantValue().isPresent() && condition.filter(Batches.bare(1)).isEmpty();
   }
 
-  /** Drops operands such as {@code 1 = 1} from an AND, which would evaluate them for each row. */
-  private Expression shortened(Expression condition) {
-    List<Expression> all = Expressions.operands("and", condition);
-    List<Expression> needed = all.stream().filter(one -> !always(one)).toList();
-    return needed.size() == all.size()
-        ? condition
-        : Expressions.chain("and", needed).orElse(condition);
-  }
-
-  private boolean always(Expression operand) {
-    if (Expressions.any(
-        operand, one -> !(one instanceof Literal || one instanceof Expression.FunctionCall))) {
-      return false;
-    }
-    try {
-      TypedExpression compiled = Conditions.compile(context, operand, types);
-      return compiled.constantValue().isPresent() && !never(compiled);
-    } catch (EngineException e) {
-      Heap.rethrowIfFull(e);
-      return false; // it may compile only behind the operands that guard it
-    }
-  }
-
   /** The first key of a top-N, if it is a stored column that is cheap to read ahead of others. */
   public Optional<String> probed(ReadOrder order) {
     if (!(order.expressions().get(0) instanceof Identifier key)) {
@@ -345,7 +319,7 @@ public final class TableSource implements Source {
       Rows all = rows(read, scan(names));
       return constant ? all : new FilterRows(all, compiled.get(), context.allocator());
     }
-    Scan scan = filter.map(this::shortened).map(scan(names)::where).orElseGet(() -> scan(names));
+    Scan scan = filter.map(scan(names)::where).orElseGet(() -> scan(names));
     return rows(read, scan);
   }
 
@@ -371,7 +345,7 @@ public final class TableSource implements Source {
     if (!ofRows || context.read().mayBreak()) {
       return Optional.empty();
     }
-    Scan scan = filter.map(this::shortened).map(scan(wanted)::where).orElseGet(() -> scan(wanted));
+    Scan scan = filter.map(scan(wanted)::where).orElseGet(() -> scan(wanted));
     checkLimits(wanted, scan);
     return Optional.of(scan.counting(counting).openRuns(sinks, context.allocator()));
   }
