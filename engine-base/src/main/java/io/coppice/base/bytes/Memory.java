@@ -124,7 +124,8 @@ public final class Memory {
 
   /**
    * Most values are a few bytes, for which a call costs more than they do. All is read before
-   * anything is written.
+   * anything is written. The JIT puts barriers around an access whose base may be null or not, so
+   * callers check their arrays.
    */
   private static void move(byte[] fromBase, long from, byte[] toBase, long to, long size) {
     if (size > 16 || size < 0) {
@@ -162,11 +163,11 @@ public final class Memory {
   }
 
   public static void copy(byte[] from, int offset, long to, int sizeBytes) {
-    move(from, BYTES + offset, null, to, sizeBytes);
+    move(Objects.requireNonNull(from), BYTES + offset, null, to, sizeBytes);
   }
 
   public static void copy(long from, byte[] to, int offset, int sizeBytes) {
-    move(null, from, to, BYTES + offset, sizeBytes);
+    move(null, from, Objects.requireNonNull(to), BYTES + offset, sizeBytes);
   }
 
   /** Copies {@code count} values from memory to the start of an array. */

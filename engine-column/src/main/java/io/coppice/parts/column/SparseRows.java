@@ -104,6 +104,11 @@ public final class SparseRows implements AutoCloseable {
     return values;
   }
 
+  /** The row of each of the {@link #values} but the default, in a new array. */
+  public int[] places() {
+    return Arrays.copyOf(places, found);
+  }
+
   /** Puts the place in {@link #values} of each row into an array. */
   public void codes(int[] to) {
     Arrays.fill(to, 0, rows, found);

@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.expression.scalar.Types;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -36,6 +37,7 @@ public final class BatchColumn {
   private Values values;
   private CodedValues coded;
   private FieldVector vector;
+  private IndexedVector indexed;
 
   /** Whether the column was made from a vector, so that the vector costs least. */
   private boolean ofVector;
@@ -273,8 +275,27 @@ public final class BatchColumn {
     return vector;
   }
 
+  /**
+   * The column for a writer of rows: its dictionary and codes if those are fewer values, and else
+   * its {@link #vector}.
+   */
+  public IndexedVector indexed() {
+    if (indexed == null) {
+      indexed =
+          vector == null && coded() != null && coded.dictionary().size() <= rows / 2
+              ? new IndexedVector(dictionary().vector(), memory.lendingTo(coded.codes()::ints))
+              : IndexedVector.of(vector());
+    }
+    return indexed;
+  }
+
+  /** The dictionary of a column that is {@link #coded}, as a column. */
+  public BatchColumn dictionary() {
+    return of(coded().dictionary(), type, coded.dictionary().size(), memory);
+  }
+
   private boolean hasStringsOfRows(FieldVector to) {
-    return to instanceof BaseVariableWidthVector && !values(type).constant();
+    return to instanceof BaseVariableWidthVector && (values == null || !values.constant());
   }
 
   /** Gets ready for {@link #vector}, and tells whether any thread may then call that. */
@@ -301,13 +322,29 @@ public final class BatchColumn {
     } else if (!ofVector) {
       memory.lendingTo(
           () -> {
-            ResultVectors.append(values(type), type, to, at, rows);
+            appendValues(to, at);
             return to;
           });
     } else if (rows > 0) {
       shorten();
       gather(source.vector(), to, at);
     }
+  }
+
+  /** Strings that are coded or selected go into the vector without a copy between. */
+  private void appendValues(FieldVector to, int at) {
+    if (values == null && rows > 0 && to instanceof BaseVariableWidthVector strings) {
+      if (coded() == null) {
+        shorten();
+      }
+      Values all = coded != null ? coded.dictionary() : source.values(type);
+      if (!all.constant()) {
+        int[] picked = coded != null ? coded.codes().ints() : selection.rows();
+        StringPicks.append((Values.Strings) all, picked, rows, strings, at);
+        return;
+      }
+    }
+    ResultVectors.append(values(type), type, to, at, rows);
   }
 
   private void gather(FieldVector from, FieldVector to, int at) {

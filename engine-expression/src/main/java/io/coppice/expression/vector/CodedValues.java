@@ -13,7 +13,7 @@ public record CodedValues(Values dictionary, RowCodes codes) {
   public Values decode() {
     if (dictionary instanceof Values.Longs longs && longs.nulls() == null) {
       longs.buffer().bounds(); // the rows get them without being read
-      if (codes.runEnds() != null) {
+      if (codes.runEnds() != null || codes.isSparse()) {
         return new Values.Longs(NumberRuns.expand(longs.buffer(), codes), null);
       }
     }

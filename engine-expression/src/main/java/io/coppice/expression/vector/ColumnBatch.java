@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.parts.column.IndexedVector;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -56,6 +57,11 @@ public record ColumnBatch(
       picked.add(column.pick(selection, memory));
     }
     return with(schema, picked, selection.count());
+  }
+
+  /** Each column as it is {@linkplain BatchColumn#indexed best written}. */
+  public List<IndexedVector> indexed() {
+    return columns.stream().map(BatchColumn::indexed).toList();
   }
 
   /** The rows in Arrow vectors, which are borrowed. */

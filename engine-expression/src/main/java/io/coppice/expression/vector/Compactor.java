@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.language.type.DataType;
 import io.coppice.base.bytes.Heap;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
@@ -18,8 +19,24 @@ public final class Compactor {
   /** So many pieces are copied as they are behind one whose strings mostly differ. */
   private static final int UNTRIED_PIECES = 8;
 
+  /** With fewer rows for each value, flat bytes are smaller and read as quickly. */
+  private static final int MIN_ROWS_OF_SPARSE_VALUE = 16;
+
   private StringDictionary strings = new StringDictionary();
   private int untried;
+
+  /** A copy of a column that is no constant. Sparse integers stay sparse if they are few. */
+  public CompactColumn of(BatchColumn column, DataType type) {
+    CodedValues coded = column.coded();
+    if (coded != null
+        && coded.codes().isSparse()
+        && coded.dictionary() instanceof Values.Longs numbers
+        && numbers.size() <= column.rows() / MIN_ROWS_OF_SPARSE_VALUE) {
+      Values kept = ScratchArrays.unlent(() -> copy(numbers));
+      return new CompactColumn(null, new CodedValues(kept, coded.codes()));
+    }
+    return of(column.values(type));
+  }
 
   /** A copy of values that are no constant. */
   public CompactColumn of(Values values) {
@@ -74,7 +91,7 @@ public final class Compactor {
     return coded;
   }
 
-  private static Values copy(Values values) {
+  static Values copy(Values values) {
     boolean[] nulls = values.nulls() == null ? null : Arrays.copyOf(values.nulls(), values.size());
     if (values instanceof Values.Longs longs) {
       return new Values.Longs(longs.buffer().narrowed(), nulls);

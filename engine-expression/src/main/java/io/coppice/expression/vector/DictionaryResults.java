@@ -16,6 +16,7 @@ import java.util.function.Supplier;
  */
 public final class DictionaryResults {
   private final Map<Object, Entry> entries = new IdentityHashMap<>(4);
+  private final Map<Object, Object> states = new IdentityHashMap<>(4);
 
   /** What one user knows of one dictionary. */
   public static final class Entry {
@@ -105,5 +106,10 @@ public final class DictionaryResults {
   /** The entry of an expression or a condition, by its identity. */
   public Entry of(Object user) {
     return entries.computeIfAbsent(user, any -> new Entry());
+  }
+
+  /** An object that a user keeps from batch to batch, by the user's identity. */
+  public <T> T stateOf(Object user, Class<T> type, Supplier<T> first) {
+    return type.cast(states.computeIfAbsent(user, any -> first.get()));
   }
 }

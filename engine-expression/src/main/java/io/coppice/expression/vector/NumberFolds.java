@@ -54,12 +54,12 @@ public final class NumberFolds {
   }
 
   private static Bounds bounds(byte[] values, int count, long mask, long base) {
-    long min = Long.MAX_VALUE;
-    long max = Long.MIN_VALUE;
+    int bits = (int) mask;
+    int min = Integer.MAX_VALUE;
+    int max = Integer.MIN_VALUE;
     for (int i = 0; i < count; i++) {
-      long value = values[i] & mask;
-      min = Math.min(min, value);
-      max = Math.max(max, value);
+      min = Math.min(min, values[i] & bits);
+      max = Math.max(max, values[i] & bits);
     }
     return new Bounds(min + base, max + base);
   }
@@ -73,12 +73,12 @@ public final class NumberFolds {
   }
 
   private static Bounds bounds(short[] values, int count, long mask, long base) {
-    long min = Long.MAX_VALUE;
-    long max = Long.MIN_VALUE;
+    int bits = (int) mask;
+    int min = Integer.MAX_VALUE;
+    int max = Integer.MIN_VALUE;
     for (int i = 0; i < count; i++) {
-      long value = values[i] & mask;
-      min = Math.min(min, value);
-      max = Math.max(max, value);
+      min = Math.min(min, values[i] & bits);
+      max = Math.max(max, values[i] & bits);
     }
     return new Bounds(min + base, max + base);
   }
@@ -91,15 +91,16 @@ public final class NumberFolds {
     return sum;
   }
 
+  /** The JIT compares many integers of 32 bits at once, but only with a sign. */
   private static Bounds bounds(int[] values, int count, long mask, long base) {
-    long min = Long.MAX_VALUE;
-    long max = Long.MIN_VALUE;
+    int flip = mask == -1 ? 0 : Integer.MIN_VALUE;
+    int min = Integer.MAX_VALUE;
+    int max = Integer.MIN_VALUE;
     for (int i = 0; i < count; i++) {
-      long value = values[i] & mask;
-      min = Math.min(min, value);
-      max = Math.max(max, value);
+      min = Math.min(min, values[i] ^ flip);
+      max = Math.max(max, values[i] ^ flip);
     }
-    return new Bounds(min + base, max + base);
+    return new Bounds(((min ^ flip) & mask) + base, ((max ^ flip) & mask) + base);
   }
 
   private static long sum(int[] values, int from, int to, long mask) {

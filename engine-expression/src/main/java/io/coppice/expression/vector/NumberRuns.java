@@ -61,22 +61,31 @@ public final class NumberRuns {
     };
   }
 
-  /** The integers of all rows of some runs, at the width of their dictionary. */
-  static NumberBuffer expand(NumberBuffer dictionary, RowCodes runs) {
-    NumberBuffer all = dictionary.forSome(runs.size());
-    int from = 0;
-    for (int run = 0; run < runs.runEnds().length; run++) {
-      int to = runs.runEnds()[run];
-      int code = runs.runCodes()[run];
-      switch (all.layout) {
-        case INT8, UINT8 -> Arrays.fill(all.bytes, from, to, dictionary.bytes[code]);
-        case INT16, UINT16 -> Arrays.fill(all.shorts, from, to, dictionary.shorts[code]);
-        case INT32, UINT32 -> Arrays.fill(all.ints, from, to, dictionary.ints[code]);
-        case FLAGS -> Arrays.fill(all.flags, from, to, dictionary.flags[code]);
-        default -> Arrays.fill(all.longs, from, to, dictionary.longs[code]);
+  /** The integers of all rows of runs or sparse codes, at the width of their dictionary. */
+  static NumberBuffer expand(NumberBuffer dictionary, RowCodes codes) {
+    NumberBuffer all = dictionary.forSome(codes.size());
+    int[] sparse = codes.sparseRows();
+    if (sparse != null) {
+      fill(all, 0, codes.size(), dictionary, sparse.length);
+      for (int code = 0; code < sparse.length; code++) {
+        fill(all, sparse[code], sparse[code] + 1, dictionary, code);
       }
-      from = to;
+      return all;
+    }
+    int[] ends = codes.runEnds();
+    for (int run = 0; run < ends.length; run++) {
+      fill(all, run == 0 ? 0 : ends[run - 1], ends[run], dictionary, codes.runCodes()[run]);
     }
     return all;
+  }
+
+  private static void fill(NumberBuffer all, int from, int to, NumberBuffer dictionary, int code) {
+    switch (all.layout) {
+      case INT8, UINT8 -> Arrays.fill(all.bytes, from, to, dictionary.bytes[code]);
+      case INT16, UINT16 -> Arrays.fill(all.shorts, from, to, dictionary.shorts[code]);
+      case INT32, UINT32 -> Arrays.fill(all.ints, from, to, dictionary.ints[code]);
+      case FLAGS -> Arrays.fill(all.flags, from, to, dictionary.flags[code]);
+      default -> Arrays.fill(all.longs, from, to, dictionary.longs[code]);
+    }
   }
 }

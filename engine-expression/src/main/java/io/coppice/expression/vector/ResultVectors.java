@@ -59,9 +59,13 @@ public final class ResultVectors {
     }
     if (vector.getField().isNullable()) {
       boolean[] nulls = NullFlags.of(values, rows);
-      long bits = ArrowValues.address(vector.getValidityBuffer(), (at + 7L + rows) / 8);
-      NullFlags.appendBits(nulls == null ? new boolean[rows] : nulls, bits, at, rows, true);
+      appendValidity(nulls == null ? new boolean[rows] : nulls, vector, at, rows);
     }
+  }
+
+  static void appendValidity(boolean[] nulls, FieldVector vector, int at, int rows) {
+    long bits = ArrowValues.address(vector.getValidityBuffer(), (at + 7L + rows) / 8);
+    NullFlags.appendBits(nulls, bits, at, rows, true);
   }
 
   private static void appendStrings(

@@ -3,13 +3,13 @@ package io.coppice.expression.vector;
 import java.util.Arrays;
 
 /**
- * The place in a dictionary of each row's value. There is either a code for each row, or one for
- * each run of rows. Immutable.
+ * The place in a dictionary of each row's value. There is a code for each row, or one for each
+ * run of rows, or one for each of the few rows that do not have the default. Immutable.
  */
 public final class RowCodes {
   private final int size;
 
-  /** Null for runs. None is negative, and they have no base. */
+  /** Null for runs and sparse codes. None is negative, and they have no base. */
   private final NumberBuffer codes;
 
   /** The row before which each run ends, or null. A run may be empty. */
@@ -17,11 +17,18 @@ public final class RowCodes {
 
   private final int[] runCodes;
 
+  /**
+   * The rows of sparse codes, ascending; or null. Row {@code sparseRows[i]} has the code {@code i},
+   * and all other rows have the next code.
+   */
+  private final int[] sparseRows;
+
   private RowCodes(int size, NumberBuffer codes) {
     this.size = size;
     this.codes = codes;
     this.runEnds = null;
     this.runCodes = null;
+    this.sparseRows = null;
   }
 
   private RowCodes(int[] runEnds, int[] runCodes) {
@@ -29,6 +36,33 @@ public final class RowCodes {
     this.codes = null;
     this.runEnds = runEnds;
     this.runCodes = runCodes;
+    this.sparseRows = null;
+  }
+
+  private RowCodes(int[] sparseRows, int size) {
+    this.size = size;
+    this.codes = null;
+    this.runEnds = null;
+    this.runCodes = null;
+    this.sparseRows = sparseRows;
+  }
+
+  /**
+   * So many rows, of which {@code rows[i]} has the code {@code i}. All others have the code {@code
+   * rows.length}. The rows ascend, and are taken over.
+   */
+  public static RowCodes ofSparse(int[] rows, int size) {
+    return rows.length == 0 ? ofOneRun(0, size) : new RowCodes(rows, size);
+  }
+
+  /** The rows of {@linkplain #ofSparse sparse} codes, and else null. */
+  int[] sparseRows() {
+    return sparseRows;
+  }
+
+  /** Whether only few rows have a code of their own. */
+  public boolean isSparse() {
+    return sparseRows != null;
   }
 
   /** The first codes of an array, which is borrowed. */
@@ -48,7 +82,7 @@ public final class RowCodes {
 
   /** The same codes in runs if those are long, and else these. */
   public RowCodes inRuns() {
-    int[] ends = runEnds == null ? NumberRuns.ends(codes) : null;
+    int[] ends = codes != null ? NumberRuns.ends(codes) : null;
     if (ends == null) {
       return this;
     }
@@ -82,6 +116,11 @@ public final class RowCodes {
       for (int run = 0; run < runEnds.length; run++) {
         Arrays.fill(all, runStart(run), runEnds[run], runCodes[run]);
       }
+    } else if (sparseRows != null) {
+      Arrays.fill(all, 0, size, sparseRows.length);
+      for (int code = 0; code < sparseRows.length; code++) {
+        all[sparseRows[code]] = code;
+      }
     } else if (codes.bytes != null) {
       widen(codes.bytes, all, size);
     } else {
@@ -110,10 +149,10 @@ public final class RowCodes {
   RowCodes pick(Selection selection) {
     int[] rows = selection.rows();
     int count = selection.count();
-    if (runEnds == null) {
+    if (codes != null) {
       return new RowCodes(count, NumberPicks.of(codes, rows, count));
     }
-    if (runEnds.length > 1 && !selection.ascends()) {
+    if (sparseRows != null || (runEnds.length > 1 && !selection.ascends())) {
       return of(ints(), size).pick(selection);
     }
     int[] ends = new int[runEnds.length];
@@ -144,6 +183,11 @@ public final class RowCodes {
    * ascend. Returns how many those are.
    */
   public int select(byte[] passing, int[] rows, int count) {
+    if (sparseRows != null) {
+      return passing[sparseRows.length] == 0
+          ? selectSparse(passing, rows, count)
+          : dropSparse(passing, rows, count);
+    }
     if (runEnds == null && count == size && codes.bytes != null) {
       return selectOfAll(codes.bytes, passing, rows, count);
     }
@@ -165,6 +209,38 @@ public final class RowCodes {
       from = to;
     }
     return kept;
+  }
+
+  /** Selects where the default fails. */
+  private int selectSparse(byte[] passing, int[] rows, int count) {
+    int kept = 0;
+    int next = 0;
+    for (int code = 0; code < sparseRows.length; code++) {
+      int row = sparseRows[code];
+      next = count == size ? row : firstFrom(row, rows, next, Math.min(count, row));
+      if (passing[code] != 0 && next < count && (count == size || rows[next] == row)) {
+        rows[kept++] = row;
+        next++;
+      }
+    }
+    return kept;
+  }
+
+  /** Selects where the default passes. */
+  private int dropSparse(byte[] passing, int[] rows, int count) {
+    int kept = 0;
+    int from = 0;
+    for (int code = 0; code < sparseRows.length; code++) {
+      if (passing[code] == 0) {
+        int row = sparseRows[code];
+        int to = count == size ? row : firstFrom(row, rows, from, count);
+        System.arraycopy(rows, from, rows, kept, to - from);
+        kept += to - from;
+        from = to < count && rows[to] == row ? to + 1 : to;
+      }
+    }
+    System.arraycopy(rows, from, rows, kept, count - from);
+    return kept + count - from;
   }
 
   private static int selectOfAll(byte[] codes, byte[] passing, int[] rows, int count) {
@@ -212,6 +288,12 @@ public final class RowCodes {
       for (int run = 0; run < runEnds.length; run++) {
         add(byCode[runCodes[run]], sums, runStart(run), runEnds[run]);
       }
+    } else if (sparseRows != null) {
+      int ofDefault = byCode[sparseRows.length];
+      add(ofDefault, sums, 0, size);
+      for (int code = 0; code < sparseRows.length; code++) {
+        sums[sparseRows[code]] += byCode[code] - ofDefault;
+      }
     } else if (codes.bytes != null) {
       addLookedUp(codes.bytes, byCode, sums, size);
     } else if (codes.shorts != null) {
@@ -247,7 +329,7 @@ public final class RowCodes {
 
   /** A copy in new arrays, as narrow as the codes of so many values can be. */
   RowCodes narrowed(int valueCount) {
-    if (runEnds != null) {
+    if (codes == null) {
       return this;
     }
     int layout =
@@ -259,6 +341,9 @@ public final class RowCodes {
 
   /** The heap that the codes take. */
   long sizeBytes() {
-    return runEnds != null ? 8L * runEnds.length : (long) size * codes.widthBytes();
+    if (codes == null) {
+      return runEnds != null ? 8L * runEnds.length : 4L * sparseRows.length;
+    }
+    return (long) size * codes.widthBytes();
   }
 }

@@ -48,23 +48,7 @@ public final class Slices {
     return new Values.Strings(out, offsets, slices.constant(), null);
   }
 
-  /** The strings of the rows {@code rows[0], rows[1], …}. */
-  public static Values.Strings picked(Values.Strings strings, int[] rows, int count) {
-    int[] source = strings.offsets;
-    int mask = strings.mask();
-    int[] offsets = new int[count + 1];
-    long total = 0;
-    for (int i = 0; i < count; i++) {
-      total += source[(rows[i] & mask) + 1] - source[rows[i] & mask];
-      offsets[i + 1] = (int) total;
-    }
-    byte[] bytes = strings.bytes;
-    byte[] out = RawBytes.scratch(total + SHORT_BYTES);
-    for (int i = 0; i < count; i++) {
-      copy(bytes, source[rows[i] & mask], out, offsets[i], offsets[i + 1] - offsets[i]);
-    }
-    return new Values.Strings(out, offsets, false, null);
-  }
+
 
   /** The strings of several columns, joined in each of so many rows. */
   public static Values.Strings joined(Values.Strings[] parts, int count, boolean constant) {
@@ -90,7 +74,7 @@ public final class Slices {
   }
 
   /** Copies bytes. Those after them in the target may change. */
-  private static void copy(byte[] from, int start, byte[] to, int at, int length) {
+  static void copy(byte[] from, int start, byte[] to, int at, int length) {
     if ((start | at | length | SHORT_BYTES - length) >= 0
         && start <= from.length - SHORT_BYTES
         && at <= to.length - SHORT_BYTES) {

@@ -426,7 +426,7 @@ public abstract sealed class TypedExpression {
     }
 
     /** A column as a dictionary and codes; null if it is not held so. */
-    private CodedValues coded(ColumnReference column) {
+    CodedValues coded(ColumnReference column) {
       if (columns != null) {
         return require(column.name).coded();
       }
@@ -558,19 +558,7 @@ public abstract sealed class TypedExpression {
     private final Function.Resolved resolved;
     private final boolean repeatable;
 
-    /** The column that it reads, if it reads just one. */
-    private final ColumnReference onlyColumn;
-
-    private final boolean readsSeveral;
-
-    /** Whether computing it costs more than looking its result up in a table. */
-    private final boolean costly;
-
-    /** Whether it chooses among {@link ConstantBranches}. */
-    private final boolean labels;
-
-    /** Whether it may be computed by {@link MonotonicBlocks}. */
-    private final boolean ofTimes;
+    private final DictionaryEvaluation byDictionary;
 
     @Internal
     public FunctionResult(
@@ -590,27 +578,15 @@ public abstract sealed class TypedExpression {
       this.arguments = List.copyOf(arguments);
       this.resolved = resolved;
       boolean same = repeatableBody && FunctionRegistry.instance().deterministic(function);
-      boolean several = false;
-      boolean dear = !DictionaryEvaluation.isCheap(function);
-      ColumnReference only = null;
       for (TypedExpression argument : arguments) {
-        ColumnReference read = argument instanceof ColumnReference column ? column : null;
-        if (argument instanceof FunctionResult call) {
-          read = call.onlyColumn;
-          several |= call.readsSeveral;
-          dear |= call.costly;
-        }
         same &= argument.repeatable();
-        several |= only != null && read != null && !only.name.equals(read.name);
-        only = read != null ? read : only;
       }
       this.repeatable = same;
-      this.readsSeveral = several;
-      this.onlyColumn = several ? null : only;
-      this.costly = dear;
-      this.labels = ConstantBranches.applyTo(function, arguments, resolved.type());
-      this.ofTimes =
-          same && !DictionaryEvaluation.isCheap(function) && MonotonicBlocks.applyTo(this);
+      this.byDictionary = new DictionaryEvaluation(this);
+    }
+
+    DictionaryEvaluation byDictionary() {
+      return byDictionary;
     }
 
     Kernel kernel() {
@@ -630,34 +606,13 @@ public abstract sealed class TypedExpression {
 
     @Override
     CodedValues coded(Batch batch) {
-      boolean ofColumn = onlyColumn != null && repeatable;
-      if (batch.ofDictionaries == null || !(ofColumn || labels)) {
+      if (!byDictionary.isPossible()) {
         return null;
       }
       if (!batch.coded.containsKey(text())) {
-        CodedValues result = ofColumn ? ofOnlyColumn(batch) : null;
-        if (result == null && labels) {
-          result = ConstantBranches.of(this, resolved.kernel(), batch, batch.ofDictionaries);
-        }
-        batch.coded.put(text(), result);
+        batch.coded.put(text(), byDictionary.of(batch, batch.ofDictionaries));
       }
       return batch.coded.get(text());
-    }
-
-    /** Null where the rows have to be computed one by one, also to show which of them fails. */
-    private Values byBlocks(Values[] values, int rows) {
-      try {
-        return MonotonicBlocks.of(this, resolved.kernel(), values, rows);
-      } catch (EngineException e) {
-        Heap.rethrowIfFull(e);
-        return null;
-      }
-    }
-
-    private CodedValues ofOnlyColumn(Batch batch) {
-      DictionaryEvaluation once = new DictionaryEvaluation(this, onlyColumn, batch.ofDictionaries);
-      CodedValues column = batch.coded(onlyColumn);
-      return column != null ? once.of(column) : costly ? once.ofFewIntegers(batch) : null;
     }
 
     @Override
@@ -716,12 +671,28 @@ public abstract sealed class TypedExpression {
 
     /** The function of one value of {@link #variableArgument}: a constant of one row. */
     public Values apply(Values value) {
+      Values result = resolved.kernel().run(argumentsWith(value), 1);
+      return result.constant() ? result : result.asConstant();
+    }
+
+    /** The function of each of some values of {@link #variableArgument}; never a constant. */
+    Values applyToAll(Values values) {
+      return run(argumentsWith(values), values.size()).full(values.size());
+    }
+
+    private Values[] argumentsWith(Values variable) {
       Values[] values = new Values[arguments.size()];
       for (int i = 0; i < values.length; i++) {
-        values[i] = arguments.get(i).constantValue().orElse(value);
+        values[i] = arguments.get(i).constantValue().orElse(variable);
       }
-      Values result = resolved.kernel().run(values, 1);
-      return result.constant() ? result : result.asConstant();
+      return values;
+    }
+
+    private Values run(Values[] values, int rows) {
+      Heap.taking(ValueSizes.ofResult(type(), values, rows));
+      Values result = RowCost.run(resolved.kernel(), values, rows);
+      Cancellation.spend(0); // a lenient function may have taken the statement's end for a bad value
+      return result;
     }
 
     @Override
@@ -752,11 +723,7 @@ public abstract sealed class TypedExpression {
                       ? ShortCircuit.argument(this, i, values, batch)
                       : arguments.get(i).values(batch);
         }
-        Heap.taking(ValueSizes.ofResult(type(), values, batch.rows()));
-        known = ofTimes ? byBlocks(values, batch.rows()) : null;
-        known = known != null ? known : RowCost.run(resolved.kernel(), values, batch.rows());
-        Cancellation.spend(
-            0); // a lenient function may have taken the statement's end for a bad value
+        known = run(values, batch.rows());
       }
       batch.computed.put(text(), known);
       return known;

@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.expression.vector.StringPicks;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
@@ -406,7 +407,7 @@ public abstract sealed class Values {
 
     @Override
     public Strings pick(int[] rows, int count) {
-      return Slices.picked(padded(), rows, count).withNulls(pickNulls(rows, count));
+      return StringPicks.of(padded(), rows, count).withNulls(pickNulls(rows, count));
     }
 
     @Override

@@ -115,7 +115,7 @@ final class CachedColumn {
       BatchColumn read = files.read(whole, spare);
       return read.coded() != null && files.keepsDictionaries()
           ? Compactor.of(read.coded())
-          : compactor.of(read.values(type));
+          : compactor.of(read, type);
     } catch (OutOfMemoryException | OversizedAllocationException | EngineException e) {
       if (e instanceof EngineException other && other.code() != ErrorCode.MEMORY_LIMIT_EXCEEDED) {
         throw other;

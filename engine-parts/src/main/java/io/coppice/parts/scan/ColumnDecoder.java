@@ -171,17 +171,10 @@ final class ColumnDecoder implements AutoCloseable {
     for (GranuleRange range : task.ranges()) {
       part.readSparse(name, type, range.from(), range.to(), sparse);
     }
-    return memory.lendingTo(
-        () -> {
-          int count = sparse.values().getValueCount();
-          Values values = ArrowValues.readNarrow(sparse.values(), type, count);
-          if (count == 1) {
-            return new CodedValues(values, RowCodes.ofOneRun(0, task.rows()));
-          }
-          int[] codes = ScratchArrays.ints(task.rows());
-          sparse.codes(codes);
-          return new CodedValues(values, RowCodes.of(codes, task.rows()));
-        });
+    int count = sparse.values().getValueCount();
+    return new CodedValues(
+        memory.lendingTo(() -> ArrowValues.readNarrow(sparse.values(), type, count)),
+        RowCodes.ofSparse(sparse.places(), task.rows()));
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.coppice.parts.expression;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Objects;
+import java.util.stream.Stream;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.language.parse.Parser;
@@ -17,10 +19,10 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class MonotonicBlocksTest {
-  private static final int ROWS = 2077;
+class MonotonicStepsTest {
+  private static final int ROWS = 4099;
 
-  /** Too few rows for blocks, so each is computed alone. */
+  /** Too few rows for steps, so each is computed alone. */
   private static final int FEW_ROWS = 500;
 
   /** Zones whose clocks change by odd amounts, at midnight, or by a whole day. */
@@ -59,12 +61,12 @@ class MonotonicBlocksTest {
   private final Random random = new Random(seed);
 
   @Test
-  void everyFunctionOfATimeGivesByBlocksWhatItGivesByRows() {
-    System.out.println("MonotonicBlocksTest: seed " + seed);
+  void everyFunctionOfATimeGivesByStepsWhatItGivesByRows() {
+    System.out.println("MonotonicStepsTest: seed " + seed);
     List<String> calls = new ArrayList<>(WITH_CONSTANTS);
     ExpressionCompiler.functions().stream().sorted().forEach(name -> calls.add(name + "(t)"));
     List<String> wrong = new ArrayList<>();
-    int compared = 0;
+    int coded = 0;
     for (String zone : ZONES) {
       int scale = random.nextBoolean() ? -1 : random.nextInt(7);
       String type = scale < 0 ? "DateTime('%s')" : "DateTime64(" + scale + ", '%s')";
@@ -75,11 +77,11 @@ class MonotonicBlocksTest {
         columns.add(times(ZoneId.of(zone), scale));
       }
       for (String call : calls) {
-        Optional<TypedExpression> function = byBlocks(compiler, call);
+        Optional<TypedExpression> function = candidate(compiler, call);
         for (long[] times : function.isPresent() ? columns : List.<long[]>of()) {
-          compared++;
-          if (!results(function.get(), times, ROWS)
-              .equals(results(function.get(), times, FEW_ROWS))) {
+          Optional<List<Object>> stepped = bySteps(function.get(), times);
+          coded += stepped.isPresent() ? 1 : 0;
+          if (stepped.isPresent() && !stepped.get().equals(byRows(function.get(), times))) {
             wrong.add(
                 "%s of %s from %d to %d"
                     .formatted(call, type.formatted(zone), times[0], times[ROWS - 1]));
@@ -88,24 +90,25 @@ class MonotonicBlocksTest {
       }
     }
     assertThat(wrong).as("seed %d", seed).isEmpty();
-    assertThat(compared).isGreaterThan(ZONES.size() * 60);
+    assertThat(coded).isGreaterThan(ZONES.size() * 30);
   }
 
-  /** A call of the walk, if it takes a time and may be computed by blocks. */
-  private static Optional<TypedExpression> byBlocks(ExpressionCompiler compiler, String call) {
+  /** A call of the walk, if it takes a time and may be computed by steps. */
+  private static Optional<TypedExpression> candidate(ExpressionCompiler compiler, String call) {
     try {
       return Optional.of(compiler.compile(Parser.expression(call)))
           .filter(
               typed ->
                   typed instanceof TypedExpression.FunctionResult result
                       && result.repeatable()
-                      && MonotonicBlocks.applyTo(result));
+                      && MonotonicSteps.applyTo(result)
+ && result.variableArgument().orElseThrow() instanceof TypedExpression.ColumnReference);
     } catch (EngineException notForATime) {
       return Optional.empty();
     }
   }
 
-  /** Nearly sorted times around a change of the clocks, an end of the type, or any moment. */
+  /** Nearly sorted or shuffled times around a change of the clocks, an end of the type, or any moment. */
   private long[] times(ZoneId zone, int scale) {
     long first = scale < 0 ? 0 : -2_208_988_800L;
     long last = scale < 0 ? 0xffffffffL : 10_413_791_999L;
@@ -123,14 +126,31 @@ class MonotonicBlocksTest {
       long time = (middle + (row - ROWS / 2) * step) * ticks + random.nextLong(3 * step * ticks);
       times[row] = Math.max(first * ticks, Math.min(last * ticks, time));
     }
+    for (int row = random.nextBoolean() ? ROWS - 1 : 0; row > 0; row--) {
+      int other = random.nextInt(row + 1);
+      long time = times[row];
+      times[row] = times[other];
+      times[other] = time;
+    }
     return times;
   }
 
+  /** The result of each row, once the batch has come often enough to pay for its steps. */
+  private static Optional<List<Object>> bySteps(TypedExpression function, long[] times) {
+    MonotonicSteps steps = new MonotonicSteps((TypedExpression.FunctionResult) function);
+    Values column = new Values.Longs(times);
+    return Stream.generate(() -> steps.of(column))
+        .limit(32)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(coded -> Arrays.stream(((Values.Longs) coded.decode()).values()).boxed().map(Object.class::cast).toList());
+  }
+
   /** The result of each row, or the code of the first error. */
-  private static List<Object> results(TypedExpression function, long[] times, int batchRows) {
+  private static List<Object> byRows(TypedExpression function, long[] times) {
     List<Object> results = new ArrayList<>();
-    for (int from = 0; from < times.length; from += batchRows) {
-      long[] some = Arrays.copyOfRange(times, from, Math.min(times.length, from + batchRows));
+    for (int from = 0; from < times.length; from += FEW_ROWS) {
+      long[] some = Arrays.copyOfRange(times, from, Math.min(times.length, from + FEW_ROWS));
       try {
         Values batch =
             function.values(
