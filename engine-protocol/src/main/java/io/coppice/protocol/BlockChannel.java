@@ -1,5 +1,6 @@
 package io.coppice.protocol;
 
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -74,8 +75,14 @@ public final class BlockChannel implements AutoCloseable {
 
   /** Writes a packet with a batch, which is borrowed. */
   public void write(int packet, String table, VectorSchemaRoot batch) throws IOException {
+    write(packet, table, batch.getSchema(), IndexedVector.of(batch), batch.getRowCount());
+  }
+
+  /** Writes a packet with a block of columns that may have a dictionary. */
+  public void write(int packet, String table, Schema schema, List<IndexedVector> columns, int rows)
+      throws IOException {
     begin(packet, table);
-    BlockFormat.write(batch, sink(true), revision, form, allocator);
+    BlockFormat.write(schema, columns, rows, sink(true), revision, form, allocator);
     endFrame();
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.protocol;
 
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -117,8 +118,20 @@ public final class BlockFormat {
   public static void write(
       VectorSchemaRoot batch, Sink sink, int revision, DynamicForm form, BufferAllocator allocator)
       throws IOException {
-    int rows = batch.getRowCount();
-    List<Field> fields = batch.getSchema().getFields();
+    write(batch.getSchema(), IndexedVector.of(batch), batch.getRowCount(), sink, revision, form, allocator);
+  }
+
+  /** Writes a block of columns that may have a dictionary. */
+  public static void write(
+      Schema schema,
+      List<IndexedVector> columns,
+      int rows,
+      Sink sink,
+      int revision,
+      DynamicForm form,
+      BufferAllocator allocator)
+      throws IOException {
+    List<Field> fields = schema.getFields();
     begin(fields.size(), rows, sink);
     for (int i = 0; i < fields.size(); i++) {
       DataType type = describe(fields.get(i), sink, revision);
@@ -129,10 +142,7 @@ public final class BlockFormat {
                 type,
                 Encodings.Options.of(Encoding.Mode.NATIVE, false).with(form),
                 allocator)) {
-          encoding.observe(batch.getVector(i), 0, rows);
-          encoding.writePrefix(stream -> sink);
-          encoding.write(batch.getVector(i), 0, rows, stream -> sink);
-          encoding.writeSuffix(stream -> sink);
+          encoding.writeBlock(columns.get(i), rows, sink);
         }
       }
     }

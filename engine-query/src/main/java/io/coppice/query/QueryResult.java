@@ -1,5 +1,9 @@
 package io.coppice.query;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.base.check.Internal;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
@@ -48,6 +52,9 @@ public final class QueryResult implements AutoCloseable {
   private final long writtenRows;
   private final Optional<InsertResult> inserted;
   private final NamedBatch named = new NamedBatch();
+  private final BatchMemory memory;
+  private ColumnBatch columns;
+  private long batchBytes;
   private Optional<Rows> totals = Optional.empty();
   private JsonTextBatch texts;
   private Optional<QuotaCharge> charge = Optional.empty();
@@ -63,6 +70,7 @@ public final class QueryResult implements AutoCloseable {
       Optional<InsertResult> inserted) {
     this.rows = rows;
     this.context = context;
+    this.memory = new BatchMemory(context == null ? null : context.allocator());
     this.format = format;
     this.writtenRows = writtenRows;
     this.inserted = inserted;
@@ -144,13 +152,35 @@ public final class QueryResult implements AutoCloseable {
    * @throws EngineException for what goes wrong while rows are computed
    */
   public boolean next() throws IOException {
+    return next(false);
+  }
+
+  /**
+   * As {@link #next}, for a writer: the columns of the next batch, which may have kept their codes.
+   * They are null at the end, and valid until the next call.
+   */
+  @Internal
+  public ColumnBatch nextColumns() throws IOException {
+    return next(true) ? columns : null;
+  }
+
+  /** The size of the batch that {@link #nextColumns} has given, as Arrow vectors. */
+  @Internal
+  public long batchBytes() {
+    return batchBytes;
+  }
+
+  private boolean next(boolean asColumns) throws IOException {
     if (closed) {
       throw new IllegalStateException("the result is closed");
     }
     try {
       while (rows != null && advance()) {
-        if (rows.batch().getRowCount() > 0) {
-          charge.ifPresent(quotas -> quotas.add(rows.batch()));
+        columns = asColumns ? rows.columnBatch(memory) : null;
+        int count = asColumns ? columns.rows() : rows.batch().getRowCount();
+        if (count > 0) {
+          batchBytes = asColumns ? prepare(columns) : Batches.sizeBytes(rows.batch());
+          charge.ifPresent(quotas -> quotas.gave(count, batchBytes));
           return true;
         }
       }
@@ -174,7 +204,14 @@ public final class QueryResult implements AutoCloseable {
     }
   }
 
+  /** Makes the vectors that a writer reads, and returns the size of the rows. */
+  private static long prepare(ColumnBatch batch) {
+    batch.indexed();
+    return BatchColumn.vectorBytes(batch.columns());
+  }
+
   private void release() {
+    memory.release();
     named.close();
     if (texts != null) {
       texts.root().clear();

@@ -61,11 +61,9 @@ final class QuotaCharge {
   }
 
   /** Counts a batch of the result. */
-  void add(org.apache.arrow.vector.VectorSchemaRoot batch) {
-    add(QuotaResource.RESULT_ROWS, batch.getRowCount());
-    batch
-        .getFieldVectors()
-        .forEach(vector -> add(QuotaResource.RESULT_BYTES, vector.getBufferSize()));
+  void gave(int rows, long sizeBytes) {
+    add(QuotaResource.RESULT_ROWS, rows);
+    add(QuotaResource.RESULT_BYTES, sizeBytes);
   }
 
   /** Counts an insert. One that does not know its size is charged the bytes that it has read. */

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.engine.Engine;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
@@ -90,8 +91,8 @@ final class WarmUpScript {
                 result.schema(),
                 result.zone(),
                 engine.allocator())) {
-          while (result.next()) {
-            writer.write(result.batch());
+          for (ColumnBatch batch; (batch = result.nextColumns()) != null; ) {
+            writer.writeColumns(batch);
           }
         }
       }

@@ -1,5 +1,6 @@
 package io.coppice.cli.local;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.error.EngineException;
 import io.coppice.cli.shell.Amounts;
 import io.coppice.cli.shell.ExitStatus;
@@ -125,12 +126,12 @@ public final class ScriptRunner {
     long rows = 0;
     try (BatchWriter writer =
         BatchWriter.open(wanted, shell.out(), result.schema(), options, engine.allocator())) {
-      while (result.next()) {
+      for (ColumnBatch batch; (batch = result.nextColumns()) != null; ) {
         if (shell.outTerminal()) {
           watch.close(); // rows and a bar would get in each other's way
         }
-        writer.write(result.batch());
-        rows += result.batch().getRowCount();
+        writer.writeColumns(batch);
+        rows += batch.rows();
       }
       result.totals().ifPresent(writer::totals);
       writer.finish(

@@ -129,6 +129,26 @@ public abstract class Encoding implements AutoCloseable {
   /** Writes rows [from, to) of {@code vector}, which is borrowed. */
   public abstract void write(FieldVector vector, int from, int to, Sinks sinks) throws IOException;
 
+  /** Writes so many rows, one at least, as a column of a Native block, with all its streams. */
+  public final void writeBlock(IndexedVector column, int rows, Sink sink) throws IOException {
+    FieldVector vector = column.vector();
+    if (column.places() != null && !(this instanceof LowCardinality)) {
+      try (FieldVector flat = Gather.take(vector, column.places(), rows, vector.getAllocator())) {
+        writeBlock(IndexedVector.of(flat), rows, sink);
+      }
+      return;
+    }
+    Sinks sinks = stream -> sink;
+    observe(vector, 0, column.places() == null ? rows : vector.getValueCount());
+    writePrefix(sinks);
+    if (this instanceof LowCardinality coded) {
+      coded.write(column, 0, rows, sinks);
+    } else {
+      write(vector, 0, rows, sinks);
+    }
+    writeSuffix(sinks);
+  }
+
   /** Writes what comes once behind the data. */
   public void writeSuffix(Sinks sinks) throws IOException {}
 

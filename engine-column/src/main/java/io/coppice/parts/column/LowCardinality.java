@@ -138,9 +138,16 @@ final class LowCardinality extends Encoding {
 
   @Override
   public void write(FieldVector vector, int from, int to, Sinks sinks) throws IOException {
+    write(IndexedVector.of(vector), from, to, sinks);
+  }
+
+  /** Of rows with the same place, only the first is looked up. */
+  void write(IndexedVector column, int from, int to, Sinks sinks) throws IOException {
     if (from == to) {
       return;
     }
+    FieldVector vector = column.vector();
+    int[] firsts = column.places() == null ? null : new int[vector.getValueCount()]; // plus one
     boolean own = mode != Mode.WIDE;
     boolean fresh = shared == null;
     KeyTable table = own || fresh ? newTable() : shared;
@@ -152,7 +159,14 @@ final class LowCardinality extends Encoding {
     Values values = new Values(vector);
     RecentKeys recent = new RecentKeys();
     for (int i = 0; i < rows; i++) {
-      int row = from + i;
+      int row = column.place(from + i);
+      if (firsts != null) {
+        if (firsts[row] > 0) {
+          positions[i] = positions[firsts[row] - 1];
+          continue;
+        }
+        firsts[row] = i + 1;
+      }
       if (nulls && vector.isNull(row)) {
         continue; // key 0
       }

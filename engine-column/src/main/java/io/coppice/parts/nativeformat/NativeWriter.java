@@ -1,5 +1,8 @@
 package io.coppice.parts.nativeformat;
 
+import io.coppice.parts.column.IndexedVector;
+import io.coppice.base.check.Internal;
+import org.apache.arrow.vector.types.pojo.Schema;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.column.Encoding;
@@ -47,17 +50,20 @@ public final class NativeWriter implements AutoCloseable {
 
   /** Writes one block; a batch without rows writes nothing. */
   public void write(VectorSchemaRoot batch) throws IOException {
-    int rows = batch.getRowCount();
+    write(batch.getSchema(), IndexedVector.of(batch), batch.getRowCount());
+  }
+
+  /** As {@link #write(VectorSchemaRoot)}, for columns that may have a dictionary. */
+  @Internal
+  public void write(Schema schema, List<IndexedVector> columns, int rows) throws IOException {
     if (rows == 0) {
       return;
     }
-    sink.putVarUInt(batch.getFieldVectors().size());
+    sink.putVarUInt(columns.size());
     sink.putVarUInt(rows);
-    List<FieldVector> vectors = batch.getFieldVectors();
-    for (int i = 0; i < vectors.size(); i++) {
+    for (int i = 0; i < columns.size(); i++) {
       // A vector may be shared with another batch, where it has another name.
-      Field field = batch.getSchema().getFields().get(i);
-      FieldVector vector = vectors.get(i);
+      Field field = schema.getFields().get(i);
       DataType type = ArrowMapping.typeOf(field);
       putString(field.getName());
       putString(type.text());
@@ -67,10 +73,7 @@ public final class NativeWriter implements AutoCloseable {
               type,
               Encodings.Options.of(Mode.NATIVE, false).with(form),
               allocator)) {
-        encoding.observe(vector, 0, rows);
-        encoding.writePrefix(s -> sink);
-        encoding.write(vector, 0, rows, s -> sink);
-        encoding.writeSuffix(s -> sink);
+        encoding.writeBlock(columns.get(i), rows, sink);
       }
     }
   }

@@ -192,6 +192,43 @@ public final class BatchColumn {
     return rows >= source.rows / 4 && as.bare().widthBytes() > 0 && !Types.bytes(as.bare());
   }
 
+  /** As {@link #values}, without decoding or picking where that would cost more. */
+  public IndexedValues indexedValues(DataType as) {
+    if (coded() != null
+        && (coded.dictionary().size() <= rows / 2
+            || (values == null && coded.dictionary() instanceof Values.Strings))) {
+      Values dictionary = coded.dictionary();
+      Values own = dictionary.withNulls(dictionary.nulls()); // other threads may read it
+      return new IndexedValues(own, memory.lendingTo(coded.codes()::ints));
+    }
+    if (values == null && source != null && !ofVector && Types.bytes(as.bare())) {
+      shorten();
+      return new IndexedValues(source.values(as), selection.rows());
+    }
+    return new IndexedValues(values(as), null);
+  }
+
+  /** The arrays of a column, with just their elements and those from 0 on. */
+  public Values.Lists lists(DataType as) {
+    return memory.lendingTo(() -> ((Values.Lists) values(as)).packed(rows));
+  }
+
+  /** The elements of a column of tuples. */
+  public List<BatchColumn> elements(DataType as) {
+    Values.Tuples tuples = (Values.Tuples) values(as);
+    List<BatchColumn> elements = new ArrayList<>();
+    for (DataType element : as.bare().children()) {
+      Values one = tuples.elements.get(elements.size());
+      elements.add(part(tuples.constant() ? one.constantAt(0) : one, element, rows));
+    }
+    return elements;
+  }
+
+  /** A column of values that are part of this one's. */
+  public BatchColumn part(Values some, DataType as, int count) {
+    return of(some, as, count, memory);
+  }
+
   /** The numbers of a column of integers or floats of up to 64 bits. */
   public NumberBuffer numbers(DataType as) {
     return values(as) instanceof Values.Longs longs

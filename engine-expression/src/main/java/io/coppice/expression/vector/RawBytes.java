@@ -33,6 +33,14 @@ public final class RawBytes {
     if (width == Long.BYTES) {
       return Loops.ofDoubles(values, PlainType.UINT64, Double::doubleToRawLongBits);
     }
+    NumberBuffer floats = ((Values.Doubles) values).buffer();
+    if (width == Float.BYTES && floats.floats != null) { // a double may lose a bit of a NaN
+      return Loops.rows(
+          floats.size,
+          false,
+          PlainType.UINT64,
+          row -> Float.floatToRawIntBits(floats.floats[row]) & 0xFFFFFFFFL);
+    }
     int shift = 32 - 8 * width;
     return Loops.ofDoubles(
         values,
@@ -129,7 +137,8 @@ public final class RawBytes {
         : Loops.longs(bits, to, x -> x);
   }
 
-  private static long word(byte[] bytes, int from, int to) {
+  /** The first eight bytes of a range as a number. Those that it lacks are zeros. */
+  public static long word(byte[] bytes, int from, int to) {
     return ByteScans.word(bytes, from) & ByteScans.mask(Math.max(0, to - from));
   }
 
@@ -164,5 +173,11 @@ public final class RawBytes {
       }
     }
     return out.build(strings.constant());
+  }
+
+  /** Word {@code index} of a value's bytes. */
+  public static long word(Values.Strings values, int row, int index) {
+    int to = values.to(row);
+    return word(values.bytes, Math.min(to, values.from(row) + Long.BYTES * index), to);
   }
 }

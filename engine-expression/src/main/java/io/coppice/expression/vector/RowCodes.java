@@ -129,6 +129,20 @@ public final class RowCodes {
     return all;
   }
 
+  /** Puts the code of each row, plus an offset, into an array from {@code at} on. */
+  void copyTo(int[] to, int at, int offset) {
+    if (runEnds != null) {
+      for (int run = 0; run < runEnds.length; run++) {
+        Arrays.fill(to, at + runStart(run), at + runEnds[run], runCodes[run] + offset);
+      }
+      return;
+    }
+    System.arraycopy(ints(), 0, to, at, size);
+    for (int row = at; offset != 0 && row < at + size; row++) {
+      to[row] += offset;
+    }
+  }
+
   private int runStart(int run) {
     return run == 0 ? 0 : runEnds[run - 1];
   }
@@ -301,6 +315,12 @@ public final class RowCodes {
     } else {
       addLookedUp(codes.ints, byCode, sums, size);
     }
+  }
+
+  /** Adds to {@code sums[row]} a multiple of the code of each row. */
+  public void addMultiples(int factor, int[] sums) {
+    NumberBuffer flat = codes != null ? codes : NumberBuffer.of(ints(), size);
+    NumberFolds.addDistances(flat, 0, factor, sums, size);
   }
 
   private static void add(int number, int[] sums, int from, int to) {

@@ -322,7 +322,7 @@ public final class AggregateFunctions {
       }
       Resolved of = resolve(without(name, "Array"), parameters, elements, states);
       return new Resolved(
-          of.name() + "Array", of.type(), allocator -> new ArrayCombinator(of.create(allocator)));
+          of.name() + "Array", of.type(), allocator -> new ArrayCombinator(of.create(allocator), types));
     }
     Optional<Resolved> combined = OuterCombinators.resolve(name, parameters, types, states);
     if (combined.isPresent()) {
@@ -346,7 +346,7 @@ public final class AggregateFunctions {
     return new Resolved(
         of.name() + "Map",
         new DataType.MapType(key, of.type()),
-        allocator -> new MapCombinator(key, of.create(allocator)));
+        allocator -> new MapCombinator(map, key, of.create(allocator)));
   }
 
   private static Resolved conditional(

@@ -71,7 +71,7 @@ public abstract class Aggregator implements AutoCloseable {
   }
 
   /** An argument of type Nothing is NULL in every row, and such rows are left out. */
-  private void takeUnlessNothing(List<BatchColumn> arguments, int[] groups, int rows) {
+  final void takeUnlessNothing(List<BatchColumn> arguments, int[] groups, int rows) {
     for (BatchColumn argument : arguments) {
       if (argument.isNothing()) {
         return;

@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.RawBytes;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -45,7 +48,9 @@ final class ChosenValues extends Aggregator {
   /** Null unless numbers decide. */
   private final OrderedValues numbers;
 
-  /** Where numbers decide, each group's best as a key of which the least wins. */
+  private final boolean byStrings;
+
+  /** Each group's best number, or the start of its best string, as a key of which the least wins. */
   private long[] least = new long[0];
 
   private int groupCount;
@@ -66,6 +71,7 @@ final class ChosenValues extends Aggregator {
     boolean compares = choice == Choice.LEAST || choice == Choice.GREATEST;
     this.numbers =
         compares && OrderedValues.takes(decidingType) ? new OrderedValues(decidingType) : null;
+    this.byStrings = compares && decidingType == PlainType.STRING;
     this.choice = choice;
     this.result = result;
     this.deciding = deciding;
@@ -97,7 +103,7 @@ final class ChosenValues extends Aggregator {
       int size = capacity(before, groups);
       winners = Heap.copyOf(winners, size);
       Arrays.fill(winners, before, size, -1);
-      if (numbers != null) {
+      if (numbers != null || byStrings) {
         least = Heap.copyOf(least, size);
         Arrays.fill(least, before, size, Long.MAX_VALUE);
       }
@@ -124,8 +130,8 @@ final class ChosenValues extends Aggregator {
       findLast(groups, rows);
     } else if (numbers != null) {
       findByNumbers(decisive, groups, rows);
-    } else if (decidingType == PlainType.STRING) {
-      findByStrings(decisive.vector(), groups, rows);
+    } else if (byStrings) {
+      findByStrings(decisive.indexedValues(decidingType), groups, rows);
     } else {
       findByValues(decisive.vector(), groups, rows);
     }
@@ -140,11 +146,30 @@ final class ChosenValues extends Aggregator {
       winners[changed[i]] = -1;
     }
     Selection chosen = Selection.of(won, count);
-    int[] all = Offsets.first(count);
-    result.put(changed, columns.get(0).pick(chosen).vector(), all, count);
-    if (deciding != result) {
-      deciding.put(changed, decisive.pick(chosen).vector(), all, count);
+    FieldVector best = byStrings || deciding != result ? decisive.pick(chosen).vector() : null;
+    int[] places = Offsets.first(count);
+    int kept = byStrings ? beatingKept(best, places) : count;
+    if (kept > 0 && best != null) {
+      deciding.put(changed, best, places, kept);
     }
+    if (kept > 0 && (best == null || deciding != result)) {
+      int[] rowsKept = Arrays.stream(places, 0, kept).map(place -> won[place]).toArray();
+      FieldVector values = columns.get(0).pick(Selection.of(rowsKept, kept)).vector();
+      result.put(changed, values, Offsets.first(kept), kept);
+    }
+  }
+
+  /** Keeps the changed groups, and their places, whose best row beats the value that they have. */
+  private int beatingKept(FieldVector best, int[] places) {
+    int kept = 0;
+    for (int i = 0; i < places.length; i++) {
+      int group = changed[i];
+      if (!deciding.has(group) || deciding.beats(best, i, -1, group, choice == Choice.GREATEST)) {
+        changed[kept] = group;
+        places[kept++] = i;
+      }
+    }
+    return kept;
   }
 
   private void win(int group, int row) {
@@ -194,32 +219,29 @@ final class ChosenValues extends Aggregator {
     }
   }
 
-  private void findByStrings(FieldVector decisive, int[] groups, int rows) {
-    long offsets = Vectors.offsets(decisive);
-    long data = Vectors.data(decisive);
-    int sign = choice == Choice.GREATEST ? -1 : 1;
+  /** Finds each group's best row of those that may beat its value, to judge by their first word. */
+  private void findByStrings(IndexedValues decisive, int[] groups, int rows) {
+    Values.Strings strings = (Values.Strings) decisive.values();
+    byte[] bytes = strings.bytes;
+    int flip = choice == Choice.GREATEST ? -1 : 0;
     for (int row = 0; row < rows; row++) {
       int group = groups[row];
-      if (group < 0) {
+      int at = decisive.place(row);
+      long key = Long.reverseBytes(RawBytes.word(strings, at, 0)) ^ Long.MIN_VALUE ^ flip;
+      if (group < 0 || key > least[group]) {
         continue;
       }
-      int begin = Memory.getInt(offsets + row * 4L);
-      int size = Memory.getInt(offsets + row * 4L + 4) - begin;
-      int order = -sign;
-      if (winners[group] >= 0) {
-        long rival = offsets + winners[group] * 4L;
-        order =
-            ValueComparator.compareBytes(
-                data + begin,
-                size,
-                data + Memory.getInt(rival),
-                Memory.getInt(rival + 4) - Memory.getInt(rival));
-      } else if (deciding.has(group)) {
-        order = deciding.compare(data + begin, size, group);
+      if (key == least[group] && winners[group] >= 0) {
+        int rival = decisive.place(winners[group]);
+        int order =
+            Arrays.compareUnsigned(
+                bytes, strings.from(at), strings.to(at), bytes, strings.from(rival), strings.to(rival));
+        if (order == 0 || (order ^ flip) >= 0) {
+          continue;
+        }
       }
-      if (Integer.signum(order) == -sign) {
-        win(group, row);
-      }
+      least[group] = key;
+      win(group, row);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -64,18 +66,18 @@ final class DistinctNames extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groupOf, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
-    BaseVariableWidthVector vector = (BaseVariableWidthVector) arguments.get(0);
+    IndexedValues indexed = columns.get(0).indexedValues(argument.type());
+    Values.Strings strings = (Values.Strings) indexed.values();
     DocumentCursor cursor = argument.type().isJson() ? new DocumentCursor(argument) : null;
     ByteWriter value = new ByteWriter();
     for (int row = 0; row < rows; row++) {
       if (groupOf[row] < 0) {
         continue;
       }
-      int from = vector.getStartOffset(row);
-      int size = vector.getEndOffset(row) - from;
+      int from = strings.from(indexed.place(row));
+      int size = strings.length(indexed.place(row));
       value.clear();
-      byte[] bytes = value.bytes(Vectors.data(vector) + from, size).array();
+      byte[] bytes = value.bytes(strings.bytes, from, size).array();
       if (cursor != null) {
         cursor.reset(bytes, 0, size);
         addPaths(groupOf[row], cursor);

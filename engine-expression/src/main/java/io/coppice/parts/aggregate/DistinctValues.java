@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import java.util.Arrays;
+import io.coppice.base.hash.IntHash;
+import io.coppice.parts.aggregate.values.ValueWords;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.Hash128Slot;
 import io.coppice.base.hash.SipHash;
@@ -15,32 +18,30 @@ import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * {@code uniqExact} of numbers and strings. A value is one or two words: its bytes where they fit,
- * else its SipHash of 128 bits, by which ClickHouse tells such values apart too.
+ * {@code uniqExact} of numbers and strings. A row is the {@link ValueWords} of its argument, or 128
+ * bits that are mixed from those of several.
  */
 final class DistinctValues extends Aggregator {
-  private final boolean several;
-  private final int width;
+  private final List<DataType> arguments;
   private final boolean wide;
-
-  /** The type of the argument if it is one integer, and else null. */
-  private final DataType integers;
-
-  private final RowHashes hashes;
-  private final Hash128Slot hash = new Hash128Slot();
   private final long[] low = new long[KeyColumns.BLOCK];
   private final long[] high;
+
+  /** The words of one of several arguments. */
+  private final long[] ownLow;
+
+  private final long[] ownHigh;
   private final PairSet pairs;
   private Threads threads = Threads.NONE;
 
   DistinctValues(List<DataType> arguments) {
     super(PlainType.UINT64);
-    this.several = arguments.size() > 1;
-    this.width = arguments.get(0).widthBytes();
-    this.wide = several || width <= 0 || width > 8;
-    this.integers = !wide && TypePredicates.heldAsLongs(arguments.get(0)) ? arguments.get(0) : null;
-    this.hashes = new RowHashes(arguments);
-    this.high = wide ? new long[KeyColumns.BLOCK] : null;
+    boolean several = arguments.size() > 1;
+    this.arguments = arguments;
+    this.wide = several || ValueWords.needTwo(arguments.get(0));
+    this.high = wide || arguments.get(0).isFixedString() ? new long[KeyColumns.BLOCK] : null;
+    this.ownLow = several ? new long[KeyColumns.BLOCK] : null;
+    this.ownHigh = several ? new long[KeyColumns.BLOCK] : null;
     this.pairs = new PairSet(wide);
   }
 
@@ -59,61 +60,42 @@ final class DistinctValues extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = integers == null ? BatchColumn.vectors(columns) : null;
-    FieldVector vector = integers == null ? arguments.get(0) : null;
+    ValueWords[] words = new ValueWords[arguments.size()];
+    Arrays.setAll(words, i -> new ValueWords(columns.get(i), arguments.get(i)));
     for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
       int size = Math.min(KeyColumns.BLOCK, rows - first);
-      if (integers != null) {
-        columns.get(0).numbers(integers).read(first, low, size);
-      } else if (!wide) {
-        KeyColumns.words(vector, first, size, low);
-      } else if (several) {
-        hashed(arguments, groups, first, size);
-      } else if (width > 0) {
-        long at = Vectors.data(vector) + (long) first * width;
-        long limit = KeyColumns.limit(vector);
-        for (int i = 0; i < size; i++) {
-          put(i, at + (long) i * width, width, limit);
-        }
+      if (words.length == 1) {
+        words[0].read(first, size, low, high);
       } else {
-        strings(vector, first, size);
+        mix(words, first, size);
       }
-      pairs.add(low, high, size, groups, first);
+      pairs.add(low, wide ? high : null, size, groups, first);
     }
   }
 
-  private void hashed(List<FieldVector> arguments, int[] groups, int first, int size) {
-    for (int i = 0; i < size; i++) {
-      if (groups[first + i] >= 0) {
-        Hash128Slot found = hashes.exact(arguments, first + i);
-        low[i] = found.low();
-        high[i] = found.high();
+  private void mix(ValueWords[] words, int first, int size) {
+    Arrays.fill(low, 0, size, 0);
+    Arrays.fill(high, 0, size, 0);
+    for (int i = 0; i < words.length; i++) {
+      words[i].read(first, size, ownLow, ownHigh);
+      mixIn(ownLow, size);
+      if (ValueWords.needTwo(arguments.get(i))) {
+        mixIn(ownHigh, size);
       }
     }
   }
 
-  private void strings(FieldVector vector, int first, int size) {
-    long data = Vectors.data(vector);
-    long limit = KeyColumns.limit(vector);
-    long offsets = Vectors.offsets(vector) + first * 4L;
-    int begin = Memory.getInt(offsets);
+  /**
+   * Adds a word to the low half, and permutes all 128 bits. So different rows collide as seldom as
+   * hashes of 128 bits do.
+   */
+  private void mixIn(long[] words, int size) {
     for (int i = 0; i < size; i++) {
-      int end = Memory.getInt(offsets + i * 4L + 4);
-      put(i, data + begin, end - begin, limit);
-      begin = end;
-    }
-  }
-
-  /** Short strings have their length in the highest byte, and hashes have the highest bit set. */
-  private void put(int i, long at, int size, long limit) {
-    if (size < 16 || width == 16) {
-      int part = Math.min(size, 8);
-      low[i] = KeyColumns.word(at, part, limit);
-      high[i] = KeyColumns.word(at + part, size - part, limit) | (size & 15L) << 56;
-    } else {
-      SipHash.hash128(at, size, hash);
-      low[i] = hash.low();
-      high[i] = hash.high() | Long.MIN_VALUE;
+      long left = low[i] ^ words[i];
+      long right = high[i] + IntHash.murmurFinalizer(left);
+      left += IntHash.murmurFinalizer(right + 1);
+      high[i] = right ^ IntHash.murmurFinalizer(left + 2);
+      low[i] = left;
     }
   }
 

@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import java.util.ArrayList;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
@@ -12,15 +15,17 @@ import org.apache.arrow.vector.FieldVector;
 
 /** {@code entropy}: Shannon's, in bits, of the values or their combinations. No stored states. */
 final class Entropy extends ObjectStates<Entropy.Counts> {
-  private final RowBytes key = new RowBytes();
-  private List<FieldVector> values;
+  private final List<DataType> arguments;
+  private final ByteWriter key = new ByteWriter();
+  private final List<MemoryBytes> values = new ArrayList<>();
 
   static final class Counts {
     private final Map<ByteBuffer, Long> byValue = new LinkedHashMap<>();
   }
 
-  Entropy() {
+  Entropy(List<DataType> arguments) {
     super(PlainType.FLOAT64);
+    this.arguments = arguments;
   }
 
   @Override
@@ -35,13 +40,16 @@ final class Entropy extends ObjectStates<Entropy.Counts> {
 
   @Override
   void read(List<BatchColumn> columns, int rows) {
-    values = BatchColumn.vectors(columns);
+    values.clear();
+    columns.forEach(column -> values.add(MemoryBytes.of(arguments.get(values.size()), column)));
   }
 
   @Override
   void addRow(Counts state, int row) {
     key.clear();
-    key.putNotNull(values, row);
+    for (MemoryBytes value : values) {
+      value.write(row, key);
+    }
     count(state, ByteBuffer.wrap(key.toByteArray()), 1);
   }
 

@@ -1,5 +1,12 @@
 package io.coppice.parts.aggregate;
 
+import java.util.Arrays;
+import io.coppice.expression.vector.IndexedValues;
+import java.util.function.IntFunction;
+import java.util.function.ObjIntConsumer;
+import io.coppice.expression.vector.RawBytes;
+import io.coppice.base.hash.SipHash;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -67,21 +74,21 @@ final class ExactSets extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> vectors = BatchColumn.vectors(columns);
-    FieldVector first = vectors.get(0);
     if (!hashed && width <= 8) {
       if (longs.length < rows) {
         longs = Heap.longs(rows);
       }
-      NumberVectors.bits(first, arguments.get(0), rows, longs);
+      NumberVectors.bits(columns.get(0), arguments.get(0), rows, longs);
       for (int i = 0, taken = order.sort(groups, rows, sets.length); i < taken; i++) {
         int row = order.row(i);
         set(groups[row]).add(longs[row]);
       }
     } else {
+      ObjIntConsumer<long[]> keys = hashed ? hashesOf(columns) : wordsOf(columns.get(0));
       for (int row = 0; row < rows; row++) {
         if (groups[row] >= 0) {
-          add(set(groups[row]), vectors, row);
+          keys.accept(set(groups[row]).key(), row);
+          sets[groups[row]].add();
         }
       }
     }
@@ -90,27 +97,32 @@ final class ExactSets extends Aggregator {
     }
   }
 
-  private void add(NumberSet set, List<FieldVector> vectors, int row) {
-    FieldVector first = vectors.get(0);
-    long[] key = set.key();
-    if (!hashed) {
-      long at = Vectors.data(first) + (long) row * width;
-      for (int word = 0; word < key.length; word++) {
-        key[word] = Memory.getLong(at + word * 8L);
-      }
-    } else {
-      Hash128Slot found = hash;
-      if (vectors.size() == 1 && first instanceof BaseVariableWidthVector) {
-        int begin = Memory.getInt(Vectors.offsets(first) + row * 4L);
-        int size = Memory.getInt(Vectors.offsets(first) + row * 4L + 4) - begin;
-        io.coppice.base.hash.SipHash.hash128(Vectors.data(first) + begin, size, hash);
-      } else {
-        found = hashes.exact(vectors, row);
-      }
+  /** Puts the words of a row's value into a key. */
+  private ObjIntConsumer<long[]> wordsOf(BatchColumn column) {
+    Values.Strings bytes = RawBytes.of(column.values(arguments.get(0)), arguments.get(0));
+    return (key, row) -> Arrays.setAll(key, word -> RawBytes.word(bytes, row, word));
+  }
+
+  /** Puts the hash of a row into a key. That of one string is of its bytes alone. */
+  private ObjIntConsumer<long[]> hashesOf(List<BatchColumn> columns) {
+    IndexedValues only =
+        columns.size() == 1 && arguments.get(0).widthBytes() == 0
+            ? columns.get(0).indexedValues(arguments.get(0))
+            : null;
+    IntFunction<Hash128Slot> ofRow =
+        only != null && only.values() instanceof Values.Strings strings
+            ? row -> hash(strings, only.place(row))
+            : hashes.exact(columns);
+    return (key, row) -> {
+      Hash128Slot found = ofRow.apply(row);
       key[0] = found.low();
       key[1] = found.high();
-    }
-    set.add();
+    };
+  }
+
+  private Hash128Slot hash(Values.Strings strings, int at) {
+    SipHash.hash128(strings.bytes, strings.from(at), strings.length(at), hash);
+    return hash;
   }
 
   private void count() {

@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.parts.aggregate.values.ArrayArguments;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -24,6 +25,7 @@ import org.apache.arrow.vector.complex.ListVector;
  * their number in eight bytes.
  */
 final class ForEachCombinator extends Combinator {
+  private final List<DataType> arguments;
   private final BufferAllocator allocator;
 
   /** Null for ForEach. */
@@ -43,8 +45,9 @@ final class ForEachCombinator extends Combinator {
     }
   }
 
-  ForEachCombinator(Aggregator of, Optional<Intervals> intervals, BufferAllocator allocator) {
+  ForEachCombinator(Aggregator of, List<DataType> arguments, Optional<Intervals> intervals, BufferAllocator allocator) {
     super(of, new DataType.ArrayType(of.type()));
+    this.arguments = arguments;
     this.intervals = intervals.orElse(null);
     this.allocator = allocator;
   }
@@ -74,7 +77,7 @@ final class ForEachCombinator extends Combinator {
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     if (rows > 0 && intervals == null) {
-      takeElements(BatchColumn.vectors(columns), groups, rows);
+      takeElements(ArrayArguments.of(columns, arguments, rows), groups, rows);
     } else if (rows > 0) {
       int last = columns.size() - 1;
       long[] keys = ObjectStates.wholes(columns.get(last), intervals.key(), rows);
@@ -93,21 +96,19 @@ final class ForEachCombinator extends Combinator {
     }
   }
 
-  private void takeElements(List<FieldVector> arguments, int[] groups, int rows) {
-    ArrayCombinator.requireEqualSizes(arguments, rows);
-    ListVector first = (ListVector) arguments.get(0);
-    int[] inner = Heap.ints(first.getElementEndIndex(rows - 1));
+  private void takeElements(ArrayArguments arrays, int[] groups, int rows) {
+    int[] offsets = arrays.offsets();
+    int[] inner = Heap.ints(offsets[rows]);
     Arrays.fill(inner, -1);
     for (int row = 0; row < rows; row++) {
-      int start = first.getElementStartIndex(row);
-      int size = first.getElementEndIndex(row) - start;
+      int size = offsets[row + 1] - offsets[row];
       if (groups[row] >= 0) {
-        System.arraycopy(widen(groups[row], size), 0, inner, start, size);
+        System.arraycopy(widen(groups[row], size), 0, inner, offsets[row], size);
       }
     }
-    List<FieldVector> elements =
-        arguments.stream().map(list -> ((ListVector) list).getDataVector()).toList();
-    of.add(elements, inner, inner.length, innerCount);
+    if (inner.length > 0) {
+ of.addColumns(arrays.elements(), inner, inner.length, innerCount);
+}
   }
 
   @Override

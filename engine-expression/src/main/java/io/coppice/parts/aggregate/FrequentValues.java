@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -32,6 +35,7 @@ import org.apache.arrow.vector.FieldVector;
 final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
   private static final int FEWEST_KEPT = 1024;
   private static final int COUNTER_BYTES = 130;
+  private static final int RECENT_COUNTERS = 4096;
 
   /** Equal counts stay in the order in which their values came. */
   private static final Comparator<Map.Entry<ByteBuffer, Counter>> FREQUENT_FIRST =
@@ -45,13 +49,23 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
   private final ArrayElement element;
   private final BufferAllocator allocator;
   private final ByteWriter key = new ByteWriter();
-  private FieldVector values;
+  private MemoryBytes values;
+
+  /** The codes of the present batch; null unless its rows repeat their values. */
+  private IndexedValues repeated;
+
+  /** Counters that rows of this batch have had, by a hash of their state and code. */
+  private Recent[] recent;
+
   private long[] weights;
 
   private static final class Counter {
     long count;
     long error;
+    boolean dropped;
   }
+
+  private record Recent(Counters state, int code, Counter counter) {}
 
   static final class Counters {
     private final Map<ByteBuffer, Counter> byValue = new LinkedHashMap<>();
@@ -102,16 +116,34 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
 
   @Override
   void read(List<BatchColumn> columns, int rows) {
-    values = columns.get(0).vector();
+    values = element.members(columns.get(0));
+    IndexedValues indexed = columns.get(0).indexedValues(arguments.get(0));
+    repeated = indexed.repeatIn(rows) ? indexed : null;
+    recent = repeated == null ? null : new Recent[Math.min(RECENT_COUNTERS, Integer.highestOneBit(rows))];
     weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
   }
 
   @Override
   void addRow(Counters state, int row) {
+    long weight = weights == null ? 1 : weights[row];
+    if (recent == null) {
+      counter(state, row).count += weight;
+      return;
+    }
+    int code = repeated.place(row);
+    int slot = System.identityHashCode(state) + code & recent.length - 1;
+    Recent known = recent[slot];
+    if (known == null || known.code != code || !known.state.equals(state) || known.counter.dropped) {
+      known = new Recent(state, code, counter(state, row));
+      recent[slot] = known;
+    }
+    known.counter.count += weight;
+  }
+
+  private Counter counter(Counters state, int row) {
     key.clear();
-    element.bytes(values, row, key);
-    count(
-        state, ByteBuffer.wrap(key.array(), 0, key.size()), weights == null ? 1 : weights[row], 0);
+    values.write(row, key);
+    return counter(state, ByteBuffer.wrap(key.array(), 0, key.size()));
   }
 
   private static int place(ByteBuffer value, long[] table) {
@@ -119,6 +151,12 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
   }
 
   private void count(Counters state, ByteBuffer value, long count, long error) {
+    Counter counter = counter(state, value);
+    counter.count += count;
+    counter.error += error;
+  }
+
+  private Counter counter(Counters state, ByteBuffer value) {
     Counter counter = state.byValue.get(value);
     if (counter == null) {
       if (state.byValue.size() >= Math.max(FEWEST_KEPT, 2L * capacity)) {
@@ -130,8 +168,7 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
       state.byValue.put(ByteBuffer.wrap(Arrays.copyOf(value.array(), value.limit())), counter);
       took(COUNTER_BYTES + (long) value.limit());
     }
-    counter.count += count;
-    counter.error += error;
+    return counter;
   }
 
   private void dropRare(Counters state) {
@@ -144,6 +181,7 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
       int place = place(rare.getKey(), state.dropped);
       state.dropped[place] = Math.max(state.dropped[place], rare.getValue().count);
       took(-COUNTER_BYTES - (long) rare.getKey().limit());
+      rare.getValue().dropped = true;
       state.byValue.remove(rare.getKey());
     }
   }
@@ -161,6 +199,9 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
   void result(Counters state, ByteWriter to) {
     List<Map.Entry<ByteBuffer, Counter>> top = first(state, wanted);
     to.u64(top.size());
+    if (top.isEmpty()) {
+      return;
+    }
     DataType type = arguments.get(0);
     try (FieldVector items = ArrowMapping.field("item", type).createVector(allocator)) {
       for (int i = 0; i < top.size(); i++) {
@@ -169,8 +210,9 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
         element.readMember(new ByteReader(key.array(), 0, key.size(), "a value", 0), items, i);
       }
       Vectors.finish(items, top.size());
+      MemoryBytes bytes = MemoryBytes.of(type, ArrowValues.read(items, type));
       for (int i = 0; i < top.size(); i++) {
-        ArrayElement.put(type, items, i, to);
+        bytes.write(i, to);
         if (withCounts) {
           to.u64(top.get(i).getValue().count).u64(top.get(i).getValue().error);
         }

@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.parts.aggregate.values.MemoryBytes;
+import io.coppice.expression.vector.Selection;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -32,6 +35,9 @@ final class GroupArrays extends Aggregator {
 
   private int[] ends = new int[1];
 
+  /** Writes the rows of the store; null until a state is saved. */
+  private MemoryBytes saved;
+
   GroupArrays(DataType element, long most, BufferAllocator allocator) {
     super(new ArrayType(element));
     this.most = most;
@@ -48,11 +54,6 @@ final class GroupArrays extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
-    append(arguments.get(0), groups, rows);
-  }
-
-  private void append(FieldVector from, int[] groups, int rows) {
     if (picked.length < rows) {
       picked = Heap.ints(rows);
     }
@@ -66,7 +67,10 @@ final class GroupArrays extends Aggregator {
         picked[n++] = row;
       }
     }
-    Gather.append(from, picked, 0, n, store, used);
+    BatchColumn from = columns.get(0);
+    if (n > 0) {
+      (n == from.rows() ? from : from.pick(Selection.ascending(picked, n))).appendTo(store, used);
+    }
     used += n;
   }
 
@@ -84,7 +88,7 @@ final class GroupArrays extends Aggregator {
     for (int row = 0; row < theirs.used; row++) {
       mapped[row] = groups[theirs.groupOf[row]];
     }
-    append(theirs.store, mapped, theirs.used);
+    takeVectors(List.of(theirs.store), mapped, theirs.used);
   }
 
   @Override
@@ -99,13 +103,17 @@ final class GroupArrays extends Aggregator {
       order[next[groupOf[row]]++] = row;
     }
     Vectors.finish(store, used);
+    saved = null;
   }
 
   @Override
   void save(int group, ByteWriter to) {
     to.varUInt(counts[group]);
+    if (saved == null && used > 0) {
+      saved = element.elements(BatchColumn.of(store, used, BatchMemory.ofVectors()));
+    }
     for (int i = ends[group]; i < ends[group + 1]; i++) {
-      element.write(store, order[i], to);
+      saved.write(order[i], to);
     }
   }
 

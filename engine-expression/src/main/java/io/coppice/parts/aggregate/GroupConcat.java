@@ -1,5 +1,7 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
@@ -14,7 +16,7 @@ import org.apache.arrow.vector.FieldVector;
 final class GroupConcat extends ObjectStates<GroupConcat.Text> {
   private final byte[] delimiter;
   private final long most;
-  private FieldVector values;
+  private IndexedValues values;
 
   static final class Text {
     private final List<byte[]> pieces = new ArrayList<>();
@@ -38,14 +40,12 @@ final class GroupConcat extends ObjectStates<GroupConcat.Text> {
 
   @Override
   void read(List<BatchColumn> columns, int rows) {
-    values = columns.get(0).vector();
+    values = columns.get(0).indexedValues(PlainType.STRING);
   }
 
   @Override
   void addRow(Text state, int row) {
-    byte[] piece = Heap.bytes(ValueComparator.size(values, row));
-    Memory.copy(ValueComparator.start(values, row), piece, 0, piece.length);
-    append(state, piece);
+    append(state, ((Values.Strings) values.values()).get(values.place(row)));
   }
 
   private void append(Text state, byte[] piece) {

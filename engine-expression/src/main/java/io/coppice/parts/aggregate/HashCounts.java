@@ -69,10 +69,7 @@ final class HashCounts extends Aggregator {
       longs = Heap.longs(count);
     }
     if (rows) {
-      List<FieldVector> vectors = BatchColumn.vectors(columns);
-      for (int row = 0; row < count; row++) {
-        longs[row] = groups[row] < 0 ? 0 : hashes.of(vectors, row);
-      }
+      hashes.of(columns, count, longs);
     } else {
       DataType type = arguments.get(0);
       if (values || ValueHashes.string(type)) {

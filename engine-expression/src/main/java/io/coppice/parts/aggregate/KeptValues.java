@@ -88,13 +88,7 @@ final class KeptValues implements AutoCloseable {
     return greatest ? order > 0 : order < 0;
   }
 
-  /** For strings: compares bytes with a group's value. */
-  int compare(long at, int size, int group) {
-    long offsets = Vectors.offsets(store) + rowOf[group] * 4L;
-    int begin = Memory.getInt(offsets);
-    return ValueComparator.compareBytes(
-        at, size, Vectors.data(store) + begin, Memory.getInt(offsets + 4) - begin);
-  }
+
 
   /** Keeps the value of {@code rows[i]} for each of {@code count} different {@code groups[i]}. */
   void put(int[] groups, FieldVector from, int[] rows, int count) {

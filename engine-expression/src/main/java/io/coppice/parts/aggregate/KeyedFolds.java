@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.language.type.PlainType;
+import io.coppice.expression.vector.RawBytes;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -42,15 +45,17 @@ final class KeyedFolds extends Aggregator {
   private static final int ENTRY_BYTES = 96;
 
   private final Fold fold;
+  private final List<DataType> arguments;
   private final MapKeys keys;
   private final List<DataType> values;
   private final boolean tuple;
   private final List<TreeMap<Object, long[]>> maps = new ArrayList<>();
   private long entryBytes;
 
-  private KeyedFolds(Fold fold, List<DataType> elements, boolean tuple) {
+  private KeyedFolds(Fold fold, List<DataType> arguments, List<DataType> elements, boolean tuple) {
     super(type(fold, elements));
     this.fold = fold;
+    this.arguments = arguments;
     this.keys = new MapKeys(elements.get(0));
     this.values = elements.subList(1, elements.size());
     this.tuple = tuple;
@@ -75,7 +80,7 @@ final class KeyedFolds extends Aggregator {
         elements.size() > 1
             && MapKeys.takes(elements.get(0))
             && elements.stream().skip(1).allMatch(t -> TypePredicates.integer(t) || t.isFloat());
-    return served ? Optional.of(new KeyedFolds(fold, elements, tuple)) : Optional.empty();
+    return served ? Optional.of(new KeyedFolds(fold, arguments, elements, tuple)) : Optional.empty();
   }
 
   private static DataType type(Fold fold, List<DataType> elements) {
@@ -99,60 +104,61 @@ final class KeyedFolds extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
-    List<FieldVector> arrays = tuple ? arguments.get(0).getChildrenFromFields() : arguments;
-    FieldVector first = arrays.get(0);
-    int end = rows == 0 ? 0 : Memory.getInt(Vectors.offsets(first) + rows * 4L);
-    IntFunction<Object> keyAt = keys.of(((ListVector) first).getDataVector(), end);
-    long[][] folded = new long[values.size()][];
-    for (int i = 0; i < values.size(); i++) {
-      ListVector list = (ListVector) arrays.get(i + 1);
-      int size = rows == 0 ? 0 : Memory.getInt(Vectors.offsets(list) + rows * 4L);
-      folded[i] = longs(list.getDataVector(), values.get(i), size);
+    if (rows == 0) {
+      return;
     }
+    List<BatchColumn> given = tuple ? columns.get(0).elements(arguments.get(0)) : columns;
+    List<DataType> types = tuple ? arguments.get(0).children() : arguments;
+    Values.Lists[] arrays = new Values.Lists[given.size()];
+    Arrays.setAll(arrays, i -> given.get(i).lists(types.get(i)));
+    if (!anyKeys(arrays, groups, rows)) {
+      return;
+    }
+    IntFunction<Object> keyAt = keys.of(arrays[0].elements);
+    long[][] folded = new long[values.size()][];
+    Arrays.setAll(folded, i -> longs(arrays[i + 1].elements));
+    long[] next = new long[folded.length];
     for (int row = 0; row < rows; row++) {
-      if (groups[row] < 0) {
-        continue;
+      for (int i = 0; groups[row] >= 0 && i < arrays[0].length(row); i++) {
+        for (int v = 0; v < next.length; v++) {
+          next[v] = folded[v][arrays[v + 1].from(row) + i];
+        }
+        put(groups[row], keyAt.apply(arrays[0].from(row) + i), next);
       }
-      int begin = Memory.getInt(Vectors.offsets(first) + row * 4L);
-      int count = Memory.getInt(Vectors.offsets(first) + row * 4L + 4) - begin;
-      int[] starts = new int[values.size()];
-      for (int i = 0; i < starts.length; i++) {
-        long offsets = Vectors.offsets(arrays.get(i + 1)) + row * 4L;
-        starts[i] = Memory.getInt(offsets);
-        if (Memory.getInt(offsets + 4) - starts[i] != count) {
+    }
+  }
+
+  /** Whether a row that counts has keys. Refuses one that has more or fewer values. */
+  private static boolean anyKeys(Values.Lists[] arrays, int[] groups, int rows) {
+    boolean any = false;
+    for (int row = 0; row < rows; row++) {
+      int count = arrays[0].length(row);
+      for (int i = 1; groups[row] >= 0 && i < arrays.length; i++) {
+        any |= count > 0;
+        if (arrays[i].length(row) != count) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
               "an array of %d keys has one of %d values beside it",
               count,
-              Memory.getInt(offsets + 4) - starts[i]);
+              arrays[i].length(row));
         }
       }
-      for (int i = 0; i < count; i++) {
-        long[] next = Heap.longs(starts.length);
-        for (int v = 0; v < next.length; v++) {
-          next[v] = folded[v][starts[v] + i];
-        }
-        put(groups[row], keyAt.apply(begin + i), next);
-      }
     }
+    return any;
   }
 
-  private static long[] longs(FieldVector vector, DataType type, int count) {
-    long[] longs = Heap.longs(count);
-    if (type.isFloat()) {
-      double[] doubles = Heap.doubles(count);
-      NumberVectors.doubles(vector, count, doubles);
-      Arrays.setAll(longs, i -> Double.doubleToRawLongBits(doubles[i]));
-    } else {
-      NumberVectors.longs(vector, type, count, longs);
-    }
-    return longs;
+  private static long[] longs(Values numbers) {
+    return (numbers instanceof Values.Longs longs
+            ? longs
+            : RawBytes.bits(numbers, PlainType.FLOAT64))
+        .values();
   }
 
+  /** Folds values, which are borrowed, into those of a key. */
   private void put(int group, Object at, long[] next) {
-    long[] now = maps.get(group).putIfAbsent(at, next);
+    long[] now = maps.get(group).get(at);
     if (now == null) {
+      maps.get(group).put(at, next.clone());
       int sizeBytes = ENTRY_BYTES + 8 * next.length + MapKeys.heapBytes(at);
       entryBytes += sizeBytes;
       Heap.taking(sizeBytes);
@@ -187,7 +193,7 @@ final class KeyedFolds extends Aggregator {
     for (int i = 0; i < groups.length; i++) {
       if (groups[i] >= 0) {
         int group = groups[i];
-        theirs.maps.get(i).forEach((at, next) -> put(group, at, next.clone()));
+        theirs.maps.get(i).forEach((at, next) -> put(group, at, next));
       }
     }
   }

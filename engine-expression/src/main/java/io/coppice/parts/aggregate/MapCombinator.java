@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -27,14 +28,16 @@ final class MapCombinator extends Aggregator {
   private static final int MAP_BYTES = 64;
   private static final int ENTRY_BYTES = 96;
 
+  private final MapType argument;
   private final Aggregator function;
   private final MapKeys keys;
   private final List<TreeMap<Object, Integer>> maps = new ArrayList<>();
   private int entries;
   private long entryBytes;
 
-  MapCombinator(DataType key, Aggregator function) {
+  MapCombinator(MapType argument, DataType key, Aggregator function) {
     super(new MapType(key, function.type()));
+    this.argument = argument;
     this.function = function;
     this.keys = new MapKeys(key);
   }
@@ -60,24 +63,21 @@ final class MapCombinator extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
-    ListVector map = (ListVector) arguments.get(0);
-    List<FieldVector> pair = map.getDataVector().getChildrenFromFields();
-    int count = rows == 0 ? 0 : Memory.getInt(Vectors.offsets(map) + rows * 4L);
-    IntFunction<Object> keyAt = keys.of(pair.get(0), count);
+    Values.Lists map = columns.get(0).lists(argument);
+    int count = map.offsets[rows];
+    if (count == 0) {
+      return;
+    }
+    List<BatchColumn> pair =
+        columns.get(0).part(map.elements, argument.entry(), count).elements(argument.entry());
+    IntFunction<Object> keyAt = keys.of(pair.get(0).values(argument.key()));
     int[] inner = Heap.ints(count);
-    Arrays.fill(inner, -1);
     for (int row = 0; row < rows; row++) {
-      long offsets = Vectors.offsets(map) + row * 4L;
-      for (int i = Memory.getInt(offsets);
-          groups[row] >= 0 && i < Memory.getInt(offsets + 4);
-          i++) {
-        inner[i] = entry(groups[row], keyAt.apply(i));
+      for (int i = map.offsets[row]; i < map.offsets[row + 1]; i++) {
+        inner[i] = groups[row] < 0 ? -1 : entry(groups[row], keyAt.apply(i));
       }
     }
-    if (count > 0) {
-      function.add(List.of(pair.get(1)), inner, count, entries);
-    }
+    function.addColumns(pair.subList(1, 2), inner, count, entries);
   }
 
   @Override

@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
@@ -14,7 +17,6 @@ import org.apache.arrow.vector.FieldVector;
 final class MergeCombinator extends Combinator {
   private final String name;
   private final boolean restoring;
-  private byte[] bytes = new byte[0];
 
   /** States of the function {@code name}. */
   MergeCombinator(Aggregator of, String name) {
@@ -34,42 +36,31 @@ final class MergeCombinator extends Combinator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
     if (rows == 0) {
       return;
     }
-    FieldVector states = arguments.get(0);
-    long offsets = Vectors.offsets(states);
-    int start = Memory.getInt(offsets);
-    int size = Memory.getInt(offsets + rows * 4L) - start;
-    if (bytes.length < size) {
-      bytes = Heap.bytes(Math.max(size, (int) Math.min(Vectors.MOST_BYTES, 2L * bytes.length)));
-    }
-    Memory.copy(Vectors.data(states) + start, bytes, 0, size);
-    ByteReader reader = new ByteReader(bytes, 0, size, name, 0);
+    IndexedValues indexed = columns.get(0).indexedValues(PlainType.STRING);
+    Values.Strings states = (Values.Strings) indexed.values();
     for (int row = 0; row < rows; row++) {
-      int left = size - (Memory.getInt(offsets + (row + 1) * 4L) - start);
       if (groups[row] < 0) {
-        reader.skip(reader.remaining() - (long) left);
         continue;
       }
+      int at = indexed.place(row);
+      ByteReader reader = new ByteReader(states.bytes, states.from(at), states.length(at), name, 0);
       if (restoring) {
         of.restore(groups[row], reader);
       } else {
         of.load(groups[row], reader);
       }
-      if (reader.remaining() != left) {
+      if (reader.remaining() != 0) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
             "a state of %s has %d bytes more than such states have",
             name,
-            reader.remaining() - left);
+            reader.remaining());
       }
     }
   }
 
-  @Override
-  public long heapBytes() {
-    return of.heapBytes() + bytes.length;
-  }
+
 }

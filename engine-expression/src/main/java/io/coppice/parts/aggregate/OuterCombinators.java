@@ -63,15 +63,15 @@ final class OuterCombinators {
       }
       elements.add(array.element());
     }
-    return byPosition(
+    return byPosition(types, 
         AggregateFunctions.resolve(name, parameters, elements, states), Optional.empty());
   }
 
-  private static Resolved byPosition(Resolved of, Optional<ForEachCombinator.Intervals> intervals) {
+  private static Resolved byPosition(List<DataType> types, Resolved of, Optional<ForEachCombinator.Intervals> intervals) {
     return new Resolved(
         of.name(),
         new DataType.ArrayType(of.type()),
-        allocator -> new ForEachCombinator(of.create(allocator), intervals, allocator));
+        allocator -> new ForEachCombinator(of.create(allocator), types, intervals, allocator));
   }
 
   private static Resolved resample(
@@ -99,7 +99,7 @@ final class OuterCombinators {
           name,
           MAX_INTERVALS);
     }
-    return byPosition(
+    return byPosition(types, 
         AggregateFunctions.resolve(
             name, parameters.subList(0, own), types.subList(0, types.size() - 1), states),
         Optional.of(new ForEachCombinator.Intervals(key, bounds[0], end, bounds[2])));

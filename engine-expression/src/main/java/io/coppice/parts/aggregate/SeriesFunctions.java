@@ -217,7 +217,7 @@ final class SeriesFunctions {
     if (call.types().isEmpty()) {
       throw wrongCount(call.name(), call.types(), "one or more");
     }
-    return new Resolved(call.name(), PlainType.FLOAT64, allocator -> new Entropy());
+    return new Resolved(call.name(), PlainType.FLOAT64, allocator -> new Entropy(call.types()));
   }
 
   private static Resolved smallest(Call call) {

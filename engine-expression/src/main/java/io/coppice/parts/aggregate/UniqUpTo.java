@@ -57,22 +57,18 @@ final class UniqUpTo extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> vectors = BatchColumn.vectors(columns);
     DataType type = arguments.get(0);
-    boolean single = arguments.size() == 1 && ValueHashes.takes(type);
-    boolean wide = single && !ValueHashes.string(type) && type.widthBytes() > 8;
     long[] longs = Heap.longs(rows);
-    if (single && !wide) {
+    if (arguments.size() > 1 || !ValueHashes.takes(type)) {
+      hashes.of(columns, rows, longs);
+    } else if (!ValueHashes.string(type) && type.widthBytes() > 8) {
+      ValueHashes.sipHashes(columns.get(0), type, rows, longs);
+    } else {
       ValueHashes.of(columns.get(0), type, rows, longs);
     }
     for (int row = 0; row < rows; row++) {
-      if (groups[row] >= 0 && counts[groups[row]] <= most) {
-        int width = type.widthBytes();
-        add(
-            groups[row],
-            wide
-                ? SipHash.hash64(Vectors.data(vectors.get(0)) + (long) row * width, width)
-                : single ? longs[row] : hashes.of(vectors, row));
+      if (groups[row] >= 0) {
+        add(groups[row], longs[row]);
       }
     }
   }

@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.parts.aggregate.values.MemoryBytes;
+import io.coppice.expression.vector.RawBytes;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -81,8 +84,9 @@ final class UniqueArrays extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
-    List<FieldVector> arguments = BatchColumn.vectors(columns);
-    FieldVector values = arguments.get(0);
+    BatchColumn values = columns.get(0);
+    Values.Strings wide = plain && width > 8 ? RawBytes.of(values.values(element), element) : null;
+    MemoryBytes members = plain ? null : bytesOf.members(values);
     if (plain && width <= 8) {
       if (longs.length < rows) {
         longs = Heap.longs(rows);
@@ -101,15 +105,14 @@ final class UniqueArrays extends Aggregator {
         if (width <= 8) {
           set.add(longs[row]);
         } else {
-          long at = Vectors.data(values) + (long) row * width;
           for (int word = 0; word < width / 8; word++) {
-            set.key()[word] = Memory.getLong(at + word * 8L);
+            set.key()[word] = RawBytes.word(wide, row, word);
           }
           set.add();
         }
       } else if (strings(groups[row]).size() < most) {
         writer.clear();
-        bytesOf.bytes(values, row, writer);
+        members.write(row, writer);
         strings[groups[row]].add(writer.array(), 0, writer.size());
       }
     }

@@ -59,22 +59,17 @@ final class Uniques extends Aggregator {
       longs = Heap.longs(rows);
     }
     if (combined) {
-      List<FieldVector> vectors = BatchColumn.vectors(columns);
-      for (int row = 0; row < rows; row++) {
-        if (groups[row] >= 0) {
-          sample(groups[row]).add((int) hashes.of(vectors, row));
-        }
-      }
+      hashes.of(columns, rows, longs);
     } else {
       ValueHashes.of(columns.get(0), arguments.get(0), rows, longs);
-      int first = addRuns(groups, rows);
-      for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, samples.length);
-          i < taken;
-          i++) {
-        int row = order.row(i);
-        if (row >= first) {
-          sample(groups[row]).add((int) IntHash.murmurFinalizer(longs[row]));
-        }
+    }
+    int first = combined ? 0 : addRuns(groups, rows);
+    for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, samples.length);
+        i < taken;
+        i++) {
+      int row = order.row(i);
+      if (row >= first) {
+        sample(groups[row]).add((int) (combined ? longs[row] : IntHash.murmurFinalizer(longs[row])));
       }
     }
     if (isRecountDue(rows, samples.length)) {

@@ -1,5 +1,7 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
@@ -24,7 +26,7 @@ final class ValueLists extends ObjectStates<ValueLists.Kept> {
   private final DataType argument;
   private final long most;
   private final ByteWriter bytes = new ByteWriter();
-  private FieldVector values;
+  private MemoryBytes values;
 
   /** Which values are kept, and what the result is. */
   enum Keep {
@@ -69,13 +71,13 @@ final class ValueLists extends ObjectStates<ValueLists.Kept> {
 
   @Override
   void read(List<BatchColumn> columns, int rows) {
-    values = columns.get(0).vector();
+    values = MemoryBytes.of(argument, columns.get(0));
   }
 
   @Override
   void addRow(Kept state, int row) {
     bytes.clear();
-    ArrayElement.put(argument, values, row, bytes);
+    values.write(row, bytes);
     offer(state, bytes.toByteArray(), 1);
   }
 
@@ -117,7 +119,7 @@ final class ValueLists extends ObjectStates<ValueLists.Kept> {
           FieldVector empty = ArrowMapping.field("default", argument).createVector(allocator)) {
         Defaults.of(argument).appendMissing(empty, 0, 1);
         Vectors.finish(empty, 1);
-        ArrayElement.put(argument, empty, 0, to);
+        MemoryBytes.of(argument, ArrowValues.read(empty, argument)).write(0, to);
       }
     }
   }

@@ -1,5 +1,7 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.RawBytes;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -23,7 +25,7 @@ import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code sum} and {@code avg} of decimals and of integers of 128 and 256 bits, {@code avg} of times
- * with fractions: words of 64 bits, the lowest first, as they lie in the vectors.
+ * with fractions: words of 64 bits, the lowest first.
  */
 final class WideSums extends BlockAggregator {
   private final DataType argument;
@@ -38,10 +40,8 @@ final class WideSums extends BlockAggregator {
   private int start;
   private final long[] values = new long[KeyColumns.BLOCK];
 
-  /** For wider numbers, the address of the present block, and the bytes of one of its values. */
-  private long block;
-
-  private int stride;
+  /** For wider numbers, the words of all rows. */
+  private long[] wide;
 
   private WideSums(DataType argument, DataType result, boolean average) {
     super(result);
@@ -74,14 +74,24 @@ final class WideSums extends BlockAggregator {
 
   @Override
   void read(List<BatchColumn> arguments, int first, int size) {
+    start = first;
     if (!Types.big(argument)) {
       narrow = arguments.get(0).numbers(argument);
-      start = first;
-      return;
+    } else if (first == 0) {
+      wide = wordsOf(arguments.get(0));
     }
-    FieldVector vector = arguments.get(0).vector();
-    stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-    block = Vectors.data(vector) + (long) first * stride;
+  }
+
+  private long[] wordsOf(BatchColumn column) {
+    Values.Bigs numbers = (Values.Bigs) column.values(argument).full(column.rows());
+    long[] pairs = words == 2 ? numbers.storedWords() : null;
+    if (pairs != null) {
+      return pairs;
+    }
+    Values.Strings bytes = RawBytes.of(numbers, argument);
+    long[] all = Heap.longs(Math.multiplyExact(bytes.size(), words));
+    Arrays.setAll(all, i -> Memory.getLong(bytes.bytes, Long.BYTES * i));
+    return all;
   }
 
   @Override
@@ -91,22 +101,22 @@ final class WideSums extends BlockAggregator {
       addNarrowRun(group, from, to);
       return;
     }
-    if (stride != 16) {
+    if (words != 2) {
       for (int i = from; i < to; i++) {
         addValue(group, i);
       }
       return;
     }
     // The halves of the low words are summed apart, which leaves them room for the carries.
-    long data = block;
+    long[] data = wide;
     long lowest = 0;
     long middle = 0;
     long high = 0;
     for (int i = from; i < to; i++) {
-      long low = Memory.getLong(data + i * 16L);
+      long low = data[2 * (start + i)];
       lowest += low & 0xFFFFFFFFL;
       middle += low >>> 32;
-      high += Memory.getLong(data + i * 16L + 8);
+      high += data[2 * (start + i) + 1];
     }
     add(
         group * 2 + 1,
@@ -150,7 +160,7 @@ final class WideSums extends BlockAggregator {
   void addEach(int[] groups, int first, int from, int to) {
     if (narrow != null) {
       addNarrow(groups, first, from, to);
-    } else if (stride == 16) {
+    } else if (words == 2) {
       addPairs(groups, first, from, to);
     } else {
       for (int i = from; i < to; i++) {
@@ -172,14 +182,14 @@ final class WideSums extends BlockAggregator {
   /** Rows that are left out add 0 to group 0. The high word of a sum seldom changes. */
   private void addPairs(int[] groups, int first, int from, int to) {
     long[] all = sums;
-    long data = block;
+    long[] data = wide;
     for (int i = from; i < to; i++) {
       int taken = ~groups[first + i] >> 31;
       int place = (groups[first + i] & taken) * 2;
-      long low = Memory.getLong(data + i * 16L) & taken;
+      long low = data[2 * (start + i)] & taken;
       long before = all[place];
       all[place] = before + low;
-      long high = (Memory.getLong(data + i * 16L + 8) & taken) + carry(before, low);
+      long high = (data[2 * (start + i) + 1] & taken) + carry(before, low);
       if (high != 0) {
         all[place + 1] += high;
       }
@@ -188,10 +198,9 @@ final class WideSums extends BlockAggregator {
 
   /** Adds a wide value of the block. */
   private void addValue(int group, int i) {
-    long at = block + (long) i * stride;
     long carry = 0;
     for (int word = 0; word < words; word++) {
-      carry = add(group * words + word, Memory.getLong(at + word * 8L), carry);
+      carry = add(group * words + word, wide[(start + i) * words + word], carry);
     }
   }
 

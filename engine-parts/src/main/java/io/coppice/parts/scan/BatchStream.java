@@ -1,5 +1,8 @@
 package io.coppice.parts.scan;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.base.check.Internal;
 import io.coppice.parts.column.SharedDictionaries;
 import java.io.IOException;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -23,6 +26,17 @@ public interface BatchStream extends AutoCloseable {
    * The batch moved to, which stays owned by the stream and is valid until the next call of next.
    */
   VectorSchemaRoot batch();
+
+  /**
+   * Moves to the next batch and gives its columns, in which strings may have kept their codes; null
+   * at the end. A caller uses either this, or {@link #next} and {@link #batch}.
+   *
+   * @param memory the caller's, which it releases before the next call
+   */
+  @Internal
+  default ColumnBatch nextColumns(BatchMemory memory) throws IOException {
+    return next() ? ColumnBatch.of(batch(), memory) : null;
+  }
 
   /**
    * The dictionaries of columns that are indexes into one, as {@link Scan#dictionaries} asks for;

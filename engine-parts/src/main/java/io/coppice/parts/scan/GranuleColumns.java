@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.expression.vector.CollectedColumn;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.BatchColumn;
@@ -154,26 +155,28 @@ final class GranuleColumns {
   }
 
   /**
-   * Puts rows of a column at row {@code at} of a vector that is being filled. Where they come from
-   * the part's files as they are, they are decoded straight into it.
+   * Adds rows of a column behind the first {@code at}. Where they come from the part's files as
+   * they are, they are decoded straight into the target's vector.
    *
    * @param wanted ascending; null for all
    */
-  void appendTo(ColumnPlan plan, Selection wanted, FieldVector to, int at) throws IOException {
-    if (!has(plan.name()) && isAsStored(plan)) {
+  void appendTo(ColumnPlan plan, Selection wanted, CollectedColumn to, int at) throws IOException {
+    String name = plan.name();
+    if (!has(name) && isAsStored(plan)) {
       BatchColumn column = cached(plan);
       if (column == null && wanted == null) {
-        readRanges(plan.name(), plan.type(), task, to, at);
-        return;
-      }
-      if (column == null && isOneRun(wanted) && part.skipsRows(plan.name(), plan.type())) {
+        if (!to.keepsCodes() || !part.hasCodes(name, plan.type())) {
+          readRanges(name, plan.type(), task, to.vector(), at);
+          return;
+        }
+      } else if (column == null && isOneRun(wanted) && part.skipsRows(name, plan.type())) {
         int granule = task.ranges().get(0).from();
-        part.readRows(plan.name(), plan.type(), granule, wanted.rows()[0], wanted.count(), to, at);
+        part.readRows(name, plan.type(), granule, wanted.rows()[0], wanted.count(), to.vector(), at);
         return;
       }
-      read.put(plan.name(), column != null ? column : fromFiles(plan, task));
+      read.put(name, column != null ? column : fromFiles(plan, task));
     }
-    (wanted == null ? column(plan) : pick(plan, wanted)).appendTo(to, at);
+    to.append(wanted == null ? column(plan) : pick(plan, wanted), at);
   }
 
   /** Whether the rows are neighbours in the only granule. */

@@ -1,5 +1,8 @@
 package io.coppice.parts.scan;
 
+import io.coppice.expression.vector.CollectedBatch;
+import io.coppice.language.type.DataType;
+import java.util.function.IntFunction;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
@@ -237,26 +240,43 @@ final class GranuleReader implements AutoCloseable {
    * returns how many.
    */
   int fill(Task task, VectorSchemaRoot to) throws IOException {
+    int rows = collect(task, to.getSchema(), to.getFieldVectors(), false).rows();
+    to.setRowCount(rows);
+    return rows;
+  }
+
+  /**
+   * The rows of a task that pass.
+   *
+   * @param vectors one for each column of the schema, which take the rows
+   * @param keepsCodes whether strings may keep their codes instead
+   */
+  CollectedBatch collect(Task task, Schema schema, List<FieldVector> vectors, boolean keepsCodes)
+      throws IOException {
     boolean selects = filter.isPresent() || (masking && task.part().masked());
     List<Task> pieces =
         kept.caches(task.part())
             ? task.bySegment()
             : selects && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
+    IntFunction<DataType> types = i -> keepsCodes ? plans.get(vectors.get(i).getName()).type() : null;
     if (selects || pieces.size() == 1) {
-      return fill(pieces, to);
+      return collect(pieces, schema, new CollectedBatch(schema, vectors, types));
     }
     long rowsBefore = rowsRead;
     long bytesBefore = counters.uncompressedBytes;
     try {
-      to.getFieldVectors()
-          .forEach(vector -> reserve(vector, Math.min(task.rows(), MAX_PIECE_ROWS)));
-      return fill(pieces, to);
+      for (FieldVector vector : vectors) {
+        if (!keepsCodes || !plans.get(vector.getName()).type().isLowCardinality()) {
+          reserve(vector, Math.min(task.rows(), MAX_PIECE_ROWS));
+        }
+      }
+      return collect(pieces, schema, new CollectedBatch(schema, vectors, types));
     } catch (OutOfMemoryException e) {
       // One read of all granules bypasses the cache, and needs less because no vector has to grow.
       rowsRead = rowsBefore;
       counters.uncompressedBytes = bytesBefore;
-      to.getFieldVectors().forEach(FieldVector::clear);
-      return fill(List.of(task), to);
+      vectors.forEach(FieldVector::clear);
+      return collect(List.of(task), schema, new CollectedBatch(schema, vectors, types));
     }
   }
 
@@ -268,17 +288,15 @@ final class GranuleReader implements AutoCloseable {
     Vectors.reserve(vector, rows);
   }
 
-  private int fill(List<Task> pieces, VectorSchemaRoot to) throws IOException {
+  private CollectedBatch collect(List<Task> pieces, Schema schema, CollectedBatch to)
+      throws IOException {
     int filled = 0;
     for (Task piece : pieces) {
       int at = filled;
-      filled += read(prefetch, piece, to.getSchema(), rows -> rows.appendTo(to, at));
+      filled += read(prefetch, piece, schema, rows -> rows.appendTo(schema, to, at));
     }
-    for (FieldVector vector : to.getFieldVectors()) {
-      Vectors.finish(vector, filled);
-    }
-    to.setRowCount(filled);
-    return filled;
+    to.finish(filled);
+    return to;
   }
 
   /** Takes a batch, which is borrowed for the call. */
@@ -335,11 +353,11 @@ final class GranuleReader implements AutoCloseable {
       this.ofRest = ofRest;
     }
 
-    void appendTo(VectorSchemaRoot to, int at) throws IOException {
-      for (FieldVector vector : to.getFieldVectors()) {
-        ColumnPlan plan = plans.get(vector.getName());
+    void appendTo(Schema schema, CollectedBatch to, int at) throws IOException {
+      for (int i = 0; i < to.columns().size(); i++) {
+        ColumnPlan plan = plans.get(schema.getFields().get(i).getName());
         boolean have = asked.has(plan.name());
-        (have ? asked : rest).appendTo(plan, have ? ofAsked : ofRest, vector, at);
+        (have ? asked : rest).appendTo(plan, have ? ofAsked : ofRest, to.columns().get(i), at);
       }
     }
 

@@ -1,5 +1,10 @@
 package io.coppice.parts.scan;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CollectedBatch;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.parts.column.Vectors;
 import io.coppice.base.error.Closing;
 import io.coppice.parts.stream.DirectMemory;
 import java.io.IOException;
@@ -36,10 +41,15 @@ final class ParallelBatches implements BatchStream {
   private final Executor executor;
   private final int ahead;
   private final ScanReport chosen;
-  private final Deque<FutureTask<VectorSchemaRoot>> running = new ArrayDeque<>();
+  private final Deque<FutureTask<CollectedBatch>> running = new ArrayDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> all = new ConcurrentLinkedDeque<>();
-  private Optional<VectorSchemaRoot> current = Optional.empty();
+  private final DictionaryResults results = new DictionaryResults();
+  private Optional<CollectedBatch> current = Optional.empty();
+
+  /** The present batch, if {@link #next} has moved to it; and else null. */
+  private VectorSchemaRoot root;
+
   private long rowsLeft;
   private long rowsReturned;
   private volatile boolean closed;
@@ -73,10 +83,10 @@ final class ParallelBatches implements BatchStream {
     return schema;
   }
 
-  private void submit() {
+  private void submit(boolean keepsCodes) {
     while (running.size() < ahead && tasks.hasNext()) {
       GranuleReader.Task task = tasks.next();
-      FutureTask<VectorSchemaRoot> reading = new FutureTask<>(() -> read(task));
+      FutureTask<CollectedBatch> reading = new FutureTask<>(() -> read(task, keepsCodes));
       running.add(reading);
       if (running.size() > 1 || tasks.hasNext()) { // one alone is read by who waits for it
         executor.execute(reading);
@@ -84,7 +94,7 @@ final class ParallelBatches implements BatchStream {
     }
   }
 
-  private VectorSchemaRoot read(GranuleReader.Task task) throws IOException {
+  private CollectedBatch read(GranuleReader.Task task, boolean keepsCodes) throws IOException {
     if (closed) {
       throw new CancellationException("the scan is closed");
     }
@@ -95,17 +105,16 @@ final class ParallelBatches implements BatchStream {
     }
     List<FieldVector> vectors =
         schema.getFields().stream().map(f -> f.createVector(allocator)).toList();
-    VectorSchemaRoot root = new VectorSchemaRoot(schema, vectors, 0);
     boolean done = false;
     try {
-      reader.fill(task, root);
+      CollectedBatch batch = reader.collect(task, schema, vectors, keepsCodes);
       done = true;
-      return root;
+      return batch;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "reading part " + task.part().name());
     } finally {
       if (!done) {
-        root.close();
+        Vectors.close(vectors);
       }
       free.addFirst(reader);
     }
@@ -113,36 +122,48 @@ final class ParallelBatches implements BatchStream {
 
   @Override
   public boolean next() throws IOException {
+    root = advance(false).map(CollectedBatch::toArrow).orElse(null);
+    return root != null;
+  }
+
+  @Override
+  public ColumnBatch nextColumns(BatchMemory memory) throws IOException {
+    return advance(true).map(batch -> batch.open(memory, results)).orElse(null);
+  }
+
+  private Optional<CollectedBatch> advance(boolean keepsCodes) throws IOException {
     if (closed) {
       throw new IllegalStateException("the scan is closed");
     }
-    current.ifPresent(VectorSchemaRoot::close);
-    current = Optional.empty();
+    release();
     while (rowsLeft > 0) {
-      submit();
-      FutureTask<VectorSchemaRoot> first = running.peek();
+      submit(keepsCodes);
+      FutureTask<CollectedBatch> first = running.peek();
       if (first == null) {
-        return false;
+        break;
       }
       first.run(); // does nothing if a thread has begun it
-      VectorSchemaRoot root = await(first);
+      CollectedBatch batch = await(first);
       running.remove();
-      current = Optional.of(root);
-      int rows = root.getRowCount();
-      if (rows > rowsLeft) {
-        rows = (int) rowsLeft;
-        ScanLimits.cut(root, rows);
+      current = Optional.of(batch);
+      if (batch.rows() > rowsLeft) {
+        batch.finish((int) rowsLeft);
       }
-      if (rows > 0) {
-        rowsLeft -= rows;
-        rowsReturned += rows;
-        submit();
-        return true;
+      if (batch.rows() > 0) {
+        rowsLeft -= batch.rows();
+        rowsReturned += batch.rows();
+        submit(keepsCodes);
+        break;
       }
-      root.close();
-      current = Optional.empty();
+      release();
     }
-    return false;
+    return current;
+  }
+
+  private void release() {
+    current.ifPresent(CollectedBatch::close);
+    current = Optional.empty();
+    root = null;
   }
 
   static <T> T await(Future<T> future) throws IOException {
@@ -170,7 +191,7 @@ final class ParallelBatches implements BatchStream {
   }
 
   /** What was read, waited for even when the thread is interrupted: its memory is in use. */
-  private static VectorSchemaRoot ended(FutureTask<VectorSchemaRoot> reading) throws IOException {
+  private static CollectedBatch ended(FutureTask<CollectedBatch> reading) throws IOException {
     boolean interrupted = false;
     try {
       while (true) {
@@ -191,7 +212,10 @@ final class ParallelBatches implements BatchStream {
 
   @Override
   public VectorSchemaRoot batch() {
-    return current.orElseThrow(() -> new IllegalStateException("no batch: call next first"));
+    if (root == null) {
+      throw new IllegalStateException("no batch: call next first");
+    }
+    return root;
   }
 
   @Override
@@ -214,8 +238,8 @@ final class ParallelBatches implements BatchStream {
     }
     closed = true;
     all.forEach(GranuleReader::stop);
-    current.ifPresent(VectorSchemaRoot::close);
-    for (FutureTask<VectorSchemaRoot> reading : running) {
+    current.ifPresent(CollectedBatch::close);
+    for (FutureTask<CollectedBatch> reading : running) {
       try {
         reading.run(); // what nobody has begun ends at once
         ended(reading).close(); // what is being read cannot be taken back, only waited for

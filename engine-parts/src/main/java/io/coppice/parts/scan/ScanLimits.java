@@ -4,17 +4,11 @@ import io.coppice.parts.column.Vectors;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/** The limits that serial and parallel scans share. Stateless. */
+/** The report that serial and parallel scans share. Stateless. */
 final class ScanLimits {
   private ScanLimits() {}
 
-  /** Cuts a batch to its first rows. */
-  static void cut(VectorSchemaRoot batch, int rows) {
-    for (FieldVector vector : batch.getFieldVectors()) {
-      Vectors.finish(vector, rows);
-    }
-    batch.setRowCount(rows);
-  }
+
 
   static ScanReport report(
       ScanReport chosen, long rowsRead, long rowsReturned, long compressed, long uncompressed) {

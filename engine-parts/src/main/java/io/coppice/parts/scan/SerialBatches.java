@@ -1,5 +1,9 @@
 package io.coppice.parts.scan;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CollectedBatch;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.base.error.Closing;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.stream.DirectMemory;
@@ -24,6 +28,7 @@ final class SerialBatches implements BatchStream {
   private final boolean stepping;
   private long rowsLeft;
   private long rowsReturned;
+  private final DictionaryResults results = new DictionaryResults();
   private boolean closed;
 
   /**
@@ -59,27 +64,44 @@ final class SerialBatches implements BatchStream {
 
   @Override
   public boolean next() throws IOException {
+    CollectedBatch batch = read(false);
+    if (batch != null) {
+      root.setRowCount(batch.rows());
+    }
+    return batch != null;
+  }
+
+  @Override
+  public ColumnBatch nextColumns(BatchMemory memory) throws IOException {
+    CollectedBatch batch = read(true);
+    return batch == null ? null : batch.open(memory, results);
+  }
+
+  /** The next batch, in the vectors of the root; null at the end. */
+  private CollectedBatch read(boolean keepsCodes) throws IOException {
     if (closed) {
       throw new IllegalStateException("the scan is closed");
     }
     while (rowsLeft > 0 && tasks.hasNext()) {
-      int rows = fill(tasks.next());
-      if (rows > rowsLeft) {
-        rows = (int) rowsLeft;
-        ScanLimits.cut(root, rows);
+      CollectedBatch batch = collect(tasks.next(), keepsCodes);
+      if (batch.rows() > rowsLeft) {
+        batch.finish((int) rowsLeft);
       }
-      if (rows > 0 || stepping) {
-        rowsLeft -= rows;
-        rowsReturned += rows;
-        return true;
+      if (batch.rows() > 0 || stepping) {
+        rowsLeft -= batch.rows();
+        rowsReturned += batch.rows();
+        return batch;
+      }
+      if (!keepsCodes) {
+        root.setRowCount(0);
       }
     }
-    return false;
+    return null;
   }
 
-  private int fill(GranuleReader.Task task) throws IOException {
+  private CollectedBatch collect(GranuleReader.Task task, boolean keepsCodes) throws IOException {
     try {
-      return reader.fill(task, root);
+      return reader.collect(task, root.getSchema(), root.getFieldVectors(), keepsCodes);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "reading part " + task.part().name());
     }

@@ -1,5 +1,7 @@
 package io.coppice.parts.text;
 
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.stream.ArrowFlags;
@@ -37,6 +39,12 @@ import org.apache.arrow.vector.types.pojo.Schema;
 public interface BatchWriter extends AutoCloseable {
   /** Writes the rows of a batch, which has the schema that the writer was opened with. */
   void write(VectorSchemaRoot batch) throws IOException;
+
+  /** As {@link #write}, for the columns of a query. A format may write each of their codes once. */
+  @Internal
+  default void writeColumns(ColumnBatch batch) throws IOException {
+    write(batch.toArrow());
+  }
 
   /** Takes the row of WITH TOTALS, behind all others. Formats without a place for it ignore it. */
   default void totals(VectorSchemaRoot row) {}

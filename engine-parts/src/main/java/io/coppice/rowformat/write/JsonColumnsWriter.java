@@ -47,13 +47,13 @@ public final class JsonColumnsWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns batch, int row) {
     for (int i = 0; i < columns.size(); i++) {
       Column column = columns.get(i);
       if (rows() > 0) {
         column.text().put(", ");
       }
-      column.values().append(vectors.get(i), row, column.text());
+      batch.append(i, column.values(), row, column.text());
     }
   }
 

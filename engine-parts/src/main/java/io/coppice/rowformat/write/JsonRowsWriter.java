@@ -96,7 +96,7 @@ public final class JsonRowsWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     if ((oneArray || members) && rows() > 0) {
       buffer.put(",\n");
     }
@@ -105,7 +105,7 @@ public final class JsonRowsWriter extends RowTextWriter {
     } else if (progress) {
       buffer.put("{\"row\":");
     }
-    values(vectors, row);
+    values(columns, row);
     if (progress) {
       buffer.put('}');
     }
@@ -114,7 +114,7 @@ public final class JsonRowsWriter extends RowTextWriter {
     }
   }
 
-  private void values(List<FieldVector> vectors, int row) {
+  private void values(PrintedColumns columns, int row) {
     buffer.put(arrays ? '[' : '{');
     for (int i = 0; i < values.size(); i++) {
       if (i > 0) {
@@ -127,7 +127,7 @@ public final class JsonRowsWriter extends RowTextWriter {
         buffer.put(keys.get(i), 0, keys.get(i).length);
         buffer.put(pretty ? ": " : ":");
       }
-      values.get(i).append(vectors.get(i), row, buffer);
+      columns.append(i, values.get(i), row, buffer);
     }
     if (pretty) {
       buffer.put('\n');
@@ -139,7 +139,7 @@ public final class JsonRowsWriter extends RowTextWriter {
   public void totals(VectorSchemaRoot row) {
     if (progress) {
       buffer.put("{\"totals\":");
-      values(row.getFieldVectors(), 0);
+      values(PrintedColumns.of(row), 0);
       buffer.put("}\n");
     }
   }

@@ -71,7 +71,7 @@ public final class JsonWholeWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     if (rows() > 0) {
       buffer.put(",\n");
     }
@@ -85,7 +85,7 @@ public final class JsonWholeWriter extends RowTextWriter {
         buffer.put(keys.get(i), 0, keys.get(i).length);
         buffer.put(": ");
       }
-      values.get(i).append(vectors.get(i), row, buffer);
+      columns.append(i, values.get(i), row, buffer);
     }
     buffer.put(compact ? "]" : "\n\t\t}");
   }

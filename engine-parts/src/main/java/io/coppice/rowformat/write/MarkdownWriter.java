@@ -38,14 +38,14 @@ public final class MarkdownWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     buffer.put("| ");
     for (int i = 0; i < texts.size(); i++) {
       if (i > 0) {
         buffer.put(" | ");
       }
       cell.clear();
-      texts.get(i).append(vectors.get(i), row, cell);
+      columns.append(i, texts.get(i), row, cell);
       for (int at = 0; at < cell.size(); at++) {
         if (cell.array()[at] == '|') {
           buffer.put('\\');

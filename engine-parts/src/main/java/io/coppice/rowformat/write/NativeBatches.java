@@ -1,5 +1,6 @@
 package io.coppice.rowformat.write;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.nativeformat.NativeWriter;
 import io.coppice.parts.text.BatchWriter;
@@ -27,6 +28,11 @@ public final class NativeBatches implements BatchWriter {
   @Override
   public void write(VectorSchemaRoot batch) throws IOException {
     writer.write(batch);
+  }
+
+  @Override
+  public void writeColumns(ColumnBatch batch) throws IOException {
+    writer.write(batch.schema(), batch.indexed(), batch.rows());
   }
 
   @Override

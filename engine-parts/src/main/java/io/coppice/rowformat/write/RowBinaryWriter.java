@@ -1,5 +1,7 @@
 package io.coppice.rowformat.write;
 
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.column.BinaryValues;
@@ -67,13 +69,22 @@ public final class RowBinaryWriter implements BatchWriter {
 
   @Override
   public void write(VectorSchemaRoot batch) throws IOException {
-    List<FieldVector> vectors = batch.getFieldVectors();
-    for (int row = 0; row < batch.getRowCount(); row++) {
+    write(IndexedVector.of(batch), batch.getRowCount());
+  }
 
-      for (int i = 0; i < values.size(); i++) {
-        values.get(i).write(vectors.get(i), row, bytes);
+  @Override
+  public void writeColumns(ColumnBatch batch) throws IOException {
+    write(batch.indexed(), batch.rows());
+  }
+
+  private void write(List<IndexedVector> given, int rows) throws IOException {
+    IndexedVector[] columns = given.toArray(new IndexedVector[0]);
+    BinaryValues[] forms = values.toArray(new BinaryValues[0]);
+    for (int row = 0; row < rows; row++) {
+      for (int i = 0; i < forms.length; i++) {
+        forms[i].write(columns[i].vector(), columns[i].place(row), bytes);
       }
-      if (bytes.size() >= PIECE_BYTES || row == batch.getRowCount() - 1) {
+      if (bytes.size() >= PIECE_BYTES || row == rows - 1) {
         sink.write(bytes.array(), 0, bytes.size());
         bytes.clear();
       }

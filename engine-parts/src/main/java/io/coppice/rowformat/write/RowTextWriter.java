@@ -1,5 +1,6 @@
 package io.coppice.rowformat.write;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.TextBuffer;
 import java.io.IOException;
@@ -28,16 +29,24 @@ abstract class RowTextWriter implements BatchWriter {
   }
 
   /** Appends a row to the buffer. */
-  abstract void row(List<FieldVector> vectors, int row);
+  abstract void row(PrintedColumns columns, int row);
 
   /** Appends what belongs at the end. */
   void end() {}
 
   @Override
   public final void write(VectorSchemaRoot batch) throws IOException {
-    List<FieldVector> vectors = batch.getFieldVectors();
-    for (int row = 0; row < batch.getRowCount(); row++) {
-      row(vectors, row);
+    write(PrintedColumns.of(batch), batch.getRowCount());
+  }
+
+  @Override
+  public final void writeColumns(ColumnBatch batch) throws IOException {
+    write(new PrintedColumns(batch.indexed()), batch.rows());
+  }
+
+  private void write(PrintedColumns columns, int count) throws IOException {
+    for (int row = 0; row < count; row++) {
+      row(columns, row);
       rows++;
       if (buffer.size() >= FLUSH_BYTES) {
         flush();

@@ -96,16 +96,16 @@ public final class SeparatedWriter extends RowTextWriter {
   @Override
   public void totals(VectorSchemaRoot row) {
     buffer.put('\n');
-    row(row.getFieldVectors(), 0);
+    row(PrintedColumns.of(row), 0);
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     for (int i = 0; i < texts.size(); i++) {
       if (i > 0) {
         buffer.put(separator);
       }
-      texts.get(i).append(vectors.get(i), row, buffer);
+      columns.append(i, texts.get(i), row, buffer);
     }
     buffer.put(lineEnd);
   }

@@ -43,7 +43,7 @@ public final class SqlInsertWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     boolean first = rows() % most == 0;
     if (first) {
       if (rows() > 0) {
@@ -58,7 +58,7 @@ public final class SqlInsertWriter extends RowTextWriter {
       if (i > 0) {
         buffer.put(", ");
       }
-      texts.get(i).append(vectors.get(i), row, buffer);
+      columns.append(i, texts.get(i), row, buffer);
     }
     buffer.put(')');
   }

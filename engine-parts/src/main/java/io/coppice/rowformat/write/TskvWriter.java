@@ -38,13 +38,13 @@ public final class TskvWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     for (int i = 0; i < keys.size(); i++) {
       if (i > 0) {
         buffer.put('\t');
       }
       buffer.put(keys.get(i), 0, keys.get(i).length);
-      texts.get(i).append(vectors.get(i), row, buffer);
+      columns.append(i, texts.get(i), row, buffer);
     }
     buffer.put('\n');
   }

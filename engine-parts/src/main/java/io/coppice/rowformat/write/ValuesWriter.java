@@ -27,7 +27,7 @@ public final class ValuesWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     if (rows() > 0) {
       buffer.put(',');
     }
@@ -36,7 +36,7 @@ public final class ValuesWriter extends RowTextWriter {
       if (i > 0) {
         buffer.put(',');
       }
-      texts.get(i).append(vectors.get(i), row, buffer);
+      columns.append(i, texts.get(i), row, buffer);
     }
     buffer.put(')');
   }

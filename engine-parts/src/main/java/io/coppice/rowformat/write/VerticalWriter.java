@@ -46,7 +46,7 @@ public final class VerticalWriter extends RowTextWriter {
   }
 
   @Override
-  void row(List<FieldVector> vectors, int row) {
+  void row(PrintedColumns columns, int row) {
     if (rows() >= most) {
       cut = true;
       return;
@@ -60,7 +60,7 @@ public final class VerticalWriter extends RowTextWriter {
         "─".repeat(Long.toString(rows() + 2).length() + 5).getBytes(StandardCharsets.UTF_8);
     buffer.put(line, 0, line.length);
     buffer.put('\n');
-    values(vectors, row);
+    values(columns, row);
   }
 
   @Override
@@ -69,14 +69,14 @@ public final class VerticalWriter extends RowTextWriter {
     cut = false;
     byte[] headline = "\n\nTotals:\n───────\n".getBytes(StandardCharsets.UTF_8);
     buffer.put(headline, 0, headline.length);
-    values(row.getFieldVectors(), 0);
+    values(PrintedColumns.of(row), 0);
   }
 
-  private void values(List<FieldVector> vectors, int row) {
+  private void values(PrintedColumns columns, int row) {
     for (int i = 0; i < texts.size(); i++) {
       buffer.put(names.get(i), 0, names.get(i).length);
       int before = buffer.size();
-      texts.get(i).append(vectors.get(i), row, buffer);
+      columns.append(i, texts.get(i), row, buffer);
       if (counts.get(i)) {
         buffer.put(
             ReadableNumbers.tip(

@@ -56,6 +56,11 @@ public final class Batches {
     return new VectorSchemaRoot(schema, vectors, rows);
   }
 
+  /** The size of the values of a batch. */
+  public static long sizeBytes(VectorSchemaRoot batch) {
+    return Block.sizeBytes(batch.getFieldVectors());
+  }
+
   /** A batch without columns. */
   public static VectorSchemaRoot bare(int rows) {
     return new VectorSchemaRoot(List.of(), List.of(), rows);

@@ -36,7 +36,7 @@ abstract class ColumnRows implements Rows {
 
   @Override
   public VectorSchemaRoot batch() {
-    if (vectors == null) {
+    if (vectors == null && batch != null) {
       vectors = batch.toArrow();
     }
     return vectors;

@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import java.util.Objects;
+import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.Bounds;
@@ -13,9 +15,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Finds groups in an array, where all keys are integers within narrow bounds. The keys of a row
- * together are its index. Only the first row with an index is looked up in the hash table, so
- * groups get the numbers that they would get there. Confined to one thread at a time.
+ * Finds groups in an array, where each key is an integer within narrow bounds or has the codes of a
+ * small dictionary. The keys of a row together are its index. Only the first row with an index is
+ * looked up in the hash table, so groups get the numbers that they would get there. Confined to one
+ * thread at a time.
  */
 final class DirectGroups {
   private static final int MAX_PLACES = 1 << 18;
@@ -26,13 +29,20 @@ final class DirectGroups {
   /** So many batches go to the hash table behind one whose bounds are too wide. */
   private static final int SKIPPED_BATCHES = 15;
 
+  /** Integers that lie further apart in the mean are indexed by their codes. */
+  private static final int MAX_GAP = 8;
+
   private static final int UNKNOWN = -1;
   private static final int ASKED = -2;
 
   private final List<DataType> types;
+  private final boolean[] integers;
 
-  /** The bounds of each key for which {@link #table} is laid out; null if it is not. */
-  private Bounds[] domains;
+  /** The domain of each key for which {@link #table} is laid out; null if it is not. */
+  private Domain[] domains;
+
+  /** How many rows the present layout has served. */
+  private long rowsServed;
 
   private int[] table = new int[0];
   private int[] places = new int[0];
@@ -40,13 +50,36 @@ final class DirectGroups {
   private long rowsSeen;
   private int skipped;
 
-  /** The groups of rows, as the hash table gives them. */
+  /**
+   * The values that one key may have.
+   *
+   * @param dictionary null for integers within the bounds; else the bounds are those of its codes
+   * @param nullable whether each integer has a second place for NULL, which may have any under it
+   */
+  private record Domain(Bounds bounds, Values dictionary, boolean nullable) {
+    long size() {
+      return Math.min(bounds.count(), Integer.MAX_VALUE) * (nullable ? 2 : 1);
+    }
+
+    /** A domain that has both, or else the later one. */
+    Domain widenedBy(Domain later) {
+      return dictionary == null && later.dictionary == null
+          ? new Domain(bounds.union(later.bounds), null, nullable)
+          : later;
+    }
+  }
+
+  /** The groups of rows, as the hash table gives them. None is negative. */
   interface Lookup {
     int[] of(List<BatchColumn> keys, int rows);
   }
 
   DirectGroups(List<DataType> types) {
     this.types = types;
+    this.integers = new boolean[types.size()];
+    for (int key = 0; key < integers.length; key++) {
+      integers[key] = TypePredicates.heldAsLongs(types.get(key));
+    }
   }
 
   /** Counts the rows of a batch. The more there have been, the larger the array may be. */
@@ -60,7 +93,7 @@ final class DirectGroups {
       return null;
     }
     skipped = 0;
-    if (!cover(keys)) {
+    if (!cover(keys, rows)) {
       skipped = SKIPPED_BATCHES;
       return null;
     }
@@ -72,8 +105,9 @@ final class DirectGroups {
     int stride = 1;
     for (int key = 0; key < domains.length; key++) {
       addPlaces(keys.get(key), key, stride);
-      stride *= (int) size(key, domains[key]);
+      stride *= (int) domains[key].size();
     }
+    rowsServed += rows;
     if (!find(rows)) {
       learn(keys, rows, lookup);
       find(rows);
@@ -91,37 +125,51 @@ final class DirectGroups {
     return column.coded() != null && column.coded().dictionary().size() <= column.rows();
   }
 
-  /** The places of one key: its values, and each again for NULL, which may have any under it. */
-  private long size(int key, Bounds domain) {
-    return Math.min(domain.count(), Integer.MAX_VALUE) * (nullable(key) ? 2 : 1);
+  /** The smaller of the domains that a key has in this batch; null if it has none. */
+  private Domain domain(BatchColumn column, int key) {
+    Values dictionary = column.coded() == null ? null : column.coded().dictionary();
+    Domain ofCodes =
+        dictionary == null
+            ? null
+            : new Domain(new Bounds(0, dictionary.size() - 1L), dictionary, false);
+    if (!integers[key]) {
+      return ofCodes;
+    }
+    boolean nullable = types.get(key).withoutLowCardinality().nullable();
+    Domain ofValues = new Domain(numbers(column, key).buffer().bounds(), null, nullable);
+    // Bounds outlast a dictionary, so they are preferred.
+    return ofCodes != null && ofValues.size() > MAX_GAP * Math.max(ofCodes.size(), MIN_ROWS)
+        ? ofCodes
+        : ofValues;
   }
 
-  private boolean nullable(int key) {
-    return types.get(key).withoutLowCardinality().nullable();
-  }
-
-  private long size(Bounds[] all) {
+  private static long size(Domain[] all) {
     long size = 1;
-    for (int key = 0; key < all.length; key++) {
-      size = Math.min(size * size(key, all[key]), Integer.MAX_VALUE);
+    for (Domain domain : all) {
+      size = Math.min(size * domain.size(), Integer.MAX_VALUE);
     }
     return size;
   }
 
-  /** Lays the table out anew unless it covers these keys; false if it would be too large. */
-  private boolean cover(List<BatchColumn> keys) {
-    Bounds[] needed = new Bounds[keys.size()];
-    Bounds[] widened = new Bounds[keys.size()];
-    boolean covered = domains != null;
+  /** Lays the table out anew unless it covers these keys; false if that does not pay. */
+  private boolean cover(List<BatchColumn> keys, int rows) {
+    Domain[] needed = new Domain[keys.size()];
+    Domain[] widened = new Domain[keys.size()];
+    boolean replaced = false;
     for (int key = 0; key < needed.length; key++) {
-      needed[key] = numbers(keys.get(key), key).buffer().bounds();
-      widened[key] = domains == null ? needed[key] : domains[key].union(needed[key]);
-      covered = covered && widened[key].equals(domains[key]);
+      needed[key] = domain(keys.get(key), key);
+      if (needed[key] == null) {
+        return false;
+      }
+      widened[key] = domains == null ? needed[key] : domains[key].widenedBy(needed[key]);
+      replaced |= domains != null && !Objects.equals(domains[key].dictionary, needed[key].dictionary);
     }
-    if (covered) {
+    if (Arrays.equals(widened, domains)) {
       return true;
     }
-    long most = Math.min(MAX_PLACES, 16 * rowsSeen);
+    // Dictionaries that come and go do not pay for a large table.
+    long most = replaced ? Math.max(rowsServed, rows) : 16 * rowsSeen;
+    most = Math.min(MAX_PLACES, most);
     // A sorted key leaves its old values behind, and then a smaller table is cleared sooner.
     boolean widens = size(widened) <= Math.min(most, Math.max(1 << 12, 4 * size(needed)));
     domains = widens ? widened : size(needed) <= most ? needed : null;
@@ -131,16 +179,22 @@ final class DirectGroups {
     int size = (int) size(domains);
     table = table.length < size ? Heap.ints(size) : table;
     Arrays.fill(table, 0, size, UNKNOWN);
+    rowsServed = 0;
     return true;
   }
 
   private void addPlaces(BatchColumn column, int key, int stride) {
+    Domain domain = domains[key];
+    if (domain.dictionary != null) {
+      column.coded().codes().addMultiples(stride, places);
+      return;
+    }
     Values.Longs numbers = numbers(column, key);
     int count = byCodes(column) ? numbers.size() : column.rows();
     int[] to = byCodes(column) ? new int[count] : places;
-    NumberFolds.addDistances(numbers.buffer(), domains[key].min(), stride, to, count);
-    boolean[] nulls = nullable(key) ? NullFlags.of(numbers, count) : null;
-    int ofNull = stride * (int) domains[key].count();
+    NumberFolds.addDistances(numbers.buffer(), domain.bounds.min(), stride, to, count);
+    boolean[] nulls = domain.nullable ? NullFlags.of(numbers, count) : null;
+    int ofNull = stride * (int) domain.bounds.count();
     for (int i = 0; nulls != null && i < count; i++) {
       to[i] += nulls[i] ? ofNull : 0;
     }

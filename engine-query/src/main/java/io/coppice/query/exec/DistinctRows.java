@@ -1,5 +1,9 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.Selection;
 import io.coppice.base.error.Closing;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Groups;
@@ -19,7 +23,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * while the values fit in memory. After that all further rows go to {@link Partitions} on disk, and
  * their new values come partition by partition.
  */
-public final class DistinctRows implements Rows {
+public final class DistinctRows extends ColumnRows {
   private static final int BITS = PartitionedStates.USUAL_BITS;
 
   private final Rows from;
@@ -30,16 +34,16 @@ public final class DistinctRows implements Rows {
   private final Schema schema;
   private final Seen seen;
   private int[] fresh = new int[0];
-  private List<FieldVector> taken = List.of();
   private int takenRows;
-  private VectorSchemaRoot batch;
 
   /** Null until it spills. */
   private Partitions partitions;
 
   private int nextPartition;
 
-  /** The values that went on before it spilled, by partition. */
+  /** The values that went on before it spilled, and their order by partition. */
+  private List<FieldVector> seenKeys;
+
   private int[] seenOrder;
 
   private int[] seenStarts;
@@ -47,16 +51,16 @@ public final class DistinctRows implements Rows {
   /** Values, and the account of their memory. */
   private final class Seen implements AutoCloseable {
     final BufferAllocator own = allocator.newChildAllocator("distinct", 0, Long.MAX_VALUE);
-    final Groups groups = new Groups(types, own);
+    final GroupKeys groups = new GroupKeys(types, own);
     final Reserved reserved = new Reserved(own, "DISTINCT");
 
     /** Adds values; how many are new, whose rows are then in {@link #fresh}. */
-    int add(List<FieldVector> values, int rows) {
+    int add(List<BatchColumn> values, int rows, BatchMemory lender) {
       if (fresh.length <= rows) {
         fresh = new int[rows + 1];
       }
       int before = groups.count();
-      int[] of = groups.of(values, rows);
+      int[] of = groups.of(values, rows, lender);
       reserved.growTo(groups.heapBytes());
       int count = 0;
       for (int row = 0; row < rows && before + count < groups.count(); row++) {
@@ -64,6 +68,12 @@ public final class DistinctRows implements Rows {
         count += of[row] == before + count ? 1 : 0;
       }
       return count;
+    }
+
+    int add(List<FieldVector> values, int rows) {
+      try (BatchMemory lender = new BatchMemory(allocator)) {
+        return add(BatchColumn.of(values, rows, lender), rows, lender);
+      }
     }
 
     @Override
@@ -78,6 +88,7 @@ public final class DistinctRows implements Rows {
    * @param keys numbers of the columns whose values count
    */
   public DistinctRows(Rows from, int[] keys, GroupResources resources) {
+    super(resources.allocator());
     this.from = from;
     this.keys = keys.clone();
     this.types = Arrays.stream(keys).mapToObj(key -> from.columns().get(key).type()).toList();
@@ -93,42 +104,38 @@ public final class DistinctRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
-    release();
+  ColumnBatch nextBatch() throws IOException {
     while (partitions == null && from.next()) {
       // Tables double when they grow, so it spills at half the threshold.
       long held = seen.own.getAllocatedMemory();
       if (seen.groups.count() > 0
           && resources.threshold().exceeded(2 * held, 2 * seen.groups.heapBytes())) {
         spill();
-      } else if (pick(from.batch().getFieldVectors(), from.batch().getRowCount())) {
-        return true;
+        break;
       }
+      ColumnBatch input = from.columnBatch(memory);
+      int count = seen.add(Grouping.pick(input.columns(), keys), input.rows(), memory);
+      if (count > 0) {
+        return count == input.rows() ? input : input.pick(Selection.ascending(fresh, count), memory);
+      }
+      memory.release();
     }
     while (partitions != null && nextPartition < partitions.count()) {
-      if (pickOfPartition(nextPartition++)) {
-        return true;
+      ColumnBatch batch = newRowsOf(nextPartition++);
+      if (batch.rows() > 0) {
+        return batch;
       }
-      release();
+      memory.release();
     }
-    return false;
-  }
-
-  private boolean pick(List<FieldVector> vectors, int rows) {
-    int count = seen.add(Grouping.pick(vectors, keys), rows);
-    if (count == 0) {
-      return false;
-    }
-    taken = count < rows ? Batches.take(vectors, fresh, count, allocator) : List.of();
-    batch = Batches.of(schema, count < rows ? taken : vectors, count);
-    return true;
+    return null;
   }
 
   /** Puts the present batch and all that follow into partitions. */
   private void spill() throws IOException {
     partitions = new Partitions(BITS, resources);
     Chunk.Maker sorter = new Chunk.Maker(BITS);
-    seenStarts = sorter.sort(seen.groups.keys(), seen.groups.count());
+    seenKeys = seen.groups.keys();
+    seenStarts = sorter.sort(seenKeys, seen.groups.count());
     seenOrder = sorter.order();
     long most = resources.threshold().bytes() / 2;
     Chunk.Maker maker = new Chunk.Maker(BITS);
@@ -145,12 +152,14 @@ public final class DistinctRows implements Rows {
     partitions.finish();
   }
 
-  private boolean pickOfPartition(int partition) throws IOException {
-    taken = Batches.vectors(columns(), allocator);
+  private ColumnBatch newRowsOf(int partition) throws IOException {
+    List<FieldVector> taken = Batches.vectors(columns(), allocator);
+    taken.forEach(memory::own);
+    takenRows = 0;
     try (Seen own = new Seen()) {
       int[] chosen =
           Arrays.copyOfRange(seenOrder, seenStarts[partition], seenStarts[partition + 1]);
-      List<FieldVector> before = Batches.take(seen.groups.keys(), chosen, chosen.length, allocator);
+      List<FieldVector> before = Batches.take(seenKeys, chosen, chosen.length, allocator);
       try {
         own.add(before, chosen.length);
       } finally {
@@ -166,28 +175,13 @@ public final class DistinctRows implements Rows {
             takenRows += count;
           });
     }
-    if (takenRows == 0) {
-      return false;
-    }
     taken.forEach(vector -> Vectors.finish(vector, takenRows));
-    batch = Batches.of(schema, taken, takenRows);
-    return true;
-  }
-
-  private void release() {
-    Vectors.close(taken);
-    taken = List.of();
-    takenRows = 0;
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
+    return ColumnBatch.of(Batches.of(schema, taken, takenRows), memory);
   }
 
   @Override
   public void close() throws IOException {
-    release();
+    memory.close();
     Closing.all(partitions == null ? List.of(seen, from) : List.of(partitions, seen, from));
   }
 }

@@ -33,8 +33,8 @@ final class GroupKeys implements AutoCloseable {
   /** Null unless all keys are grouped as integers. */
   private DirectGroups direct;
 
-  GroupKeys(Grouping grouping, BufferAllocator allocator) {
-    this.types = grouping.keyTypes();
+  GroupKeys(List<DataType> types, BufferAllocator allocator) {
+    this.types = types;
     this.allocator = allocator;
     this.numbered = new KeyNumbers[types.size()];
     begin();
@@ -50,7 +50,12 @@ final class GroupKeys implements AutoCloseable {
         grouped.stream().allMatch(TypePredicates::heldAsLongs) ? new DirectGroups(grouped) : null;
   }
 
-  /** As {@link Groups#of}. */
+  /** The groups of the rows of a batch, in an array that the next call uses again. */
+  int[] of(List<BatchColumn> keys, int rows, BatchMemory memory) {
+    return of(keys, rows, Integer.MAX_VALUE, memory);
+  }
+
+  /** Numbers the rows, but stops once there are more than {@code most} groups. */
   int[] of(List<BatchColumn> keys, int rows, int most, BatchMemory memory) {
     if (count() == 0) {
       chooseNumbered(keys);
@@ -134,6 +139,15 @@ final class GroupKeys implements AutoCloseable {
     long bytes = groups.heapBytes() + (direct == null ? 0 : direct.heapBytes());
     for (KeyNumbers numbers : numbered) {
       bytes += numbers == null ? 0 : numbers.heapBytes();
+    }
+    return bytes;
+  }
+
+  /** The size of the keys that it holds off the heap. */
+  long keyBytes() {
+    long bytes = Block.sizeBytes(groups.keys());
+    for (KeyNumbers numbers : numbered) {
+      bytes += numbers == null ? 0 : numbers.valueBytes();
     }
     return bytes;
   }

@@ -65,7 +65,7 @@ public final class GroupStates implements BatchSink {
     this.allocator = parent.newChildAllocator("groups", 0, Long.MAX_VALUE);
     this.reserved = new Reserved(allocator, "GROUP BY");
     this.memory = new BatchMemory(allocator);
-    this.groups = grouping.keyed() ? new GroupKeys(grouping, allocator) : null;
+    this.groups = grouping.keyed() ? new GroupKeys(grouping.keyTypes(), allocator) : null;
     for (GroupRows.Aggregate aggregate : grouping.aggregates()) {
       states.add(aggregate.function().create(allocator));
     }
@@ -181,7 +181,7 @@ public final class GroupStates implements BatchSink {
 
   private int[] groupsOfStates(List<FieldVector> keys, int rows) {
     try {
-      return groups.of(BatchColumn.of(keys, rows, memory), rows, Integer.MAX_VALUE, memory);
+      return groups.of(BatchColumn.of(keys, rows, memory), rows, memory);
     } finally {
       memory.release();
     }

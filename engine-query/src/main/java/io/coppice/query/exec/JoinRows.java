@@ -57,6 +57,9 @@ public final class JoinRows implements Rows {
   private final boolean leftOnce;
   private final boolean rightOnce;
 
+  /** For the keys of left rows, their first partner plus one. */
+  private final DirectGroups combinations;
+
   /** The present left batch; null before the first, and behind the last. */
   private ColumnBatch left;
 
@@ -109,6 +112,7 @@ public final class JoinRows implements Rows {
     this.schema = Batches.schema(spec.columns());
     this.leftOnce = spec.once(Join.Kind.LEFT);
     this.rightOnce = spec.once(Join.Kind.RIGHT);
+    this.combinations = new DirectGroups(spec.keys().stream().map(key -> key.left().type()).toList());
     for (int i = 0; i < spec.stored().size(); i++) {
       stored.put(spec.stored().get(i).name(), i);
     }
@@ -133,8 +137,7 @@ public final class JoinRows implements Rows {
         nextLeft();
         continue;
       }
-      int count = matches(holding(pairs()));
-      count = spec.keepsUnmatched(Join.Kind.LEFT) ? withUnmatched(count) : count;
+      int count = givesEachRowOnce() ? eachRow() : nextPairs();
       if (count > 0) {
         given = count;
         return true;
@@ -205,20 +208,35 @@ public final class JoinRows implements Rows {
     CodedValues coded = keys.size() == 1 && closest.isEmpty() ? keys.get(0).coded() : null;
     DictionaryResults.Entry known = left.results().of(table);
     if (coded != null && known.pays(coded)) {
-      int[] partners = known.result(int[].class, () -> partners(coded.dictionary(), ofKeys));
+      BatchColumn values = keys.get(0).dictionary();
+      int[] partners = known.result(int[].class, () -> partners(List.of(values), values.rows()));
       Arrays.fill(candidates, 0, leftRows, 0);
       coded.codes().addLookedUp(partners, candidates);
-    } else {
+    } else if (keys.size() < 2 || !closest.isEmpty() || !findKnown(keys, ofKeys)) {
       table.find(probe(keys, closest), leftRows, candidates, workers);
     }
   }
 
-  private int[] partners(Values dictionary, BatchMemory ofKeys) {
-    int[] partners = Heap.ints(dictionary.size());
-    BatchColumn key =
-        BatchColumn.of(dictionary, spec.keys().get(0).left().type(), partners.length, ofKeys);
+  /** Looks each combination of keys up once; false if there may be too many. */
+  private boolean findKnown(List<BatchColumn> keys, BatchMemory ofKeys) {
+    combinations.count(leftRows);
+    int[] found =
+        ofKeys.lendingTo(
+            () ->
+                combinations.of(
+                    keys,
+                    leftRows,
+                    (some, count) -> Arrays.stream(partners(some, count)).map(at -> at + 1).toArray()));
+    for (int i = 0; found != null && i < leftRows; i++) {
+      candidates[i] = found[i] - 1;
+    }
+    return found != null;
+  }
+
+  private int[] partners(List<BatchColumn> keys, int count) {
+    int[] partners = Heap.ints(count);
     try {
-      table.find(probe(List.of(key), List.of()), partners.length, partners, Workers.NONE);
+      table.find(probe(keys, List.of()), count, partners, Workers.NONE);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -233,6 +251,33 @@ public final class JoinRows implements Rows {
             && types.stream().allMatch(TypePredicates::heldAsLongs)
         ? own.get().like(keys, types)
         : new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), closest);
+  }
+
+  private int nextPairs() throws IOException {
+    int count = matches(holding(pairs()));
+    return spec.keepsUnmatched(Join.Kind.LEFT) ? withUnmatched(count) : count;
+  }
+
+  /** Whether the result is the whole left batch, each row with its first partner or with none. */
+  private boolean givesEachRowOnce() {
+    return row == 0
+        && leftRows <= mostPairs
+        && spec.keepsUnmatched(Join.Kind.LEFT)
+        && spec.strictness() != Join.Strictness.ANTI
+        && spec.condition().isEmpty()
+        && !spec.marksRight()
+        && (leftOnce || spec.closest().isPresent() || table.unique());
+  }
+
+  private int eachRow() {
+    grow(leftRows);
+    Selection.fillWithAll(lefts, leftRows);
+    int none = table.rows() + 1;
+    for (int at = 0; at < leftRows; at++) {
+      rights[at] = candidates[at] + (none & candidates[at] >> 31);
+    }
+    row = leftRows;
+    return leftRows;
   }
 
   /** Lists the next pairs with equal keys; returns how many. */

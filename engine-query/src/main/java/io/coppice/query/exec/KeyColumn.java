@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.TypeOperators;
@@ -34,6 +35,11 @@ final class KeyColumn {
 
   /** The last byte of a string's word, if the string goes on. */
   private static final int CONTINUED = 9;
+
+  /** So many equal rows are taken for the start of a run. */
+  private static final int MIN_RUN = 4;
+
+  private static final int MAX_RUN = 4096;
 
   private static final VarHandle HIGH_BYTE_FIRST =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -319,8 +325,14 @@ final class KeyColumn {
       }
       return;
     }
-    for (int row = 1; row < changes.length; row++) {
+    boolean flat = KeyColumns.flat(vector);
+    for (int row = 1, equal = 0; row < changes.length; row++) {
       changes[row] = changes[row] || compare(row - 1, this, row) != 0;
+      equal = changes[row] ? 0 : equal + 1;
+      if (equal == MIN_RUN && flat) { // the rest of a run is compared by whole words
+        row += KeyColumns.equalRows(vector, row, Math.min(MAX_RUN, changes.length - row)) - 1;
+        equal = 0;
+      }
     }
   }
 

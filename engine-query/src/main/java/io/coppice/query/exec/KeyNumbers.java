@@ -84,6 +84,10 @@ final class KeyNumbers implements AutoCloseable {
     return values.heapBytes();
   }
 
+  long valueBytes() {
+    return Block.sizeBytes(values.keys());
+  }
+
   /** Forgets all values. */
   void clear() {
     values.clear();

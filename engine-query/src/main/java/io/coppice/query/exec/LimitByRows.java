@@ -16,7 +16,7 @@ public final class LimitByRows extends PickRows {
   private final int[] keys;
   private final long limit;
   private final long offset;
-  private final Groups groups;
+  private final GroupKeys groups;
   private final Reserved reserved;
   private long[] seen = new long[0];
 
@@ -30,18 +30,14 @@ public final class LimitByRows extends PickRows {
     this.offset = offset;
     this.reserved = new Reserved(allocator, "LIMIT BY");
     this.groups =
-        new Groups(
+        new GroupKeys(
             Arrays.stream(keys).mapToObj(key -> from.columns().get(key).type()).toList(),
             allocator);
   }
 
   @Override
   int pick(ColumnBatch batch, int[] rows) {
-    List<FieldVector> vectors = new ArrayList<>();
-    for (int key : keys) {
-      vectors.add(batch.columns().get(key).vector());
-    }
-    int[] of = groups.of(vectors, batch.rows());
+    int[] of = groups.of(Grouping.pick(batch.columns(), keys), batch.rows(), memory);
     if (seen.length < groups.count()) {
       seen = Heap.copyOf(seen, groups.count() * 2);
     }

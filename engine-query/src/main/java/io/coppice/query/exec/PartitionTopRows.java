@@ -34,7 +34,7 @@ public final class PartitionTopRows implements Rows {
   private final Top top;
   private final long heldBytes;
   private final long heapBytes;
-  private final Groups groups;
+  private final GroupKeys groups;
   private final Reserved reserved;
   private final RowBuffer held;
 
@@ -76,7 +76,7 @@ public final class PartitionTopRows implements Rows {
     this.groups =
         partition.isEmpty()
             ? null
-            : new Groups(
+            : new GroupKeys(
                 partition.stream().map(key -> columns().get(key.column()).type()).toList(),
                 resources.allocator());
     this.reserved = new Reserved(resources.allocator(), "the first rows of partitions");
@@ -139,7 +139,7 @@ public final class PartitionTopRows implements Rows {
   }
 
   private long sizeOfGroups() {
-    return groups == null ? 0 : groups.heapBytes() + Block.sizeBytes(groups.keys());
+    return groups == null ? 0 : groups.heapBytes() + groups.keyBytes();
   }
 
   /** Fills {@link #words}, and gives the partition of each row; null if the order has no words. */
@@ -155,7 +155,7 @@ public final class PartitionTopRows implements Rows {
     keys.words(0, 0, Selection.fillWithAll(chosen, rows), rows, words);
     return groups == null
         ? new int[rows]
-        : groups.of(partition.stream().map(key -> all.get(key.column()).vector()).toList(), rows);
+        : groups.of(partition.stream().map(key -> all.get(key.column())).toList(), rows, memory);
   }
 
   /** Enters a word among the least ones of the partition that begins at {@code first}. */

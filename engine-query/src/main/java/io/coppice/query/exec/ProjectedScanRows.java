@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.CollectedBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.base.check.Check;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
@@ -24,13 +26,14 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * Columns computed from a table's scan, by the threads that read it. The batches and their order
  * are those of {@link ProjectRows} over the scan.
  */
-public final class ProjectedScanRows implements Rows {
+public final class ProjectedScanRows extends ColumnRows {
   private final List<OutputColumn> columns;
   private final List<TypedExpression> expressions;
   private final Schema schema;
   private final ReadProgress read;
   private final BufferAllocator allocator;
 
+  private final DictionaryResults results = new DictionaryResults();
   private Runs<BatchSink> scan;
   private Runs<Projected> runs;
   private ScanReport counted;
@@ -46,6 +49,7 @@ public final class ProjectedScanRows implements Rows {
       List<TypedExpression> expressions,
       ReadProgress read,
       BufferAllocator allocator) {
+    super(allocator);
     this.columns = List.copyOf(columns);
     this.expressions = List.copyOf(expressions);
     this.schema = Batches.schema(columns);
@@ -74,7 +78,7 @@ public final class ProjectedScanRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
+  ColumnBatch nextBatch() throws IOException {
     if (runs == null) {
       runs = scan.again(Projected::new, 1);
       counted = runs.report();
@@ -88,13 +92,10 @@ public final class ProjectedScanRows implements Rows {
           now.uncompressedBytes() - counted.uncompressedBytes());
       counted = now;
     } while (current != null && current.batch == null);
-    return current != null;
+    return current == null ? null : current.batch.open(memory, results);
   }
 
-  @Override
-  public VectorSchemaRoot batch() {
-    return current.batch;
-  }
+
 
   private void release() {
     if (current != null) {
@@ -105,15 +106,17 @@ public final class ProjectedScanRows implements Rows {
 
   @Override
   public void close() throws IOException {
+    memory.close();
     release();
     Closing.all(runs == null ? List.of(scan) : List.of(runs, scan));
   }
 
   /** The results of a run, which has one batch at most. */
   private final class Projected implements BatchSink {
-    private List<FieldVector> vectors = List.of();
+    /** Null while the run has had no rows. */
+    private CollectedBatch batch;
+
     private int filled;
-    private VectorSchemaRoot batch;
 
     @Override
     public boolean takesColumns() {
@@ -122,21 +125,28 @@ public final class ProjectedScanRows implements Rows {
 
     @Override
     public void add(VectorSchemaRoot rows) {
-      try (BatchMemory memory = new BatchMemory(allocator)) {
-        addColumns(ColumnBatch.of(rows, memory));
+      try (BatchMemory own = new BatchMemory(allocator)) {
+        addColumns(ColumnBatch.of(rows, own));
       }
       endBatch();
     }
 
     @Override
     public void addColumns(ColumnBatch piece) {
-      Check.invariant(batch == null, "a run of one batch has two");
-      vectors = filled == 0 ? Batches.vectors(columns, allocator) : vectors;
+      if (piece.rows() == 0) {
+        return;
+      }
+      if (batch == null) {
+        batch =
+            new CollectedBatch(
+                schema, Batches.vectors(columns, allocator), i -> columns.get(i).type());
+      }
+      Check.invariant(batch.rows() == 0, "a run of one batch has two");
       try (Cancellation.Binding statement = read.cancellation().bind();
-          BatchMemory memory = new BatchMemory(allocator)) {
-        List<BatchColumn> results = Batches.evaluate(expressions, piece, memory);
-        for (int i = 0; i < results.size(); i++) {
-          results.get(i).appendTo(vectors.get(i), filled);
+          BatchMemory own = new BatchMemory(allocator)) {
+        List<BatchColumn> computed = Batches.evaluate(expressions, piece, own);
+        for (int i = 0; i < computed.size(); i++) {
+          batch.columns().get(i).append(computed.get(i), filled);
         }
       }
       filled += piece.rows();
@@ -144,16 +154,16 @@ public final class ProjectedScanRows implements Rows {
 
     @Override
     public void endBatch() {
-      if (filled > 0) {
-        vectors.forEach(vector -> Vectors.finish(vector, filled));
-        batch = Batches.of(schema, vectors, filled);
+      if (batch != null) {
+        batch.finish(filled);
       }
     }
 
     @Override
     public void close() {
-      Vectors.close(vectors);
-      vectors = List.of();
+      if (batch != null) {
+        batch.close();
+      }
     }
   }
 }

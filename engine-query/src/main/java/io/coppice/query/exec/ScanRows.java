@@ -1,12 +1,15 @@
 package io.coppice.query.exec;
 
+import org.apache.arrow.memory.BufferAllocator;
+import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The rows of a table's scan. */
-public final class ScanRows implements Rows {
+public final class ScanRows extends ColumnRows {
   private final List<OutputColumn> columns;
   private final BatchStream stream;
   private final ReadProgress counter;
@@ -14,10 +17,20 @@ public final class ScanRows implements Rows {
   private long bytesCounted;
 
   /** A stream of batches with these columns, which is taken over. */
-  public ScanRows(List<OutputColumn> columns, BatchStream stream, ReadProgress counter) {
+  public ScanRows(
+      List<OutputColumn> columns,
+      BatchStream stream,
+      ReadProgress counter,
+      BufferAllocator allocator) {
+    super(allocator);
     this.counter = counter;
     this.columns = List.copyOf(columns);
     this.stream = stream;
+  }
+
+  /** As the other constructor, for a caller that reads only Arrow batches. */
+  public ScanRows(List<OutputColumn> columns, BatchStream stream, ReadProgress counter) {
+    this(columns, stream, counter, null);
   }
 
   @Override
@@ -26,26 +39,28 @@ public final class ScanRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
+  ColumnBatch nextBatch() throws IOException {
     if (counter.exhausted()) {
-      return false;
+      return null;
     }
-    boolean more = stream.next();
+    ColumnBatch batch;
+    if (memory.allocator() != null) {
+      batch = stream.nextColumns(memory);
+    } else {
+      batch = stream.next() ? ColumnBatch.of(stream.batch(), memory) : null;
+    }
     long rows = stream.report().rowsRead();
     long bytes = stream.report().uncompressedBytes();
     counter.add(rows - rowsCounted, bytes - bytesCounted);
     rowsCounted = rows;
     bytesCounted = bytes;
-    return more;
+    return batch;
   }
 
-  @Override
-  public VectorSchemaRoot batch() {
-    return stream.batch();
-  }
+
 
   @Override
   public void close() throws IOException {
-    stream.close();
+    Closing.all(memory, stream);
   }
 }

@@ -1,5 +1,7 @@
 package io.coppice.query.insert;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Query;
@@ -88,10 +90,13 @@ public final class OutputFiles {
                 out,
                 Batches.schema(rows.columns()),
                 new BatchWriter.Options(context.surroundings().zone(), context.formats(), false),
-                context.allocator())) {
+                context.allocator());
+        BatchMemory memory = new BatchMemory(context.allocator())) {
       while (rows.next()) {
-        writer.write(rows.batch());
-        count += rows.batch().getRowCount();
+        ColumnBatch batch = rows.columnBatch(memory);
+        writer.writeColumns(batch);
+        count += batch.rows();
+        memory.release();
       }
       try (Rows totals = rows.totals().orElse(null)) {
         if (totals != null && totals.next()) {

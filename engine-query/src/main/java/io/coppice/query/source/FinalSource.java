@@ -278,7 +278,7 @@ public final class FinalSource implements Source {
       try (Rows rows =
           finish(
               new ScanRows(
-                  columns(stored), merge(held, range, stored, context.allocator()), read))) {
+                  columns(stored), merge(held, range, stored, context.allocator()), read, context.allocator()))) {
         boolean wanted = true;
         while (wanted && rows.next()) {
           wanted = to.add(rows.batch());
@@ -359,7 +359,7 @@ public final class FinalSource implements Source {
               : pieces(parts, rewritten ? List.of() : held, MAX_ROWS_CHECKED_AHEAD);
       if (isOneMerge(pieces)) {
         unused.clear();
-        return new ScanRows(columns(columns), merge(parts, columns, allocator), context.read());
+        return new ScanRows(columns(columns), merge(parts, columns, allocator), context.read(), allocator);
       }
       Set<KeyRanges.Range> unmerged = Collections.newSetFromMap(new IdentityHashMap<>());
       pieces.stream().filter(piece -> !piece.merged()).map(Piece::range).forEach(unmerged::add);

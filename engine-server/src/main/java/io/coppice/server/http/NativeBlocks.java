@@ -1,5 +1,6 @@
 package io.coppice.server.http;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.column.DynamicForm;
@@ -41,6 +42,13 @@ final class NativeBlocks implements BatchWriter {
   public void write(VectorSchemaRoot batch) throws IOException {
     if (batch.getRowCount() > 0) {
       BlockFormat.write(batch, sink, revision, form, allocator);
+    }
+  }
+
+  @Override
+  public void writeColumns(ColumnBatch batch) throws IOException {
+    if (batch.rows() > 0) {
+      BlockFormat.write(batch.schema(), batch.indexed(), batch.rows(), sink, revision, form, allocator);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.coppice.server.http;
 
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.protocol.Progress;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -220,10 +222,10 @@ final class QueryCall {
             format == DataFormat.NATIVE && asked.protocolVersion() > 0
                 ? new NativeBlocks(out, asked.protocolVersion(), options, engine.allocator())
                 : BatchWriter.open(format, out, result.schema(), options, engine.allocator())) {
-      while (result.next()) {
-        resultRows.add(result.batch().getRowCount());
-        result.batch().getFieldVectors().forEach(vector -> resultBytes.add(vector.getBufferSize()));
-        writer.write(result.batch());
+      for (ColumnBatch batch; (batch = result.nextColumns()) != null; ) {
+        resultRows.add(batch.rows());
+        resultBytes.add(result.batchBytes());
+        writer.writeColumns(batch);
       }
       result.totals().ifPresent(writer::totals);
       writer.finish(

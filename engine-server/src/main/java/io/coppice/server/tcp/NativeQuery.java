@@ -1,5 +1,6 @@
 package io.coppice.server.tcp;
 
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -288,12 +289,12 @@ final class NativeQuery implements AutoCloseable {
     send(() -> blocks.writeHeader(DATA, "", result.schema()));
     long count = 0;
 
-    while (result.next()) {
-      VectorSchemaRoot batch = result.batch();
-      send(() -> blocks.write(DATA, "", batch));
-      resultRows.add(batch.getRowCount());
+    for (ColumnBatch next; (next = result.nextColumns()) != null; ) {
+      ColumnBatch batch = next;
+      send(() -> blocks.write(DATA, "", batch.schema(), batch.indexed(), batch.rows()));
+      resultRows.add(batch.rows());
       count++;
-      batch.getFieldVectors().forEach(vector -> resultBytes.add(vector.getBufferSize()));
+      resultBytes.add(result.batchBytes());
       watch();
     }
     Optional<VectorSchemaRoot> totals = result.totals();

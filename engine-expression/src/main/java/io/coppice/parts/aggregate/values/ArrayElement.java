@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate.values;
 
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
@@ -50,46 +51,40 @@ public final class ArrayElement {
     return new ArrayElement(type, !StateLayout.keptPlain(type));
   }
 
-  /** Appends row {@code row} of a finished vector. */
-  public void write(FieldVector vector, int row, ByteWriter to) {
+  /** Writes the rows of a column as elements. */
+  public MemoryBytes elements(BatchColumn column) {
+    MemoryBytes values =
+        type == PlainType.STRING
+            ? MemoryBytes.withoutSize(type, column)
+            : MemoryBytes.of(type, column);
     if (!sized) {
-      put(type, vector, row, to);
-    } else if (type == PlainType.STRING) {
-      int begin = Memory.getInt(Vectors.offsets(vector) + row * 4L);
-      int size = Memory.getInt(Vectors.offsets(vector) + row * 4L + 4) - begin;
-      to.varUInt(size).bytes(Vectors.data(vector) + begin, size);
-    } else {
-      memory.clear();
-      put(type, vector, row, memory);
-      to.varUInt(memory.size()).bytes(memory.array(), 0, memory.size());
+      return values;
     }
+    return (row, to) -> {
+      memory.clear();
+      values.write(row, memory);
+      to.varUInt(memory.size()).bytes(memory.array(), 0, memory.size());
+    };
   }
 
-  /** Appends the bytes that a value is known by in a set, without their size. */
-  public void bytes(FieldVector vector, int row, ByteWriter to) {
-    if (type == PlainType.STRING) {
-      int begin = Memory.getInt(Vectors.offsets(vector) + row * 4L);
-      int size = Memory.getInt(Vectors.offsets(vector) + row * 4L + 4) - begin;
-      to.bytes(Vectors.data(vector) + begin, size);
-    } else if (uncounted(vector)) {
-      memory.clear();
-      put(type, vector, row, memory);
-      to.bytes(memory.array(), Long.BYTES, memory.size() - Long.BYTES);
-    } else {
-      put(type, vector, row, to);
-    }
+  /** Writes the bytes that the rows of a column are known by in a set, without their size. */
+  public MemoryBytes members(BatchColumn column) {
+    return type == PlainType.STRING || uncounted()
+        ? MemoryBytes.withoutSize(type, column)
+        : MemoryBytes.of(type, column);
   }
 
   /** Whether values are arrays of fixed-size elements: in a set their size tells their count. */
-  private boolean uncounted(FieldVector vector) {
+  private boolean uncounted() {
     return type instanceof ArrayType array
         && !array.element().nullable()
-        && ((ListVector) vector).getDataVector() instanceof BaseFixedWidthVector;
+        && array.element().bare() != PlainType.NOTHING
+        && array.element().bare().widthBytes() > 0;
   }
 
-  /** As {@link #read}, of a member of a set: its size, and what {@link #bytes} has given. */
+  /** As {@link #read}, of a member of a set: its size, and what {@link #members} has given. */
   public void readMember(ByteReader from, FieldVector vector, int row) {
-    if (!uncounted(vector)) {
+    if (!uncounted()) {
       read(from, vector, row);
       return;
     }
@@ -118,41 +113,9 @@ public final class ArrayElement {
     from.skip(sized ? from.count("bytes of an element", from.remaining()) : type.widthBytes());
   }
 
-  /** Appends a value as ClickHouse has it in its memory. */
-  public static void put(DataType given, FieldVector vector, int row, ByteWriter to) {
-    DataType type = given.storage();
-    if (type instanceof DataType.LowCardinalityType low) {
-      put(low.inner(), vector, row, to);
-    } else if (type instanceof NullableType nullable) {
-      boolean isNull = vector.isNull(row);
-      to.u8(isNull ? 1 : 0);
-      if (!isNull) {
-        put(nullable.inner(), vector, row, to);
-      }
-    } else if (vector instanceof BitVector bits) {
-      to.u8(bits.get(row));
-    } else if (vector instanceof BaseFixedWidthVector fixed) {
-      to.bytes(Vectors.data(vector) + (long) row * fixed.getTypeWidth(), type.widthBytes());
-    } else if (vector instanceof BaseVariableWidthVector) {
-      int begin = Memory.getInt(Vectors.offsets(vector) + row * 4L);
-      int size = Memory.getInt(Vectors.offsets(vector) + row * 4L + 4) - begin;
-      to.u64(size + 1L).bytes(Vectors.data(vector) + begin, size).u8(0);
-    } else if (vector instanceof ListVector list) {
-      int begin = Memory.getInt(Vectors.offsets(vector) + row * 4L);
-      int end = Memory.getInt(Vectors.offsets(vector) + row * 4L + 4);
-      to.u64(end - begin);
-      for (int i = begin; i < end; i++) {
-        put(ArrowMapping.listElement(type), list.getDataVector(), i, to);
-      }
-    } else {
-      List<FieldVector> children = vector.getChildrenFromFields();
-      for (int i = 0; i < children.size(); i++) {
-        put(((TupleType) type).elements().get(i).type(), children.get(i), row, to);
-      }
-    }
-  }
 
-  /** The inverse of {@link #put}, to a vector that has been filled up to that row. */
+
+  /** The inverse of {@link MemoryBytes}, to a vector that has been filled up to that row. */
   public static void take(DataType given, ByteReader from, FieldVector vector, int row) {
     DataType type = given.storage();
     Vectors.reserve(vector, row + 1);

@@ -1,5 +1,7 @@
 package io.coppice.parts.aggregate.values;
 
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -30,20 +32,13 @@ public record MapKeys(DataType type) implements Comparator<Object> {
         : Long.compare((Long) a, (Long) b);
   }
 
-  /** The key in each of the first rows of a vector. */
-  public IntFunction<Object> of(FieldVector vector, int count) {
-    if (type == PlainType.STRING) {
-      return row -> {
-        long offsets = Vectors.offsets(vector) + row * 4L;
-        int begin = Memory.getInt(offsets);
-        byte[] bytes = Heap.bytes(Memory.getInt(offsets + 4) - begin);
-        Memory.copy(Vectors.data(vector) + begin, bytes, 0, bytes.length);
-        return bytes;
-      };
+  /** The key in each row of a column. */
+  public IntFunction<Object> of(Values keys) {
+    if (keys instanceof Values.Strings strings) {
+      return strings::get;
     }
-    long[] longs = Heap.longs(count);
-    NumberVectors.longs(vector, type, count, longs);
-    return row -> longs[row];
+    NumberBuffer numbers = ((Values.Longs) keys).buffer();
+    return numbers::get;
   }
 
   /** The bytes that a key takes besides its entry. */

@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate.values;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.RawBytes;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -12,80 +15,23 @@ import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
 
-/** Numbers of up to eight bytes between Arrow buffers and arrays. Stateless. */
+/** Numbers of up to eight bytes between arrays and columns, results or states. Stateless. */
 public final class NumberVectors {
   private NumberVectors() {}
 
-  /** Widens the values of the first {@code rows} rows, by sign where the type has one. */
-  public static void longs(FieldVector vector, DataType type, int rows, long[] to) {
-    longs(vector, type, 0, rows, to);
-  }
-
-  /**
-   * Reads the integers of rows [first, first + size). Decimals of up to 64 bits are integers here.
-   */
-  public static void longs(FieldVector vector, DataType type, int first, int size, long[] to) {
-    if (size == 0) {
-      return;
-    }
-    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-    long at = Vectors.data(vector) + (long) first * stride;
-    switch (TypePredicates.signed(type) ? stride : 0) {
-      case 1 -> {
-        for (int i = 0; i < size; i++) {
-          to[i] = Memory.getByte(at + i);
-        }
-      }
-      case 2 -> {
-        for (int i = 0; i < size; i++) {
-          to[i] = Memory.getShort(at + i * 2L);
-        }
-      }
-      case 4 -> {
-        for (int i = 0; i < size; i++) {
-          to[i] = Memory.getInt(at + i * 4L);
-        }
-      }
-      default -> KeyColumns.words(vector, first, size, to);
-    }
-  }
-
   /** The bits of values of up to eight bytes, those of negative zero as those of zero. */
-  public static void bits(FieldVector vector, DataType type, int rows, long[] to) {
-    longs(vector, type, rows, to);
-    int width = type.widthBytes();
-    long mask = width == 8 ? -1L : (1L << width * 8) - 1;
-    long negativeZero = type.isFloat() ? 1L << width * 8 - 1 : 0;
-    for (int row = 0; row < rows; row++) {
-      long value = to[row] & mask;
-      to[row] = value == negativeZero ? 0 : value;
-    }
-  }
-
-  /** The values of the first {@code rows} rows of a vector of floats of any width. */
-  public static void doubles(FieldVector vector, int rows, double[] to) {
-    doubles(vector, 0, rows, to);
-  }
-
-  /** Reads the floats of rows [first, first + size). */
-  public static void doubles(FieldVector vector, int first, int size, double[] to) {
-    if (size == 0) {
+  public static void bits(BatchColumn column, DataType type, int rows, long[] to) {
+    Values values = column.values(type);
+    if (values instanceof Values.Strings strings) {
+      for (int row = 0; row < rows; row++) {
+        to[row] = RawBytes.word(strings, row, 0);
+      }
       return;
     }
-    int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-    long at = Vectors.data(vector) + (long) first * stride;
-    switch (stride) {
-      case 2 -> {
-        for (int i = 0; i < size; i++) {
-          to[i] = Float.intBitsToFloat(Memory.getShort(at + i * 2L) << 16);
-        }
-      }
-      case 4 -> {
-        for (int i = 0; i < size; i++) {
-          to[i] = Float.intBitsToFloat(Memory.getInt(at + i * 4L));
-        }
-      }
-      default -> Memory.copy(at, to, size);
+    RawBytes.bits(values, type).buffer().read(0, to, rows);
+    long negativeZero = 1L << type.widthBytes() * 8 - 1;
+    for (int row = 0; type.isFloat() && row < rows; row++) {
+      to[row] = to[row] == negativeZero ? 0 : to[row];
     }
   }
 

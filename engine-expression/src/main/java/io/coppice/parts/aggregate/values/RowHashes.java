@@ -1,5 +1,11 @@
 package io.coppice.parts.aggregate.values;
 
+import java.util.Arrays;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.IndexedValues;
+import java.util.function.IntFunction;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
@@ -27,15 +33,16 @@ import org.apache.arrow.vector.complex.ListVector;
  */
 public final class RowHashes {
   private final List<DataType> types;
+  private final DataType first;
   private final boolean tuple;
   private final boolean pieces;
-  private final SipHash sip = new SipHash();
   private final Hash128Slot hash = new Hash128Slot();
-  private final byte[] one = new byte[1];
+  private final ByteWriter bytes = new ByteWriter();
 
   public RowHashes(List<DataType> arguments) {
     arguments.forEach(TypePredicates::requireSerializable);
     this.tuple = arguments.size() == 1 && arguments.get(0).isTuple();
+    this.first = arguments.get(0);
     this.types = tuple ? arguments.get(0).children() : List.copyOf(arguments);
     this.pieces = types.stream().allMatch(RowHashes::inOnePiece);
   }
@@ -51,112 +58,56 @@ public final class RowHashes {
     };
   }
 
-  private List<FieldVector> columns(List<FieldVector> arguments) {
-    return tuple ? arguments.get(0).getChildrenFromFields() : arguments;
+  private List<BatchColumn> columns(List<BatchColumn> arguments) {
+    return tuple ? arguments.get(0).elements(first) : arguments;
   }
 
-  /** 64 bits for a row. */
-  public long of(List<FieldVector> arguments, int row) {
+  /** Puts 64 bits for each of so many rows into an array. */
+  public void of(List<BatchColumn> arguments, int rows, long[] to) {
     if (!pieces) {
-      exact(arguments, row);
-      return hash.low();
+      IntFunction<Hash128Slot> exact = exact(arguments);
+      for (int row = 0; row < rows; row++) {
+        to[row] = exact.apply(row).low();
+      }
+      return;
     }
-    List<FieldVector> columns = columns(arguments);
-    long folded = 0;
+    List<BatchColumn> columns = columns(arguments);
+    Arrays.fill(to, 0, rows, 0);
+    long[] next = columns.size() > 1 ? Heap.longs(rows) : null;
     for (int i = 0; i < columns.size(); i++) {
-      long next = piece(columns.get(i), types.get(i).storage(), row);
-      folded = i == 0 ? next : CityHash.hash128to64(next, folded);
-    }
-    return folded;
-  }
-
-  private long piece(FieldVector vector, DataType type, int row) {
-    if (vector instanceof BitVector bits) {
-      one[0] = (byte) bits.get(row);
-      return CityHash.cityHash64(one, 0, 1);
-    }
-    if (vector instanceof BaseFixedWidthVector fixed) {
-      long at = Vectors.data(vector) + (long) row * fixed.getTypeWidth();
-      return CityHash.cityHash64(at, type.widthBytes());
-    }
-    long offsets = Vectors.offsets(vector) + row * 4L;
-    int begin = Memory.getInt(offsets);
-    int end = Memory.getInt(offsets + 4);
-    if (vector instanceof ListVector list) {
-      DataType element = ((ArrayType) type).element().storage();
-      byte[] bytes = elements(list.getDataVector(), element, begin, end);
-      return CityHash.cityHash64(bytes, 0, bytes.length);
-    }
-    return CityHash.cityHash64(Vectors.data(vector) + begin, end - begin);
-  }
-
-  private static byte[] elements(FieldVector vector, DataType type, int begin, int end) {
-    int width = type.widthBytes();
-    byte[] bytes = Heap.bytes((end - begin) * width);
-    for (int i = begin; i < end; i++) {
-      if (vector instanceof BitVector bits) {
-        bytes[i - begin] = (byte) bits.get(i);
-      } else {
-        int stride = ((BaseFixedWidthVector) vector).getTypeWidth();
-        Memory.copy(Vectors.data(vector) + (long) i * stride, bytes, (i - begin) * width, width);
-      }
-    }
-    return bytes;
-  }
-
-  /** 128 bits for a row, valid until the next call. */
-  public Hash128Slot exact(List<FieldVector> arguments, int row) {
-    sip.reset();
-    List<FieldVector> columns = columns(arguments);
-    for (int i = 0; i < columns.size(); i++) {
-      put(columns.get(i), types.get(i), row);
-    }
-    sip.hash128(hash);
-    return hash;
-  }
-
-  private void put(FieldVector vector, DataType given, int row) {
-    DataType type = given.storage();
-    if (type instanceof LowCardinalityType low) {
-      put(vector, low.inner(), row);
-    } else if (type instanceof NullableType nullable) {
-      boolean isNull = vector.isNull(row);
-      sip.updateU8(isNull ? 1 : 0);
-      if (!isNull) {
-        put(vector, nullable.inner(), row);
-      }
-    } else if (vector instanceof BitVector bits) {
-      sip.updateU8(bits.get(row));
-    } else if (vector instanceof BaseFixedWidthVector fixed) {
-      sip.update(Vectors.data(vector) + (long) row * fixed.getTypeWidth(), type.widthBytes());
-    } else if (vector instanceof BaseVariableWidthVector) {
-      long offsets = Vectors.offsets(vector) + row * 4L;
-      int begin = Memory.getInt(offsets);
-      int size = Memory.getInt(offsets + 4) - begin;
-      // ClickHouse once had a zero byte after each string, and hashes as if it were there.
-      sip.updateU64(size + 1L).update(Vectors.data(vector) + begin, size).updateU8(0);
-    } else if (vector instanceof ListVector list) {
-      long offsets = Vectors.offsets(vector) + row * 4L;
-      int begin = Memory.getInt(offsets);
-      int end = Memory.getInt(offsets + 4);
-      sip.updateU64(end - begin);
-      for (int i = begin; i < end; i++) {
-        element(list.getDataVector(), type, i);
-      }
-    } else {
-      List<FieldVector> children = vector.getChildrenFromFields();
-      for (int i = 0; i < children.size(); i++) {
-        put(children.get(i), ((TupleType) type).elements().get(i).type(), row);
+      pieces(columns.get(i), types.get(i), rows, i == 0 ? to : next);
+      for (int row = 0; i > 0 && row < rows; row++) {
+        to[row] = CityHash.hash128to64(next[row], to[row]);
       }
     }
   }
 
-  private void element(FieldVector elements, DataType type, int row) {
-    if (type instanceof ArrayType array) {
-      put(elements, array.element(), row);
-    } else {
-      put(elements.getChildrenFromFields().get(0), ((MapType) type).key(), row);
-      put(elements.getChildrenFromFields().get(1), ((MapType) type).value(), row);
-    }
+  private void pieces(BatchColumn column, DataType type, int rows, long[] to) {
+    IndexedValues indexed = column.indexedValues(type);
+    Values values = indexed.values();
+    MemoryBytes piece = MemoryBytes.withoutSize(type, column.part(values, type, values.size()));
+    indexed.map(
+        rows,
+        place -> {
+          bytes.clear();
+          piece.write(place, bytes);
+          return CityHash.cityHash64(bytes.array(), 0, bytes.size());
+        },
+        to);
+  }
+
+  /** Gives 128 bits for a row, which are valid until the next call. */
+  public IntFunction<Hash128Slot> exact(List<BatchColumn> arguments) {
+    List<BatchColumn> columns = columns(arguments);
+    MemoryBytes[] values = new MemoryBytes[columns.size()];
+    Arrays.setAll(values, i -> MemoryBytes.of(types.get(i), columns.get(i)));
+    return row -> {
+      bytes.clear();
+      for (MemoryBytes value : values) {
+        value.write(row, bytes);
+      }
+      SipHash.hash128(bytes.array(), 0, bytes.size(), hash);
+      return hash;
+    };
   }
 }

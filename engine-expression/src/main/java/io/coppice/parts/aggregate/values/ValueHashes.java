@@ -1,5 +1,8 @@
 package io.coppice.parts.aggregate.values;
 
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.RawBytes;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.IntHash;
@@ -83,39 +86,33 @@ public final class ValueHashes {
       column.numbers(type).read(0, to, rows);
       return;
     }
-    FieldVector vector = column.vector();
-    if (type == PlainType.STRING) {
-      long data = Vectors.data(vector);
-      long offsets = Vectors.offsets(vector);
-      for (int row = 0; row < rows; row++) {
-        int begin = Memory.getInt(offsets + row * 4L);
-        int size = Memory.getInt(offsets + row * 4L + 4) - begin;
-        to[row] = CityHash.cityHash64(data + begin, size);
+    if (type.isFloat()) {
+      RawBytes.bits(column.values(type), type).buffer().read(0, to, rows);
+      for (int row = 0; type == PlainType.BFLOAT16 && TypePredicates.signed(type) && row < rows; row++) {
+        to[row] = (short) to[row];
       }
-    } else if (string(type)) {
-      int width = type.widthBytes();
-      for (int row = 0; row < rows; row++) {
-        to[row] = CityHash.cityHash64(Vectors.data(vector) + (long) row * width, width);
-      }
-    } else if (type.widthBytes() > 8) {
-      fold(vector, rows, to);
-    } else {
-      NumberVectors.longs(vector, type, rows, to);
-      if (type == PlainType.FLOAT32) {
-        for (int row = 0; row < rows; row++) {
-          to[row] &= 0xFFFFFFFFL;
-        }
-      }
+      return;
     }
+    IndexedValues indexed = column.indexedValues(type);
+    Values.Strings bytes = RawBytes.of(indexed.values(), type);
+    if (string(type)) {
+      indexed.map(rows, at -> CityHash.cityHash64(bytes.bytes, bytes.from(at), bytes.length(at)), to);
+    } else {
+      indexed.map(rows, at -> folded(bytes, at), to);
+    }
+  }
+
+  /** The SipHash of each value's bytes. */
+  public static void sipHashes(BatchColumn column, DataType type, int rows, long[] to) {
+    IndexedValues indexed = column.indexedValues(type);
+    Values.Strings bytes = RawBytes.of(indexed.values(), type);
+    indexed.map(rows, at -> SipHash.hash64(bytes.bytes, bytes.from(at), bytes.length(at)), to);
   }
 
   /** The mixed bits of numbers and times, as the estimating functions keep them. */
   public static void mixed(BatchColumn column, DataType type, int rows, long[] to) {
     if (type == PlainType.UINT128) {
-      for (int row = 0; row < rows; row++) {
-        long at = Vectors.data(column.vector()) + row * 16L;
-        to[row] = SipHash.hash64(at, 16);
-      }
+      sipHashes(column, type, rows, to);
       return;
     }
     of(column, type, rows, to);
@@ -124,13 +121,9 @@ public final class ValueHashes {
     }
   }
 
-  private static void fold(FieldVector vector, int rows, long[] to) {
-    int width = ((BaseFixedWidthVector) vector).getTypeWidth();
-    for (int row = 0; row < rows; row++) {
-      long at = Vectors.data(vector) + (long) row * width;
-      // Of 256 bits the last 64 have no part in it, as in ClickHouse.
-      long folded = Memory.getLong(at) ^ Memory.getLong(at + 8);
-      to[row] = IntHash.murmurFinalizer(width > 16 ? folded ^ Memory.getLong(at + 16) : folded);
-    }
+  /** Of 256 bits the last 64 have no part in it, as in ClickHouse. */
+  private static long folded(Values.Strings bytes, int at) {
+    return IntHash.murmurFinalizer(
+        RawBytes.word(bytes, at, 0) ^ RawBytes.word(bytes, at, 1) ^ RawBytes.word(bytes, at, 2));
   }
 }

@@ -1,0 +1,64 @@
+package io.coppice.expression.vector;
+
+import java.util.ArrayList;
+import io.coppice.language.type.DataType;
+import org.apache.arrow.vector.FieldVector;
+import java.util.function.IntFunction;
+import java.util.List;
+import org.apache.arrow.vector.types.pojo.Schema;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import io.coppice.parts.column.Vectors;
+
+
+/** A batch of {@link CollectedColumn}s. Confined to one thread at a time. */
+public final class CollectedBatch implements AutoCloseable {
+  private final Schema schema;
+  private final List<FieldVector> vectors;
+  private final List<CollectedColumn> columns = new ArrayList<>();
+  private int rows;
+
+  /**
+   * A batch of no rows.
+   *
+   * @param vectors one for each field, which {@link #close} closes
+   * @param types for each field, its type if it may keep codes, and else null
+   */
+  public CollectedBatch(Schema schema, List<FieldVector> vectors, IntFunction<DataType> types) {
+    this.schema = schema;
+    this.vectors = vectors;
+    for (FieldVector vector : vectors) {
+      columns.add(new CollectedColumn(vector, types.apply(columns.size())));
+    }
+  }
+
+  public List<CollectedColumn> columns() {
+    return columns;
+  }
+
+  /** Ends adding, and keeps so many rows. A later call may keep fewer. */
+  public void finish(int count) {
+    columns.forEach(column -> column.finish(count));
+    rows = count;
+  }
+
+  public int rows() {
+    return rows;
+  }
+
+  /** The rows; valid until this is closed or the memory is released. */
+  public ColumnBatch open(BatchMemory memory, DictionaryResults results) {
+    List<BatchColumn> opened = new ArrayList<>(columns.size());
+    columns.forEach(column -> opened.add(column.open(memory)));
+    return new ColumnBatch(schema, opened, rows, results);
+  }
+
+  /** The rows of a batch that keeps no codes; valid until this is closed. */
+  public VectorSchemaRoot toArrow() {
+    return new VectorSchemaRoot(schema, vectors, rows);
+  }
+
+  @Override
+  public void close() {
+    Vectors.close(vectors);
+  }
+}
