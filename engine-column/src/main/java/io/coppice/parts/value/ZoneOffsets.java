@@ -34,6 +34,12 @@ public final class ZoneOffsets {
   /** Null for a zone with one offset. */
   private final AtomicReferenceArray<int[]> pages;
 
+  /** The change that a time was last near to, or null. Threads may replace each other's. */
+  private Change lastChange;
+
+  /** The only change of clocks in [from, until), and the offsets before and after it. */
+  private record Change(long from, long at, long until, int before, int after) {}
+
   private ZoneOffsets(ZoneRules rules) {
     this.rules = rules;
     this.fixedOffset = rules.getOffset(Instant.EPOCH).getTotalSeconds();
@@ -51,9 +57,38 @@ public final class ZoneOffsets {
   /** Seconds east of UTC at a moment. */
   int at(long second) {
     int offset = known(second);
-    return offset != NEAR_CHANGE
-        ? offset
-        : rules.getOffset(Instant.ofEpochSecond(second)).getTotalSeconds();
+    return offset != NEAR_CHANGE ? offset : nearChange(second);
+  }
+
+  private int nearChange(long second) {
+    Change change = lastChange;
+    if (change == null || second < change.from || second >= change.until) {
+      if (second < FIRST_SECOND || second > -FIRST_SECOND) {
+        return rules.getOffset(Instant.ofEpochSecond(second)).getTotalSeconds();
+      }
+      change = changeNear(second);
+      lastChange = change;
+    }
+    return second < change.at ? change.before : change.after;
+  }
+
+  /** The first change of clocks from a few days before a moment on, which holds for that moment. */
+  private Change changeNear(long second) {
+    long from = second - 3L * MARGIN_SECONDS;
+    while (true) {
+      Instant start = Instant.ofEpochSecond(from);
+      int before = rules.getOffset(start).getTotalSeconds();
+      ZoneOffsetTransition first = rules.nextTransition(start);
+      if (first == null) {
+        return new Change(from, Long.MAX_VALUE, Long.MAX_VALUE, before, before);
+      }
+      ZoneOffsetTransition next = rules.nextTransition(first.getInstant());
+      long until = next == null ? Long.MAX_VALUE : next.toEpochSecond();
+      if (second < until) {
+        return new Change(from, first.toEpochSecond(), until, before, first.getOffsetAfter().getTotalSeconds());
+      }
+      from = first.toEpochSecond();
+    }
   }
 
   /**

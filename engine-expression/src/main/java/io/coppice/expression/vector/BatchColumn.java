@@ -224,7 +224,7 @@ public final class BatchColumn {
     return elements;
   }
 
-  /** A column of values that are part of this one's. */
+  /** A column in the same memory, of values that are this one's or a part of them. */
   public BatchColumn part(Values some, DataType as, int count) {
     return of(some, as, count, memory);
   }

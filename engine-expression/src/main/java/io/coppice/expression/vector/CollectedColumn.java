@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import java.util.Arrays;
 import java.util.ArrayList;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import io.coppice.language.type.DataType;
@@ -17,6 +18,9 @@ import io.coppice.parts.column.Vectors;
  * Confined to one thread at a time.
  */
 public final class CollectedColumn {
+  /** Codes have 16 bits. */
+  private static final int MAX_VALUES = 1 << 16;
+
   private final FieldVector vector;
 
   /** Null once the rows go into the vector. */
@@ -31,7 +35,7 @@ public final class CollectedColumn {
   private Values last;
 
   private int lastStart;
-  private int[] codes = new int[0];
+  private short[] codes = new short[0];
   private int codedRows;
 
   /**
@@ -58,7 +62,11 @@ public final class CollectedColumn {
       return;
     }
     codedRows = at + piece.rows();
-    codes = codes.length < codedRows ? Heap.copyOf(codes, Math.max(codedRows, 2 * at)) : codes;
+    if (codes.length < codedRows) {
+      int length = (int) Math.max(codedRows, Math.min(8L * at, at + (1L << 16)));
+      Heap.taking(2L * length);
+      codes = Arrays.copyOf(codes, length);
+    }
     coded.codes().copyTo(codes, at, lastStart);
   }
 
@@ -66,7 +74,7 @@ public final class CollectedColumn {
     if (dictionary.equals(last)) {
       return true;
     }
-    if ((long) valueCount + dictionary.size() > rows / 2) {
+    if ((long) valueCount + dictionary.size() > Math.min(MAX_VALUES, rows / 2)) {
       return false;
     }
     dictionaries.add(ScratchArrays.unlent(() -> Compactor.copy(dictionary)));
@@ -79,7 +87,8 @@ public final class CollectedColumn {
   /** The vector with the rows so far, for a caller that puts the next ones there itself. */
   public FieldVector vector() {
     if (keepsCodes() && codedRows > 0) {
-      StringPicks.append(dictionary(), codes, codedRows, (BaseVariableWidthVector) vector, 0);
+      int[] places = RowCodes.of(codes, codedRows).ints();
+      StringPicks.append(dictionary(), places, codedRows, (BaseVariableWidthVector) vector, 0);
     }
     codedType = null;
     return vector;

@@ -76,6 +76,10 @@ public final class NumberBuffer {
     return new NumberBuffer(INT32, Objects.checkIndex(size, values.length + 1), 0, values);
   }
 
+  static NumberBuffer ofUnsigned(short[] values, int size) {
+    return new NumberBuffer(UINT16, Objects.checkIndex(size, values.length + 1), 0, values);
+  }
+
   static NumberBuffer of(boolean[] flags) {
     return new NumberBuffer(FLAGS, flags.length, 0, flags);
   }

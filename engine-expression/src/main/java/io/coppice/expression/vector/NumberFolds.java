@@ -19,18 +19,20 @@ public final class NumberFolds {
 
   /** The least and the greatest integer; 0 and 0 if there is none. */
   static Bounds bounds(NumberBuffer numbers) {
-    if (numbers.size == 0) {
-      return new Bounds(0, 0);
-    }
+    return numbers.size == 0 ? new Bounds(0, 0) : bounds(numbers, 0, numbers.size);
+  }
+
+  /** The least and the greatest integer of rows [from, to), which are one at least. */
+  public static Bounds bounds(NumberBuffer numbers, int from, int to) {
     return switch (numbers.layout) {
-      case INT8, UINT8 -> bounds(numbers.bytes, numbers.size, numbers.mask(), numbers.base);
-      case INT16, UINT16 -> bounds(numbers.shorts, numbers.size, numbers.mask(), numbers.base);
-      case INT32, UINT32 -> bounds(numbers.ints, numbers.size, numbers.mask(), numbers.base);
-      case INT64 -> bounds(numbers.longs, numbers.size, -1, 0);
+      case INT8, UINT8 -> bounds(numbers.bytes, from, to, numbers.mask(), numbers.base);
+      case INT16, UINT16 -> bounds(numbers.shorts, from, to, numbers.mask(), numbers.base);
+      case INT32, UINT32 -> bounds(numbers.ints, from, to, numbers.mask(), numbers.base);
+      case INT64 -> bounds(numbers.longs, from, to);
       case LONG_CONSTANT -> new Bounds(numbers.longs[0], numbers.longs[0]);
       case FLAGS -> {
-        long set = sum(numbers.flags, 0, numbers.size);
-        yield new Bounds(set == numbers.size ? 1 : 0, set > 0 ? 1 : 0);
+        long set = sum(numbers, from, to);
+        yield new Bounds(set == to - from ? 1 : 0, set > 0 ? 1 : 0);
       }
       default -> throw new IllegalArgumentException("floats have no bounds");
     };
@@ -53,11 +55,11 @@ public final class NumberFolds {
     return elements + numbers.base * (to - from);
   }
 
-  private static Bounds bounds(byte[] values, int count, long mask, long base) {
+  private static Bounds bounds(byte[] values, int from, int to, long mask, long base) {
     int bits = (int) mask;
     int min = Integer.MAX_VALUE;
     int max = Integer.MIN_VALUE;
-    for (int i = 0; i < count; i++) {
+    for (int i = from; i < to; i++) {
       min = Math.min(min, values[i] & bits);
       max = Math.max(max, values[i] & bits);
     }
@@ -72,11 +74,11 @@ public final class NumberFolds {
     return sum;
   }
 
-  private static Bounds bounds(short[] values, int count, long mask, long base) {
+  private static Bounds bounds(short[] values, int from, int to, long mask, long base) {
     int bits = (int) mask;
     int min = Integer.MAX_VALUE;
     int max = Integer.MIN_VALUE;
-    for (int i = 0; i < count; i++) {
+    for (int i = from; i < to; i++) {
       min = Math.min(min, values[i] & bits);
       max = Math.max(max, values[i] & bits);
     }
@@ -92,11 +94,11 @@ public final class NumberFolds {
   }
 
   /** The JIT compares many integers of 32 bits at once, but only with a sign. */
-  private static Bounds bounds(int[] values, int count, long mask, long base) {
+  private static Bounds bounds(int[] values, int from, int to, long mask, long base) {
     int flip = mask == -1 ? 0 : Integer.MIN_VALUE;
     int min = Integer.MAX_VALUE;
     int max = Integer.MIN_VALUE;
-    for (int i = 0; i < count; i++) {
+    for (int i = from; i < to; i++) {
       min = Math.min(min, values[i] ^ flip);
       max = Math.max(max, values[i] ^ flip);
     }
@@ -111,15 +113,14 @@ public final class NumberFolds {
     return sum;
   }
 
-  private static Bounds bounds(long[] values, int count, long mask, long base) {
+  private static Bounds bounds(long[] values, int from, int to) {
     long min = Long.MAX_VALUE;
     long max = Long.MIN_VALUE;
-    for (int i = 0; i < count; i++) {
-      long value = values[i] & mask;
-      min = Math.min(min, value);
-      max = Math.max(max, value);
+    for (int i = from; i < to; i++) {
+      min = Math.min(min, values[i]);
+      max = Math.max(max, values[i]);
     }
-    return new Bounds(min + base, max + base);
+    return new Bounds(min, max);
   }
 
   private static long sum(long[] values, int from, int to, long mask) {

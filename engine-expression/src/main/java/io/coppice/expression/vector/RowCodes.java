@@ -70,6 +70,19 @@ public final class RowCodes {
     return new RowCodes(size, NumberBuffer.of(codes, size));
   }
 
+  /** The first codes of an array, which have no sign and are borrowed. */
+  static RowCodes of(short[] codes, int size) {
+    return new RowCodes(size, NumberBuffer.ofUnsigned(codes, size));
+  }
+
+  /** Codes that are given as numbers, which are borrowed. None is negative. */
+  public static RowCodes of(NumberBuffer codes) {
+    boolean fit = codes.base == 0 && codes.ints != null;
+    return new RowCodes(
+        codes.size,
+        fit ? codes : Loops.copy(codes, NumberBuffer.forResults(NumberBuffer.INT32, codes.size)));
+  }
+
   /** Runs, one at least, that end before these rows. Run {@code i} has the code {@code i}. */
   public static RowCodes ofRuns(int[] ends) {
     return new RowCodes(ends, Offsets.first(ends.length));
@@ -129,17 +142,21 @@ public final class RowCodes {
     return all;
   }
 
-  /** Puts the code of each row, plus an offset, into an array from {@code at} on. */
-  void copyTo(int[] to, int at, int offset) {
+  /** Puts the code of each row, plus an offset, into 16 bits of an array from {@code at} on. */
+  void copyTo(short[] to, int at, int offset) {
     if (runEnds != null) {
       for (int run = 0; run < runEnds.length; run++) {
-        Arrays.fill(to, at + runStart(run), at + runEnds[run], runCodes[run] + offset);
+        Arrays.fill(to, at + runStart(run), at + runEnds[run], (short) (runCodes[run] + offset));
       }
-      return;
-    }
-    System.arraycopy(ints(), 0, to, at, size);
-    for (int row = at; offset != 0 && row < at + size; row++) {
-      to[row] += offset;
+    } else if (codes != null && codes.bytes != null) {
+      for (int row = 0; row < size; row++) {
+        to[at + row] = (short) ((codes.bytes[row] & 0xFF) + offset);
+      }
+    } else {
+      int[] all = ints();
+      for (int row = 0; row < size; row++) {
+        to[at + row] = (short) (all[row] + offset);
+      }
     }
   }
 

@@ -54,6 +54,9 @@ public final class StringPicks {
   /** Puts some rows of strings that are no constant at row {@code at} of a vector being filled. */
   static void append(
       Values.Strings strings, int[] rows, int count, BaseVariableWidthVector to, int at) {
+    if (to.getValueCapacity() == 0) {
+      to.allocateNew(1, at + count); // the bytes are known below
+    }
     Vectors.reserve(to, at + count);
     int[] source = strings.offsets;
     long end = Vectors.endBefore(to, at);

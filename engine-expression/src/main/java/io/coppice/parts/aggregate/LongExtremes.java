@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.expression.vector.NumberFolds;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -64,21 +65,31 @@ final class LongExtremes extends BlockAggregator {
 
   @Override
   void addRun(int group, int from, int to) {
-    long flip = order;
     long best = least[group];
     Bounds bounds = numbers.knownBounds();
-    boolean ordered = type() != PlainType.UINT64 || bounds.min() >= 0;
-    if (seen[group] && ordered && best <= Math.min(bounds.min() ^ flip, bounds.max() ^ flip)) {
+    if (seen[group] && isOrdered(bounds) && best <= leastKey(bounds)) {
       return; // no value of the column is better
     }
-    numbers.read(start + from, values, to - from);
-    long other = best;
-    for (int i = 0; i < to - from - 1; i += 2) {
-      best = Math.min(best, values[i] ^ flip);
-      other = Math.min(other, values[i + 1] ^ flip);
+    bounds = NumberFolds.bounds(numbers, start + from, start + to);
+    if (isOrdered(bounds)) {
+      best = Math.min(best, leastKey(bounds));
+    } else {
+      numbers.read(start + from, values, to - from);
+      for (int i = 0; i < to - from; i++) {
+        best = Math.min(best, values[i] ^ order);
+      }
     }
-    least[group] = Math.min(Math.min(best, other), values[to - from - 1] ^ flip);
+    least[group] = best;
     seen[group] = true;
+  }
+
+  /** Whether bounds, which are compared with a sign, are in the order of the type too. */
+  private boolean isOrdered(Bounds bounds) {
+    return type() != PlainType.UINT64 || bounds.min() >= 0;
+  }
+
+  private long leastKey(Bounds bounds) {
+    return Math.min(bounds.min() ^ order, bounds.max() ^ order);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.coppice.expression.vector;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.function.UnaryOperator;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -316,5 +317,56 @@ class VectorEdgesTest {
     boolean[] nulls = new boolean[2000];
     nulls[0] = true;
     return builder.build(nulls);
+  }
+
+  @Test
+  void sparseCodesActAsTheirFlatForm() {
+    for (int round = 0; round < 500; round++) {
+      int size = 1 + random.nextInt(40);
+      int[] own = rows(size, row -> random.nextInt(4) == 0);
+      RowCodes sparse = RowCodes.ofSparse(own, size);
+      int[] codes = new int[size];
+      Arrays.setAll(codes, row -> Math.max(Arrays.binarySearch(own, row), -1));
+      Arrays.setAll(codes, row -> codes[row] < 0 ? own.length : codes[row]);
+      assertThat(sparse.ints()).startsWith(codes);
+      byte[] passing = new byte[own.length + 1];
+      IntStream.range(0, passing.length).forEach(code -> passing[code] = (byte) random.nextInt(2));
+      boolean all = random.nextBoolean();
+      int[] rows = rows(size, row -> all || random.nextBoolean());
+      int[] expected = Arrays.stream(rows).filter(row -> passing[codes[row]] != 0).toArray();
+      assertThat(Arrays.copyOf(rows, sparse.select(passing, rows, rows.length))).isEqualTo(expected);
+      int[] byCode = random.ints(passing.length).toArray();
+      int[] sums = new int[size];
+      sparse.addLookedUp(byCode, sums);
+      assertThat(sums).isEqualTo(Arrays.stream(codes).map(code -> byCode[code]).toArray());
+    }
+  }
+
+  @Test
+  void stepsGiveTheResultsOfTheirFunction() {
+    int found = 0;
+    for (int round = 0; round < 300; round++) {
+      long width = 1 + random.nextLong(1L << random.nextInt(40));
+      long span = random.nextLong(width * (1 + random.nextInt(300)));
+      long least = Math.min(edge(), Long.MAX_VALUE - span);
+      long sign = random.nextBoolean() ? 1 : -1;
+      UnaryOperator<long[]> function =
+          numbers -> Arrays.stream(numbers).map(x -> sign * Math.floorDiv(x, width)).toArray();
+      Bounds range = new Bounds(least, least + span);
+      Steps steps = Steps.cost(function, range) == Long.MAX_VALUE ? null : Steps.find(function, range);
+      if (steps != null) {
+        found++;
+        long[] numbers =
+            LongStream.generate(() -> random.nextLong(span + 1))
+                .limit(400)
+                .flatMap(at -> LongStream.of(at, at - Math.floorMod(least + at, width) - random.nextInt(2)))
+                .map(at -> least + Math.max(0, at))
+                .toArray();
+        assertThat(((Values.Longs) steps.of(NumberBuffer.of(numbers, false)).decode()).values())
+            .as("steps of %d within %s", width, range)
+            .isEqualTo(function.apply(numbers));
+      }
+    }
+    assertThat(found).isGreaterThan(250);
   }
 }

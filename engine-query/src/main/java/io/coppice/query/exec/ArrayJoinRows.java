@@ -214,9 +214,9 @@ public final class ArrayJoinRows extends ColumnRows {
 
     /** The element of each listed row. */
     BatchColumn listed(int count) {
-      // A vector of elements may have another field than the column, so it is not handed on.
-      if (count == all.rows() && !takesDefaults && !bounds.constant() && !all.isVector()) {
-        return all;
+      if (count == all.rows() && !takesDefaults && !bounds.constant()) {
+        // A vector of elements may have another field than the column, so it is not handed on.
+        return all.isVector() ? all.part(all.values(type), type, count) : all;
       }
       int[] starts = new int[offsets.length - 1];
       int absent = all.rows();

@@ -110,11 +110,7 @@ public final class Batches {
     }
   }
 
-  /** The vectors of expressions over an Arrow batch; valid until the memory is released. */
-  static List<FieldVector> evaluate(
-      List<TypedExpression> expressions, VectorSchemaRoot batch, BatchMemory memory) {
-    return BatchColumn.vectors(evaluate(expressions, ColumnBatch.of(batch, memory), memory));
-  }
+
 
   /** The columns of expressions over a batch. Equal expressions are computed once. */
   static List<BatchColumn> evaluate(

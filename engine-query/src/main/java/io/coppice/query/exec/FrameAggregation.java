@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.base.bytes.Heap;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
@@ -125,8 +126,8 @@ final class FrameAggregation implements AutoCloseable {
       }
     }
     if (size > 0) {
-      try (Block taken = input.take(arguments, listed, size)) {
-        states.add(taken.vectors(), groups, size, count);
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        states.addColumns(input.pick(arguments, listed, size, memory), groups, size, count);
       }
     }
   }
@@ -146,9 +147,9 @@ final class FrameAggregation implements AutoCloseable {
       int[] rows =
           IntStream.range(sharedEnd, sharedEnd + Math.min(to - sharedEnd, input.mostRows()))
               .toArray();
-      try (Block taken = input.take(arguments, rows, rows.length)) {
+      try (BatchMemory memory = new BatchMemory(allocator)) {
         // Not Aggregator.oneGroup, for which floats may be summed in another order.
-        shared.add(taken.vectors(), new int[rows.length], rows.length, 1);
+        shared.addColumns(input.pick(arguments, rows, rows.length, memory), new int[rows.length], rows.length, 1);
       }
       reserved.growTo(shared.heapBytes());
       sharedEnd += rows.length;

@@ -57,28 +57,35 @@ final class GroupKeys implements AutoCloseable {
 
   /** Numbers the rows, but stops once there are more than {@code most} groups. */
   int[] of(List<BatchColumn> keys, int rows, int most, BatchMemory memory) {
+    return of(keys, rows, most, true, memory);
+  }
+
+  /** As {@link #of}, for keys that seldom repeat: those of a partition, or of other groups. */
+  int[] ofScattered(List<BatchColumn> keys, int rows, BatchMemory memory) {
+    return of(keys, rows, Integer.MAX_VALUE, false, memory);
+  }
+
+  private int[] of(List<BatchColumn> keys, int rows, int most, boolean repeating, BatchMemory memory) {
     if (count() == 0) {
       chooseNumbered(keys);
     }
     List<BatchColumn> grouped = new ArrayList<>(keys);
-    boolean vectors = true;
     for (int key = 0; key < numbered.length; key++) {
       if (numbered[key] != null) {
         grouped.set(key, numbered[key].of(keys.get(key), memory));
       }
-      vectors &= keys.get(key).isVector();
     }
     if (direct != null) {
       direct.count(rows);
     }
     int[] ends = commonRuns(grouped);
     if (ends == null) {
-      return find(grouped, rows, most, vectors);
+      return find(grouped, rows, most, repeating);
     }
     Selection lasts =
         Selection.ascending(Arrays.stream(ends).map(end -> end - 1).toArray(), ends.length);
     int[] ofRuns =
-        find(grouped.stream().map(key -> key.pick(lasts)).toList(), ends.length, most, false);
+        find(grouped.stream().map(key -> key.pick(lasts)).toList(), ends.length, most, true);
     expanded = expanded.length < rows ? Heap.ints(rows) : expanded;
     for (int run = 0; run < ends.length; run++) {
       Arrays.fill(expanded, run == 0 ? 0 : ends[run - 1], ends[run], ofRuns[run]);
@@ -86,9 +93,9 @@ final class GroupKeys implements AutoCloseable {
     return expanded;
   }
 
-  private int[] find(List<BatchColumn> keys, int rows, int most, boolean vectors) {
+  private int[] find(List<BatchColumn> keys, int rows, int most, boolean repeating) {
     DirectGroups.Lookup lookup = (some, count) -> groups.of(BatchColumn.vectors(some), count, most);
-    int[] found = direct == null || vectors ? null : direct.of(keys, rows, lookup);
+    int[] found = direct == null || !repeating ? null : direct.of(keys, rows, lookup);
     return found != null ? found : lookup.of(keys, rows);
   }
 

@@ -141,12 +141,12 @@ public final class GroupStates implements BatchSink {
     full |= sizeBytes() > mostBytes;
   }
 
-  /** Adds rows, given as the vectors of the {@linkplain Grouping#inputs inputs}. */
+  /** Adds rows of a partition, given as the vectors that {@link Grouping#hold} has filled. */
   void add(List<FieldVector> inputs, int rows) {
     try {
-      List<BatchColumn> columns = BatchColumn.of(inputs, rows, memory);
-      int[] of = groupsOf(grouping.keys(columns), rows);
-      for (int i = 0; of != null && i < states.size(); i++) {
+      List<BatchColumn> columns = grouping.restore(BatchColumn.of(inputs, rows, memory));
+      int[] of = groups.ofScattered(grouping.keys(columns), rows, memory);
+      for (int i = 0; i < states.size(); i++) {
         states.get(i).addColumns(grouping.arguments(i, columns), of, rows, count());
       }
       added(rows);
@@ -181,7 +181,7 @@ public final class GroupStates implements BatchSink {
 
   private int[] groupsOfStates(List<FieldVector> keys, int rows) {
     try {
-      return groups.of(BatchColumn.of(keys, rows, memory), rows, memory);
+      return groups.ofScattered(BatchColumn.of(keys, rows, memory), rows, memory);
     } finally {
       memory.release();
     }

@@ -1,5 +1,10 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import java.util.function.BiFunction;
+import io.coppice.expression.vector.ColumnBatch;
+import java.util.stream.IntStream;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
@@ -9,8 +14,11 @@ import java.util.List;
 final class Grouping {
   private final List<TypedExpression> keys;
   private final List<GroupRows.Aggregate> aggregates;
+
+  /** The expressions to be evaluated for each batch. */
   private final List<TypedExpression> inputs = new ArrayList<>();
   private final int[] keyPlaces;
+  private final int keyInputCount;
   private final int[][] argumentPlaces;
   private final boolean byGroup;
 
@@ -18,6 +26,7 @@ final class Grouping {
     this.keys = List.copyOf(keys);
     this.aggregates = List.copyOf(aggregates);
     this.keyPlaces = places(keys);
+    this.keyInputCount = inputs.size();
     this.argumentPlaces = aggregates.stream().map(a -> places(a.arguments())).toArray(int[][]::new);
     this.byGroup =
         keyed()
@@ -71,9 +80,42 @@ final class Grouping {
     return aggregates;
   }
 
-  /** The expressions to be evaluated for each batch. */
-  List<TypedExpression> inputs() {
-    return inputs;
+
+
+  /** The inputs as partitions hold them. The keys keep their types, which their hashes depend on. */
+  List<OutputColumn> heldColumns() {
+    return IntStream.range(0, inputs.size())
+        .mapToObj(
+            i -> new OutputColumn("input", isKey(i) ? type(i) : HeldTypes.of(type(i))))
+        .toList();
+  }
+
+  /** The inputs of a batch as the {@link #heldColumns}; valid until the memory is released. */
+  List<BatchColumn> hold(ColumnBatch batch, BatchMemory memory) {
+    return convert(Batches.evaluate(inputs, batch, memory), HeldTypes::narrow);
+  }
+
+  /** The inputs, from columns that were held. */
+  List<BatchColumn> restore(List<BatchColumn> held) {
+    return convert(held, HeldTypes::restore);
+  }
+
+  private List<BatchColumn> convert(
+      List<BatchColumn> columns, BiFunction<BatchColumn, DataType, BatchColumn> conversion) {
+    List<BatchColumn> converted = new ArrayList<>(columns);
+    for (int i = 0; i < converted.size(); i++) {
+      converted.set(i, isKey(i) ? columns.get(i) : conversion.apply(columns.get(i), type(i)));
+    }
+    return converted;
+  }
+
+  private DataType type(int input) {
+    return inputs.get(input).type();
+  }
+
+  /** The keys are the first inputs. */
+  private boolean isKey(int input) {
+    return input < keyInputCount;
   }
 
   /** The keys among the vectors of the inputs. */

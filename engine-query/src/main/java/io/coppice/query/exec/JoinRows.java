@@ -496,11 +496,11 @@ public final class JoinRows implements Rows {
   }
 
   @Override
-  public ColumnBatch columnBatch(BatchMemory ofVectors) {
+  public ColumnBatch columnBatch(BatchMemory unused) {
     if (columns == null) {
       columns =
           spilled != null || left == null
-              ? ColumnBatch.of(batch(), ofVectors)
+              ? ColumnBatch.of(batch(), memory)
               : left.with(schema, paired(false), given);
     }
     return columns;

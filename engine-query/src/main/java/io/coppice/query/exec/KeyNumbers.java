@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
@@ -71,6 +72,11 @@ final class KeyNumbers implements AutoCloseable {
     dropDecoded();
     decoded = Gather.take(values.keys().get(0), places, rows, allocator);
     return decoded;
+  }
+
+  /** All values so far on the heap, in the order of their numbers. */
+  Values dictionary() {
+    return ArrowValues.read(values.keys().get(0), type);
   }
 
   private void dropDecoded() {

@@ -119,7 +119,7 @@ public final class PartitionTopRows implements Rows {
     long needed = 2L * Long.BYTES * top.count * partitionCount();
     passesAll = of == null || needed + sizeOfGroups() > heapBytes;
     if (passesAll) {
-      held.append(new Block(BatchColumn.vectors(input.columns()), input.rows()), 0, input.rows());
+      held.append(input.columns(), input.rows());
       return;
     }
     if (least.length < top.count * partitionCount()) {

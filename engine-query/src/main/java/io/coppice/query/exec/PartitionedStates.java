@@ -87,7 +87,7 @@ final class PartitionedStates implements AutoCloseable {
     heapBytes.addAndGet(first.heapBytes());
   }
 
-  /** Adds rows of the {@linkplain Grouping#inputs inputs}, which are taken over. */
+  /** Adds rows of the {@linkplain Grouping#heldColumns inputs}, which are taken over. */
   void add(Chunk chunk) throws IOException {
     partitions.add(chunk);
     if (partitions.due(limitBytes / 3)) {

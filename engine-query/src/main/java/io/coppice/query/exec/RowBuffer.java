@@ -67,13 +67,18 @@ final class RowBuffer implements AutoCloseable {
       Selection selection = Selection.of(chosen, count);
       List<BatchColumn> picked = new ArrayList<>(batch.size());
       batch.forEach(column -> picked.add(column.pick(selection, memory)));
-      long bytes = count + BatchColumn.vectorBytes(picked);
-      for (int i = 0; i < columns.size(); i++) {
-        picked.get(i).appendTo(vectors().get(i), rows);
-      }
-      rows = Math.addExact(rows, count);
-      sizeBytes += bytes;
+      append(picked, count);
     }
+  }
+
+  /** Copies all rows of columns, which are borrowed. */
+  void append(List<BatchColumn> batch, int count) {
+    long bytes = count + BatchColumn.vectorBytes(batch);
+    for (int i = 0; i < columns.size(); i++) {
+      batch.get(i).appendTo(vectors().get(i), rows);
+    }
+    rows = Math.addExact(rows, count);
+    sizeBytes += bytes;
   }
 
   /** Adds a row of default values. */

@@ -83,9 +83,12 @@ public final class SortRows implements Rows {
   /** A sort of rows that are sorted by so many of its keys already. */
   public static Rows of(
       Rows from, List<SortKey> keys, int sortedKeys, long limit, Supplier<Resources> resources) {
-    return sortedKeys == 0
-        ? new SortRows(from, keys, limit, resources.get())
-        : new PresortedRows(from, keys, sortedKeys, limit, resources);
+    if (sortedKeys > 0) {
+      return new PresortedRows(from, keys, sortedKeys, limit, resources);
+    }
+    return limit == Long.MAX_VALUE && NarrowSortRows.mayPay(from.columns(), keys)
+        ? new NarrowSortRows(from, keys, resources)
+        : new SortRows(from, keys, limit, resources.get());
   }
 
   /**
@@ -139,8 +142,7 @@ public final class SortRows implements Rows {
           BatchMemory memory = new BatchMemory(allocator)) {
         from = null;
         while (input.next()) {
-          ColumnBatch rows =
-              chunk.keepsAll() ? ColumnBatch.of(input.batch(), memory) : input.columnBatch(memory);
+          ColumnBatch rows = input.columnBatch(memory);
           rowsTaken += rows.rows();
           // The first batch shows what the operators below take.
           if (sizes == null) {

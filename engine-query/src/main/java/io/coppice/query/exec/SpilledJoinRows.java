@@ -1,5 +1,8 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.statement.Join;
@@ -73,9 +76,9 @@ final class SpilledJoinRows implements AutoCloseable {
       VectorSchemaRoot batch = from.batch();
       try (BatchMemory memory = new BatchMemory(allocator)) {
         List<FieldVector> keys =
-            Batches.evaluate(spec.keys().stream().map(key -> key.left()).toList(), batch, memory);
+            vectors(spec.keys().stream().map(key -> key.left()).toList(), batch, memory);
         List<FieldVector> others =
-            Batches.evaluate(spec.closest().stream().map(by -> by.left()).toList(), batch, memory);
+            vectors(spec.closest().stream().map(by -> by.left()).toList(), batch, memory);
         left.add(
             new Block(batch.getFieldVectors(), batch.getRowCount()),
             new JoinKeys(keys, spec.nullSafe(), others));
@@ -116,6 +119,11 @@ final class SpilledJoinRows implements AutoCloseable {
       part = null;
       Closing.all(owned);
     }
+  }
+
+  private static List<FieldVector> vectors(
+      List<TypedExpression> expressions, VectorSchemaRoot batch, BatchMemory memory) {
+    return BatchColumn.vectors(Batches.evaluate(expressions, ColumnBatch.of(batch, memory), memory));
   }
 
   @Override

@@ -65,18 +65,17 @@ final class TopRows implements AutoCloseable {
     add(BatchColumn.of(block.vectors(), block.rows(), memory), block.rows(), 0, block.rows());
   }
 
-  /** Whether it drops no row, so that it copies vectors. */
-  boolean keepsAll() {
-    return limit >= Integer.MAX_VALUE;
-  }
+
 
   /** Offers the rows [from, to) of columns with so many rows, which are borrowed. */
   void add(List<BatchColumn> batch, int rows, int from, int to) {
-    if (keepsAll()) {
+    if (limit < Integer.MAX_VALUE) {
+      add(batch, from, to, true);
+    } else if (to - from == rows) {
+      held.append(batch, rows);
+    } else {
       held.append(new Block(BatchColumn.vectors(batch), rows), from, to);
-      return;
     }
-    add(batch, from, to, true);
   }
 
   /** Offers all rows of columns whose first words the caller has compared with a bound. */

@@ -1,5 +1,15 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
+import org.apache.arrow.vector.FieldVector;
+import java.util.HashMap;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
+import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -37,6 +47,7 @@ final class WindowInput implements AutoCloseable {
   private final List<Integer> firsts = new ArrayList<>();
 
   private final Map<Integer, Piece> cached = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Integer, Values> numbers = new HashMap<>();
   private Piece last;
   private int rowCount;
   private int mostRows = MAX_PIECE_ROWS;
@@ -160,7 +171,31 @@ final class WindowInput implements AutoCloseable {
     }
   }
 
-  /** Some columns of the first {@code count} of some rows. The caller closes the block. */
+  /** Some columns of the first {@code count} of some rows; valid until the memory is released. */
+  List<BatchColumn> pick(List<Integer> wanted, int[] rows, int count, BatchMemory memory) {
+    if (spilled()) {
+      List<FieldVector> taken = take(wanted, rows, count).vectors();
+      taken.forEach(memory::own);
+      return BatchColumn.of(taken, count, memory);
+    }
+    Selection selection = Selection.of(rows, count);
+    return wanted.stream().map(column -> whole(column, memory).pick(selection)).toList();
+  }
+
+  /** A column of rows in memory. Frames overlap, so numbers are brought to the heap once. */
+  private BatchColumn whole(int column, BatchMemory memory) {
+    FieldVector vector = at(0).block().vectors().get(column);
+    DataType type = columns.get(column).type();
+    if (!TypePredicates.heldAsLongs(type) && !type.bare().isFloat()) {
+      return BatchColumn.of(vector, rowCount, memory);
+    }
+    Values values =
+        numbers.computeIfAbsent(
+            column, any -> ScratchArrays.unlent(() -> ArrowValues.readNarrow(vector, type, rowCount)));
+    return BatchColumn.of(values, type, rowCount, memory);
+  }
+
+  /** As {@link #pick}, as a block that the caller closes. */
   Block take(List<Integer> wanted, int[] rows, int count) {
     if (!spilled()) {
       return Block.take(of(at(0), wanted).vectors(), rows, 0, count, allocator);

@@ -23,6 +23,9 @@ public final class WindowRows extends ColumnRows {
   /** The bounds of a row's partition, peers and frame, and the number of its value. */
   private static final int ROW_BYTES = 32;
 
+  /** The argument of a call for a row, and the number of its frame. */
+  private static final long CALL_BYTES = 12;
+
   private final Rows from;
   private final List<OutputColumn> columns;
   private final List<SortKey> partition;
@@ -137,7 +140,7 @@ public final class WindowRows extends ColumnRows {
       if (last > 0) {
         return true;
       }
-      long heapBytes = (long) pending.rows() * (ROW_BYTES + 8L * calls.size());
+      long heapBytes = (long) pending.rows() * (ROW_BYTES + CALL_BYTES * calls.size());
       // Vectors grow by doubling, and their strings must stay below 2 GiB.
       if (threshold.exceeded(2 * pending.sizeBytes() + heapBytes, heapBytes)
           || pending.sizeBytes() > 1L << 30) {
@@ -225,7 +228,7 @@ public final class WindowRows extends ColumnRows {
 
   private void compute() {
     Block rows = piece.block();
-    reserved.growTo((long) rows.rows() * (ROW_BYTES + 4L * calls.size()));
+    reserved.growTo((long) rows.rows() * (ROW_BYTES + CALL_BYTES * calls.size()));
     values.moveTo(piece);
     int keptCount = columns.size() - calls.size();
     List<BatchColumn> all =

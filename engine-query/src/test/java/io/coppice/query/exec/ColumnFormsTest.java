@@ -5,6 +5,29 @@ import static io.coppice.query.exec.SortingTest.lines;
 import static io.coppice.query.exec.SortingTest.table;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.aggregate.Aggregator;
+import java.util.ArrayList;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.text.BatchWriter;
+import java.io.ByteArrayOutputStream;
+import java.util.Collections;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.base.error.EngineException;
+import java.util.HashSet;
+import java.util.Optional;
+import io.coppice.expression.vector.ResultVectors;
+import org.apache.arrow.vector.types.pojo.Schema;
+import java.util.Set;
+import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
+import io.coppice.fixtures.Sweep;
+import org.junit.jupiter.api.Tag;
+import java.io.UncheckedIOException;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import java.time.ZoneOffset;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.expression.vector.ArrowValues;
@@ -37,7 +60,7 @@ class ColumnFormsTest {
     void of(OutputColumn declared, BatchColumn column, BatchMemory memory);
   }
 
-  /** Checks each column as a vector, flat, compact, coded, in runs, constant and selected. */
+  /** Checks each column as a vector, flat, compact, coded, in runs, sparse, constant and selected. */
   private static void forEachForm(Random random, Check check) throws IOException {
     try (Engine engine = engine(1, table(300));
         QueryResult result = new Session(engine).execute("SELECT * FROM t ORDER BY id")) {
@@ -51,6 +74,8 @@ class ColumnFormsTest {
         int[] few = random.ints(40, 0, rows).toArray();
         RowCodes codes = RowCodes.of(random.ints(rows, 0, few.length).toArray(), rows);
         RowCodes runs = RowCodes.ofRuns(new int[] {7, 7, rows / 2, rows});
+        RowCodes sparse =
+            RowCodes.ofSparse(random.ints(0, rows).distinct().limit(39).sorted().toArray(), rows);
         try (BatchMemory memory = new BatchMemory(engine.allocator())) {
           for (BatchColumn form :
               List.of(
@@ -60,6 +85,7 @@ class ColumnFormsTest {
                   BatchColumn.of(new CodedValues(flat.pick(few, few.length), codes), type, memory),
                   BatchColumn.of(new CodedValues(flat, codes), type, memory),
                   BatchColumn.of(new CodedValues(flat.pick(few, 4), runs), type, memory),
+                  BatchColumn.of(new CodedValues(flat.pick(few, 40), sparse), type, memory),
                   BatchColumn.of(flat.constantAt(few[0]), type, rows, memory))) {
             int[] some = random.ints(rows / 3, 0, rows).sorted().toArray();
             check.of(columns.get(i), form.pick(Selection.ascending(some, some.length)), memory);
@@ -112,6 +138,111 @@ class ColumnFormsTest {
       assertThat(Arrays.copyOf(found, keys.atMost(bounds[i], from, rows, found)))
           .as(what)
           .isEqualTo(Arrays.copyOf(wanted, expected.atMost(bounds[i], from, rows, wanted)));
+    }
+  }
+
+  /** A copy of a column as a plain vector. The column itself gets no other form by it. */
+  private static BatchColumn plain(OutputColumn declared, BatchColumn column, BatchMemory memory) {
+    FieldVector vector =
+        memory.own(ArrowMapping.field("c", declared.type()).createVector(memory.allocator()));
+    Selection all = Selection.ascending(Offsets.first(column.rows()), column.rows());
+    Values values = column.pick(all).values(declared.type());
+    ResultVectors.write(values, declared.type(), vector, column.rows());
+    return BatchColumn.of(vector, column.rows(), memory);
+  }
+
+  @Test
+  void everyFormatWritesTheBytesOfVectors() throws IOException {
+    Random random = new Random(Seeds.seed());
+    List<DataFormat> formats = Stream.of(DataFormat.values()).filter(DataFormat::output).toList();
+    Set<DataFormat> written = new HashSet<>();
+    forEachForm(
+        random,
+        (declared, column, memory) -> {
+          Schema schema = Batches.schema(List.of(declared));
+          ColumnBatch batch =
+              new ColumnBatch(schema, List.of(column), column.rows(), new DictionaryResults());
+          VectorSchemaRoot expected =
+              Batches.of(schema, List.of(plain(declared, column, memory).vector()), column.rows());
+          for (DataFormat format :
+              List.of(DataFormat.NATIVE, formats.get(written.size() % formats.size()), formats.get(random.nextInt(formats.size())))) {
+            assertThat(bytes(format, schema, memory, writer -> writer.writeColumns(batch)))
+                .as("%s as %s", declared, format)
+                .isEqualTo(bytes(format, schema, memory, writer -> writer.write(expected)));
+          }
+          written.add(formats.get(written.size() % formats.size()));
+        });
+    assertThat(written).containsAll(formats);
+  }
+
+  private interface Writing {
+    void to(BatchWriter writer) throws IOException;
+  }
+
+  private static byte[] bytes(DataFormat format, Schema schema, BatchMemory memory, Writing rows) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (BatchWriter writer =
+        BatchWriter.open(format, out, schema, ZoneOffset.UTC, memory.allocator())) {
+      rows.to(writer);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return out.toByteArray();
+  }
+
+  /** Each column takes another share of the calls. */
+  @Tag("sweep")
+  @Test
+  void everyAggregateFunctionGivesTheResultsOfVectors() throws IOException {
+    Random random = new Random(Seeds.seed());
+    List<String> names = new ArrayList<>();
+    for (String name : AggregateFunctions.served()) {
+      Stream.of("", "State", "Distinct", "Array", "ForEach").forEach(end -> names.add(name + end));
+    }
+    int[] compared = new int[1];
+    forEachForm(
+        random,
+        (declared, column, memory) -> {
+          BatchColumn plain = plain(declared, column, memory);
+          int[] groups = random.ints(column.rows(), -1, 3).toArray();
+          for (int i = 0; i < Sweep.size(40, 300); i++) {
+            String name = names.get(random.nextInt(names.size()));
+            int count = 1 + random.nextInt(3) / 2;
+            Optional<AggregateFunctions.Resolved> function =
+                resolved(name, Collections.nCopies(count, declared.type()));
+            if (function.isPresent()) {
+              compared[0]++;
+              assertThat(results(function.get(), Collections.nCopies(count, column), groups, memory))
+                  .as("%s of %d times %s", name, count, declared)
+                  .isEqualTo(results(function.get(), Collections.nCopies(count, plain), groups, memory));
+            }
+          }
+        });
+    assertThat(compared[0]).isGreaterThan(1000);
+  }
+
+  private static Optional<AggregateFunctions.Resolved> resolved(String name, List<DataType> types) {
+    try {
+      return Optional.of(AggregateFunctions.withParameters(name, List.of(), types));
+    } catch (EngineException notForTheseTypes) {
+      return Optional.empty();
+    }
+  }
+
+  /** The results as text, or the code of the error. */
+  private static String results(
+      AggregateFunctions.Resolved function, List<BatchColumn> arguments, int[] groups, BatchMemory memory) {
+    try (Aggregator states = function.create(memory.allocator())) {
+      states.addColumns(arguments, groups, groups.length, 3);
+      Schema schema = Batches.schema(List.of(new OutputColumn("result", function.type())));
+      try (FieldVector results = states.finish("result", 3, memory.allocator())) {
+        VectorSchemaRoot batch = Batches.of(schema, List.of(results), 3);
+        return new String(
+            bytes(DataFormat.TSV, schema, memory, writer -> writer.write(batch)),
+            StandardCharsets.ISO_8859_1);
+      }
+    } catch (EngineException e) {
+      return e.code().toString();
     }
   }
 

@@ -128,6 +128,7 @@ final class RandomVectorQueries {
                   "INTEGER toYear(@)",
                   "INTEGER toDayOfWeek(@)",
                   "INTEGER toYYYYMM(@)",
+                  "STRING toString(toYYYYMMDD(@))",
                   "STRING toString(@)");
           case STRING ->
               pick(
@@ -224,7 +225,7 @@ final class RandomVectorQueries {
           case WIDE_INTEGER, DECIMAL -> pick(random, "sum(@)", "sum(@)", "min(@)", "max(@)");
           case FLOAT -> pick(random, "sum(@ + 0)", "count(@)", "argMax(@, id)");
           case TIME, STRING, ORDERED ->
-              pick(random, "min(@)", "max(@)", "uniqExact(@)", "count(@)", "argMin(@, id)");
+              pick(random, "min(@)", "max(@)", "uniqExact(@)", "uniqExact(@, id % 3)", "count(@)", "argMin(@, id)");
           case ARRAY, MAP -> pick(random, "argMax(@, id)", "uniqExact(@)");
           case OTHER -> "max(toString(@))";
         };
@@ -272,6 +273,8 @@ final class RandomVectorQueries {
             "SELECT k, v FROM (@) ARRAY JOIN range(id % 3) AS copy",
             "SELECT k, v FROM (@ LIMIT 1000000) WHERE id % 5 > 0 AND toString(k) != '1'",
             "SELECT k, v FROM (@ ORDER BY id) LIMIT 70 BY k",
+            "SELECT k, v FROM (SELECT k, v, sum(id % 5) OVER (ORDER BY id % 7, id) AS s FROM (@))"
+                + " WHERE s % 3 = 0",
             "SELECT k, v FROM (@) WHERE id % 2 = 0 UNION ALL SELECT k, v FROM (@) WHERE id < 9000");
     return "SELECT k, count(), max(toString(v)) FROM ("
         + middle.replace("@", inner)

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -261,6 +263,38 @@ class SortingTest {
         }
       }
       assertThat(seen).hasSize(3).isEqualTo(before);
+    }
+  }
+
+  /** The last part has too many values for the dictionary, or too long ones, or neither. */
+  @ParameterizedTest
+  @ValueSource(strings = {"toString(number)", "repeat('y', number % 3 * 200)", "NULL"})
+  void aSortOfNumberedStringsGivesTheRowsOfOneWithout(String later) throws IOException {
+    String insert =
+        "INSERT INTO t SELECT number, cityHash64(number) %% 50, %s, toInt16(number * 77)"
+            + " FROM numbers(%d, %d)";
+    List<String> statements =
+        List.of(
+            "CREATE TABLE t (id UInt32, k UInt8, s LowCardinality(Nullable(String)),"
+                + " d Nullable(Decimal(9, 1))) ENGINE = MergeTree ORDER BY id",
+            insert.formatted("['a', '', NULL][number % 3 + 1]", 0, 3000),
+            insert.formatted(later, 3000, 9000));
+    try (Engine engine = engine(2, statements)) {
+      for (String order : List.of("k", "d DESC")) {
+        String select = "SELECT id, s, d FROM t ORDER BY " + order;
+        // A limit, which leaves all rows here, keeps the columns as they are.
+        List<String> expected = lines(engine, select + ", id LIMIT 20000");
+        assertThat(expected).hasSize(12_000);
+        for (long bytes : new long[] {0, 1 << 20, 1}) {
+          String sql =
+              select + " SETTINGS max_block_size = 2000, max_bytes_before_external_sort = " + bytes;
+          assertThat(lines(engine, sql)).as(sql).isEqualTo(expected);
+        }
+        try (QueryResult unread = new Session(engine).execute(select)) {
+          assertThat(unread.givesRows()).isTrue();
+        }
+        assertThat(engine.allocator().getAllocatedMemory()).isZero();
+      }
     }
   }
 }
