@@ -71,6 +71,7 @@ final class WarmUpScript {
    */
   boolean run(Steps steps) throws IOException {
     for (int round = 0; round < rounds; round++) {
+      engine.columnCache().clear(); // the last round fills it once more
       execute("SET use_columns_cache = " + (round == 0 || round == rounds - 1));
       for (String sql : statements) {
         if ((round == 0 || sql.startsWith("SELECT")) && !steps.run(() -> execute(sql))) {

@@ -42,6 +42,7 @@ SELECT wide_low, low, count() AS c, sum(u8), avg(i32) FROM facts WHERE u8 < 6 GR
 SELECT day, u8, low, count(), sum(dec), max(day) FROM facts GROUP BY day, u8, low ORDER BY day, u8, low LIMIT 50;
 SELECT runs, rare_u8, count(), sum(runs), sum(dec * (1 - small_dec)), avg(small_dec) FROM facts WHERE runs != 3 AND u16 < 1400 GROUP BY runs, rare_u8;
 SELECT toStartOfHour(time) AS hour, count(), avg(f64) FROM facts GROUP BY hour ORDER BY hour LIMIT 50;
+SELECT toDate(time) AS d, toYYYYMM(ms) AS m, count(), max(u16) FROM facts WHERE u8 != 5 GROUP BY d, m ORDER BY d LIMIT 50;
 SELECT rare, count() AS c, min(text) FROM facts WHERE rare != '' GROUP BY rare HAVING c > 1 ORDER BY c DESC, rare LIMIT 10;
 SELECT sorted, argMax(f64, time), argMin(word, u32), any(u16), sum(u8) FROM facts GROUP BY sorted ORDER BY sorted LIMIT 100;
 
@@ -63,6 +64,7 @@ SELECT count() FROM (SELECT DISTINCT u16, low FROM facts);
 SELECT * FROM facts WHERE u8 != 2 ORDER BY time DESC, u64 LIMIT 10;
 SELECT word FROM facts WHERE word != '' ORDER BY word LIMIT 10;
 SELECT ms, text FROM facts WHERE low = 'west' ORDER BY f64, word LIMIT 100 OFFSET 5000;
+SELECT max(u32), max(low), max(dec) FROM (SELECT u32, low, dec FROM facts WHERE sorted < 500 ORDER BY i32 LIMIT 2 BY wide_low);
 
 -- Joins.
 CREATE TABLE names (id UInt32, name String, kind LowCardinality(String), weight Float64) ENGINE = MergeTree ORDER BY id;
@@ -99,6 +101,7 @@ CREATE TABLE typed (id UInt64, time DateTime, name String, value Float64) ENGINE
 INSERT INTO typed VALUES (1, '2024-01-01 00:00:00', 'a', 0.5), (2, '2024-02-01 00:00:00', 'b', -1);
 SELECT * FROM typed WHERE time >= '2024-02-01 00:00:00' AND id = 2 FORMAT PrettyCompact;
 SELECT * FROM facts LIMIT 100;
+SELECT low, day, u16, dec, word FROM facts WHERE low = 'north';
 SELECT * FROM facts LIMIT 50 FORMAT JSONEachRow;
 SELECT * FROM facts LIMIT 50 FORMAT CSV;
 SELECT * FROM facts LIMIT 50 FORMAT Native;

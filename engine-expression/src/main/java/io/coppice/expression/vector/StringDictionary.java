@@ -23,6 +23,10 @@ final class StringDictionary {
   private int[] slots = new int[64];
 
   private int[] hashes = new int[32];
+
+  /** The first seven bytes of each string, and whether it is longer or else its length. */
+  private long[] heads = new long[32];
+
   private boolean[] nulls = new boolean[32];
   private int[] offsets = new int[33];
   private byte[] bytes = new byte[256];
@@ -85,7 +89,9 @@ final class StringDictionary {
     int from = strings.offsets[row];
     int to = strings.offsets[row + 1];
     boolean missing = strings.isNull(row);
-    int hash = hash(strings.bytes, from, to);
+    long head =
+        RawBytes.word(strings.bytes, from, Math.min(to, from + 7)) | (long) Math.min(to - from, 8) << 56;
+    int hash = hash(head, strings.bytes, from, to);
     int mask = slots.length - 1;
     for (int slot = hash & mask, probes = 0;
         probes < MAX_PROBES;
@@ -93,29 +99,32 @@ final class StringDictionary {
       int code = slots[slot] - 1;
       if (code < 0) {
         add(strings.bytes, from, to, missing, hash);
+        heads[count - 1] = head;
         return count - 1;
       }
-      if (hashes[code] == hash
+      if (heads[code] == head
           && nulls[code] == missing
-          && Arrays.equals(bytes, offsets[code], offsets[code + 1], strings.bytes, from, to)) {
+          && (to - from < 8 || (hashes[code] == hash && has(code, strings.bytes, from, to)))) {
         return code;
       }
     }
     return -1;
   }
 
-  private static int hash(byte[] text, int from, int to) {
+  private boolean has(int code, byte[] text, int from, int to) {
+    return Arrays.equals(bytes, offsets[code], offsets[code + 1], text, from, to);
+  }
+
+  private static int hash(long head, byte[] text, int from, int to) {
     Objects.checkFromToIndex(from, to, text.length);
-    long hash = (long) to - from;
-    int at = from;
-    for (; at <= to - Long.BYTES; at += Long.BYTES) {
-      hash = mixed(hash ^ Memory.getLong(text, at));
+    long hash = mixed(head);
+    if (to - from >= Long.BYTES) {
+      for (int at = from + 7; at < to - Long.BYTES; at += Long.BYTES) {
+        hash = mixed(hash ^ Memory.getLong(text, at));
+      }
+      hash = mixed(hash + to - from ^ Memory.getLong(text, to - Long.BYTES));
     }
-    long rest = 0;
-    for (; at < to; at++) {
-      rest = rest << 8 | text[at] & 0xFF;
-    }
-    return (int) (mixed(mixed(hash ^ rest)) >>> 32);
+    return (int) (mixed(hash) >>> 32);
   }
 
   private static long mixed(long value) {
@@ -140,6 +149,7 @@ final class StringDictionary {
 
   private void grow() {
     hashes = Heap.copyOf(hashes, 2 * count);
+    heads = Heap.copyOf(heads, 2 * count);
     nulls = Heap.copyOf(nulls, 2 * count);
     offsets = Heap.copyOf(offsets, 2 * count + 1);
     slots = Heap.ints(4 * count);

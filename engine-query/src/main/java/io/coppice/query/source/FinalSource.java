@@ -363,8 +363,11 @@ public final class FinalSource implements Source {
       }
       Set<KeyRanges.Range> unmerged = Collections.newSetFromMap(new IdentityHashMap<>());
       pieces.stream().filter(piece -> !piece.merged()).map(Piece::range).forEach(unmerged::add);
+      // A lone row is final, so the scan may drop it before it is copied. The rest is asked again.
+      boolean repeatable =
+          filter.filter(Expressions::deterministic).filter(one -> !Needed.columns(List.of(one), this).isEmpty()).isPresent();
       Scan lone =
-          lone(columns, all(conditions(filter, true)), held)
+          lone(columns, repeatable ? filter : all(conditions(filter, true)), held)
               .on(Runnable::run, 1)
               .batchRows(2 * BATCH_ROWS);
       return new RangeRows(
