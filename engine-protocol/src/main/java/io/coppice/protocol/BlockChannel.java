@@ -1,10 +1,10 @@
 package io.coppice.protocol;
 
-import io.coppice.parts.column.IndexedVector;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.DynamicForm;
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;

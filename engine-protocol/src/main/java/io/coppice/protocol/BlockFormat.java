@@ -1,6 +1,5 @@
 package io.coppice.protocol;
 
-import io.coppice.parts.column.IndexedVector;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -10,6 +9,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encodings;
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
@@ -118,7 +118,14 @@ public final class BlockFormat {
   public static void write(
       VectorSchemaRoot batch, Sink sink, int revision, DynamicForm form, BufferAllocator allocator)
       throws IOException {
-    write(batch.getSchema(), IndexedVector.of(batch), batch.getRowCount(), sink, revision, form, allocator);
+    write(
+        batch.getSchema(),
+        IndexedVector.of(batch),
+        batch.getRowCount(),
+        sink,
+        revision,
+        form,
+        allocator);
   }
 
   /** Writes a block of columns that may have a dictionary. */

@@ -1,15 +1,15 @@
 package io.coppice.query;
 
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.base.check.Internal;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.access.UserLimits;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.arrow.JsonTextBatch;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.stream.DirectMemory;

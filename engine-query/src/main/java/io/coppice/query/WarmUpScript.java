@@ -1,7 +1,7 @@
 package io.coppice.query;
 
-import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.engine.Engine;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.coppice.cli.local;
 
-import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.error.EngineException;
 import io.coppice.cli.shell.Amounts;
 import io.coppice.cli.shell.ExitStatus;
@@ -9,6 +8,7 @@ import io.coppice.cli.shell.ScanThreads;
 import io.coppice.cli.shell.Shell;
 import io.coppice.cli.shell.TerminalText;
 import io.coppice.engine.Engine;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.parse.Script;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;

@@ -1,9 +1,8 @@
 package io.coppice.parts.column;
 
-import org.apache.arrow.vector.FieldVector;
 import java.util.List;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
-
 
 /**
  * Rows as places in a vector, which is borrowed.

@@ -1,13 +1,12 @@
 package io.coppice.parts.nativeformat;
 
-import io.coppice.parts.column.IndexedVector;
 import io.coppice.base.check.Internal;
-import org.apache.arrow.vector.types.pojo.Schema;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encodings;
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.stream.ChannelSink;
 import io.coppice.parts.table.ArrowMapping;
@@ -16,9 +15,9 @@ import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * ClickHouse's Native format, as it writes it to files and over HTTP (revision 0): blocks one

@@ -85,7 +85,8 @@ public final class ZoneOffsets {
       ZoneOffsetTransition next = rules.nextTransition(first.getInstant());
       long until = next == null ? Long.MAX_VALUE : next.toEpochSecond();
       if (second < until) {
-        return new Change(from, first.toEpochSecond(), until, before, first.getOffsetAfter().getTotalSeconds());
+        return new Change(
+            from, first.toEpochSecond(), until, before, first.getOffsetAfter().getTotalSeconds());
       }
       from = first.toEpochSecond();
     }

@@ -1,10 +1,10 @@
 package io.coppice.expression.vector;
 
-import io.coppice.parts.column.IndexedVector;
 import io.coppice.expression.scalar.Types;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.parts.column.RowRuns;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Values;

@@ -1,14 +1,13 @@
 package io.coppice.expression.vector;
 
-import java.util.ArrayList;
 import io.coppice.language.type.DataType;
-import org.apache.arrow.vector.FieldVector;
-import java.util.function.IntFunction;
-import java.util.List;
-import org.apache.arrow.vector.types.pojo.Schema;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import io.coppice.parts.column.Vectors;
-
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /** A batch of {@link CollectedColumn}s. Confined to one thread at a time. */
 public final class CollectedBatch implements AutoCloseable {

@@ -1,20 +1,19 @@
 package io.coppice.expression.vector;
 
-import java.util.Arrays;
-import java.util.ArrayList;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import io.coppice.language.type.DataType;
-import org.apache.arrow.vector.FieldVector;
 import io.coppice.base.bytes.Heap;
-import java.util.List;
+import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.expression.Values;
 import io.coppice.parts.column.Vectors;
-
+import io.coppice.parts.expression.Values;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.FieldVector;
 
 /**
- * One column of a batch that is put together of pieces, and outlives them. The rows go into an Arrow
- * vector. Strings may keep their codes instead, for as long as their dictionaries are small.
+ * One column of a batch that is put together of pieces, and outlives them. The rows go into an
+ * Arrow vector. Strings may keep their codes instead, for as long as their dictionaries are small.
  * Confined to one thread at a time.
  */
 public final class CollectedColumn {

@@ -1,7 +1,7 @@
 package io.coppice.expression.vector;
 
-import io.coppice.language.type.DataType;
 import io.coppice.base.bytes.Heap;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;

@@ -1,10 +1,9 @@
 package io.coppice.expression.vector;
 
-import java.util.Arrays;
 import io.coppice.base.bytes.Heap;
-import java.util.function.IntToLongFunction;
 import io.coppice.parts.expression.Values;
-
+import java.util.Arrays;
+import java.util.function.IntToLongFunction;
 
 /**
  * Rows as places among values, so that neither a dictionary nor a selection has to be copied out.

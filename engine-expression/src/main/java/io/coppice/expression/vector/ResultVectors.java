@@ -1,6 +1,5 @@
 package io.coppice.expression.vector;
 
-import io.coppice.expression.scalar.Types;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;

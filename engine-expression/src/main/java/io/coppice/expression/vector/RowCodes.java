@@ -3,8 +3,8 @@ package io.coppice.expression.vector;
 import java.util.Arrays;
 
 /**
- * The place in a dictionary of each row's value. There is a code for each row, or one for each
- * run of rows, or one for each of the few rows that do not have the default. Immutable.
+ * The place in a dictionary of each row's value. There is a code for each row, or one for each run
+ * of rows, or one for each of the few rows that do not have the default. Immutable.
  */
 public final class RowCodes {
   private final int size;

@@ -48,8 +48,6 @@ public final class Slices {
     return new Values.Strings(out, offsets, slices.constant(), null);
   }
 
-
-
   /** The strings of several columns, joined in each of so many rows. */
   public static Values.Strings joined(Values.Strings[] parts, int count, boolean constant) {
     long total = 0;

@@ -1,11 +1,10 @@
 package io.coppice.expression.vector;
 
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import io.coppice.parts.expression.Values;
-
 
 /**
  * A monotonic function of the integers within some bounds, as the places at which its result

@@ -90,7 +90,8 @@ final class StringDictionary {
     int to = strings.offsets[row + 1];
     boolean missing = strings.isNull(row);
     long head =
-        RawBytes.word(strings.bytes, from, Math.min(to, from + 7)) | (long) Math.min(to - from, 8) << 56;
+        RawBytes.word(strings.bytes, from, Math.min(to, from + 7))
+            | (long) Math.min(to - from, 8) << 56;
     int hash = hash(head, strings.bytes, from, to);
     int mask = slots.length - 1;
     for (int slot = hash & mask, probes = 0;

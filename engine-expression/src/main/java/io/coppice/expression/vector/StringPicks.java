@@ -1,11 +1,10 @@
 package io.coppice.expression.vector;
 
-import org.apache.arrow.vector.BaseVariableWidthVector;
 import io.coppice.base.bytes.Memory;
-import java.util.Objects;
-import io.coppice.parts.expression.Values;
 import io.coppice.parts.column.Vectors;
-
+import io.coppice.parts.expression.Values;
+import java.util.Objects;
+import org.apache.arrow.vector.BaseVariableWidthVector;
 
 /**
  * Copies the strings of some rows, to the heap or into an Arrow vector. Short strings are copied as

@@ -322,7 +322,9 @@ public final class AggregateFunctions {
       }
       Resolved of = resolve(without(name, "Array"), parameters, elements, states);
       return new Resolved(
-          of.name() + "Array", of.type(), allocator -> new ArrayCombinator(of.create(allocator), types));
+          of.name() + "Array",
+          of.type(),
+          allocator -> new ArrayCombinator(of.create(allocator), types));
     }
     Optional<Resolved> combined = OuterCombinators.resolve(name, parameters, types, states);
     if (combined.isPresent()) {

@@ -1,20 +1,12 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.bytes.ByteReader;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.Offsets;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.ArrayArguments;
 import java.util.Arrays;
-import io.coppice.language.type.DataType;
-import io.coppice.expression.vector.Offsets;
-import io.coppice.base.bytes.ByteReader;
-import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.parts.column.ValueComparator;
-import io.coppice.parts.column.Vectors;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /** Gives a function the elements of arrays one by one: the combinator Array. */
 final class ArrayCombinator extends Combinator {
@@ -34,8 +26,8 @@ final class ArrayCombinator extends Combinator {
     int count = arrays.offsets()[rows];
     int[] offsets = Arrays.copyOf(arrays.offsets(), rows + 1);
     if (count > 0) {
- of.takeUnlessNothing(arrays.elements(), Offsets.sequences(groups, 0, offsets), count);
-}
+      of.takeUnlessNothing(arrays.elements(), Offsets.sequences(groups, 0, offsets), count);
+    }
   }
 
   @Override

@@ -1,21 +1,18 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.IndexedValues;
-import io.coppice.expression.vector.RawBytes;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.OrderedValues;
-import io.coppice.parts.column.ValueComparator;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -50,7 +47,9 @@ final class ChosenValues extends Aggregator {
 
   private final boolean byStrings;
 
-  /** Each group's best number, or the start of its best string, as a key of which the least wins. */
+  /**
+   * Each group's best number, or the start of its best string, as a key of which the least wins.
+   */
   private long[] least = new long[0];
 
   private int groupCount;
@@ -235,7 +234,12 @@ final class ChosenValues extends Aggregator {
         int rival = decisive.place(winners[group]);
         int order =
             Arrays.compareUnsigned(
-                bytes, strings.from(at), strings.to(at), bytes, strings.from(rival), strings.to(rival));
+                bytes,
+                strings.from(at),
+                strings.to(at),
+                bytes,
+                strings.from(rival),
+                strings.to(rival));
         if (order == 0 || (order ^ flip) >= 0) {
           continue;
         }

@@ -1,22 +1,21 @@
 package io.coppice.parts.aggregate;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
-import org.apache.arrow.memory.BufferAllocator;
-import io.coppice.language.type.DataType;
-import org.apache.arrow.vector.FieldVector;
-import io.coppice.base.bytes.Heap;
-import java.util.List;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.language.type.PlainType;
 import io.coppice.expression.vector.Selection;
-import java.util.stream.Stream;
-import io.coppice.parts.expression.Values;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
-
+import io.coppice.parts.expression.Values;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
 
 /**
  * Gives a function each value of a group once: the combinator Distinct, and {@code uniqExact},
@@ -34,7 +33,8 @@ final class DistinctCombinator extends Aggregator {
     this.arguments = arguments;
     this.allocator = allocator;
     this.seen =
-        new Groups(Stream.concat(Stream.of(PlainType.INT32), arguments.stream()).toList(), allocator);
+        new Groups(
+            Stream.concat(Stream.of(PlainType.INT32), arguments.stream()).toList(), allocator);
   }
 
   @Override

@@ -1,11 +1,10 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.IndexedValues;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -16,6 +15,7 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.dynamic.DocumentCursor;
 import io.coppice.parts.dynamic.ValueType;
 import io.coppice.parts.dynamic.ValueTypes;
+import io.coppice.parts.expression.Values;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**

@@ -1,19 +1,13 @@
 package io.coppice.parts.aggregate;
 
-import java.util.Arrays;
 import io.coppice.base.hash.IntHash;
-import io.coppice.parts.aggregate.values.ValueWords;
-import io.coppice.base.bytes.Memory;
-import io.coppice.base.hash.Hash128Slot;
-import io.coppice.base.hash.SipHash;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.aggregate.values.RowHashes;
-import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.ValueWords;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 

@@ -1,17 +1,15 @@
 package io.coppice.parts.aggregate;
 
-import java.util.ArrayList;
-import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.RowBytes;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code entropy}: Shannon's, in bits, of the values or their combinations. No stored states. */
 final class Entropy extends ObjectStates<Entropy.Counts> {

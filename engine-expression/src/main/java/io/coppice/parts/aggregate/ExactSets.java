@@ -1,28 +1,25 @@
 package io.coppice.parts.aggregate;
 
-import java.util.Arrays;
-import io.coppice.expression.vector.IndexedValues;
-import java.util.function.IntFunction;
-import java.util.function.ObjIntConsumer;
-import io.coppice.expression.vector.RawBytes;
-import io.coppice.base.hash.SipHash;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.Hash128Slot;
+import io.coppice.base.hash.SipHash;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.NumberSet;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.state.StateLayout;
+import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BaseVariableWidthVector;
+import java.util.function.IntFunction;
+import java.util.function.ObjIntConsumer;
 import org.apache.arrow.vector.FieldVector;
 
 /**

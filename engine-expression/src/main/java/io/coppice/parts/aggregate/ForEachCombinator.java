@@ -1,6 +1,5 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.parts.aggregate.values.ArrayArguments;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -8,6 +7,7 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.ArrayArguments;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -45,7 +45,11 @@ final class ForEachCombinator extends Combinator {
     }
   }
 
-  ForEachCombinator(Aggregator of, List<DataType> arguments, Optional<Intervals> intervals, BufferAllocator allocator) {
+  ForEachCombinator(
+      Aggregator of,
+      List<DataType> arguments,
+      Optional<Intervals> intervals,
+      BufferAllocator allocator) {
     super(of, new DataType.ArrayType(of.type()));
     this.arguments = arguments;
     this.intervals = intervals.orElse(null);
@@ -107,8 +111,8 @@ final class ForEachCombinator extends Combinator {
       }
     }
     if (inner.length > 0) {
- of.addColumns(arrays.elements(), inner, inner.length, innerCount);
-}
+      of.addColumns(arrays.elements(), inner, inner.length, innerCount);
+    }
   }
 
   @Override

@@ -1,16 +1,16 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.ArrowValues;
-import io.coppice.expression.vector.IndexedValues;
-import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.IntHash;
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.ArrayElement;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.state.StateLayout;
 import io.coppice.parts.table.ArrowMapping;
@@ -119,7 +119,10 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
     values = element.members(columns.get(0));
     IndexedValues indexed = columns.get(0).indexedValues(arguments.get(0));
     repeated = indexed.repeatIn(rows) ? indexed : null;
-    recent = repeated == null ? null : new Recent[Math.min(RECENT_COUNTERS, Integer.highestOneBit(rows))];
+    recent =
+        repeated == null
+            ? null
+            : new Recent[Math.min(RECENT_COUNTERS, Integer.highestOneBit(rows))];
     weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
   }
 
@@ -133,7 +136,10 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
     int code = repeated.place(row);
     int slot = System.identityHashCode(state) + code & recent.length - 1;
     Recent known = recent[slot];
-    if (known == null || known.code != code || !known.state.equals(state) || known.counter.dropped) {
+    if (known == null
+        || known.code != code
+        || !known.state.equals(state)
+        || known.counter.dropped) {
       known = new Recent(state, code, counter(state, row));
       recent[slot] = known;
     }

@@ -1,16 +1,16 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.BatchMemory;
-import io.coppice.parts.aggregate.values.MemoryBytes;
-import io.coppice.expression.vector.Selection;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.aggregate.values.ArrayElement;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;

@@ -1,16 +1,12 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.IndexedValues;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.ValueComparator;
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code groupConcat} of strings. It has no stored states. */
 final class GroupConcat extends ObjectStates<GroupConcat.Text> {

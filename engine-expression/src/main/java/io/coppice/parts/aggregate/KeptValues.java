@@ -10,7 +10,6 @@ import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.TypeOperators;
-import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.format.SingleValue;
 import io.coppice.parts.table.ArrowMapping;
@@ -87,8 +86,6 @@ final class KeptValues implements AutoCloseable {
             missing);
     return greatest ? order > 0 : order < 0;
   }
-
-
 
   /** Keeps the value of {@code rows[i]} for each of {@code count} different {@code groups[i]}. */
   void put(int[] groups, FieldVector from, int[] rows, int count) {

@@ -1,8 +1,5 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.language.type.PlainType;
-import io.coppice.expression.vector.RawBytes;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -10,13 +7,16 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.MapKeys;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -80,7 +80,9 @@ final class KeyedFolds extends Aggregator {
         elements.size() > 1
             && MapKeys.takes(elements.get(0))
             && elements.stream().skip(1).allMatch(t -> TypePredicates.integer(t) || t.isFloat());
-    return served ? Optional.of(new KeyedFolds(fold, arguments, elements, tuple)) : Optional.empty();
+    return served
+        ? Optional.of(new KeyedFolds(fold, arguments, elements, tuple))
+        : Optional.empty();
   }
 
   private static DataType type(Fold fold, List<DataType> elements) {

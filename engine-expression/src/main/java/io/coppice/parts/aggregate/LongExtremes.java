@@ -1,12 +1,12 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.NumberFolds;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberFolds;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;

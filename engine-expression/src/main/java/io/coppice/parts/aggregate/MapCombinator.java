@@ -1,6 +1,5 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -12,6 +11,7 @@ import io.coppice.parts.aggregate.values.MapKeys;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,17 +1,13 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.IndexedValues;
-import io.coppice.language.type.PlainType;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
-import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** Adds states to a function instead of rows: the combinator Merge. */
 final class MergeCombinator extends Combinator {
@@ -61,6 +57,4 @@ final class MergeCombinator extends Combinator {
       }
     }
   }
-
-
 }

@@ -63,11 +63,12 @@ final class OuterCombinators {
       }
       elements.add(array.element());
     }
-    return byPosition(types, 
-        AggregateFunctions.resolve(name, parameters, elements, states), Optional.empty());
+    return byPosition(
+        types, AggregateFunctions.resolve(name, parameters, elements, states), Optional.empty());
   }
 
-  private static Resolved byPosition(List<DataType> types, Resolved of, Optional<ForEachCombinator.Intervals> intervals) {
+  private static Resolved byPosition(
+      List<DataType> types, Resolved of, Optional<ForEachCombinator.Intervals> intervals) {
     return new Resolved(
         of.name(),
         new DataType.ArrayType(of.type()),
@@ -99,7 +100,8 @@ final class OuterCombinators {
           name,
           MAX_INTERVALS);
     }
-    return byPosition(types, 
+    return byPosition(
+        types,
         AggregateFunctions.resolve(
             name, parameters.subList(0, own), types.subList(0, types.size() - 1), states),
         Optional.of(new ForEachCombinator.Intervals(key, bounds[0], end, bounds[2])));

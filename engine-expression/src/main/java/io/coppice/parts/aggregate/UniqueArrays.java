@@ -1,21 +1,21 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.parts.aggregate.values.MemoryBytes;
-import io.coppice.expression.vector.RawBytes;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.BytesSet;
 import io.coppice.parts.aggregate.set.NumberSet;
 import io.coppice.parts.aggregate.values.ArrayElement;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.state.StateLayout;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;

@@ -69,7 +69,8 @@ final class Uniques extends Aggregator {
         i++) {
       int row = order.row(i);
       if (row >= first) {
-        sample(groups[row]).add((int) (combined ? longs[row] : IntHash.murmurFinalizer(longs[row])));
+        sample(groups[row])
+            .add((int) (combined ? longs[row] : IntHash.murmurFinalizer(longs[row])));
       }
     }
     if (isRecountDue(rows, samples.length)) {

@@ -1,11 +1,10 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.ArrowValues;
-import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.ArrayElement;
+import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;

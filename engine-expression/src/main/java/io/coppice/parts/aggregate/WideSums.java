@@ -1,7 +1,5 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.expression.vector.RawBytes;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
@@ -10,17 +8,18 @@ import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberFolds;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**

@@ -1,16 +1,15 @@
 package io.coppice.parts.expression;
 
-import io.coppice.expression.vector.CodedValues;
-import io.coppice.language.type.DataType;
-import io.coppice.expression.vector.DictionaryResults;
-import io.coppice.base.error.EngineException;
 import io.coppice.base.bytes.Heap;
-import java.util.Map;
-import java.util.Set;
+import io.coppice.base.error.EngineException;
 import io.coppice.expression.compile.ShortCircuit;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.CodedValues;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.language.type.DataType;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
-
 
 /**
  * Computes a call as a dictionary and codes, where that spares work. A repeatable function is then
@@ -21,7 +20,28 @@ import java.util.function.UnaryOperator;
 final class DictionaryEvaluation {
   /** Functions that take no longer for a row than a look-up does. */
   private static final Set<String> CHEAP =
-      Set.of("plus", "minus", "multiply", "negate", "equals", "notEquals", "less", "lessOrEquals", "greater", "greaterOrEquals", "and", "or", "not", "bitAnd", "bitOr", "bitXor", "toInt64", "toUInt64", "toFloat64", "toNullable", "materialize");
+      Set.of(
+          "plus",
+          "minus",
+          "multiply",
+          "negate",
+          "equals",
+          "notEquals",
+          "less",
+          "lessOrEquals",
+          "greater",
+          "greaterOrEquals",
+          "and",
+          "or",
+          "not",
+          "bitAnd",
+          "bitOr",
+          "bitXor",
+          "toInt64",
+          "toUInt64",
+          "toFloat64",
+          "toNullable",
+          "materialize");
 
   private final TypedExpression.FunctionResult call;
 
@@ -103,7 +123,10 @@ final class DictionaryEvaluation {
       found = ofCodes(argument, results.of(this), call::applyToAll);
     }
     if (found == null && ofTimes) {
-      found = results.stateOf(this, MonotonicSteps.class, () -> new MonotonicSteps(call)).of(times(batch));
+      found =
+          results
+              .stateOf(this, MonotonicSteps.class, () -> new MonotonicSteps(call))
+              .of(times(batch));
     }
     return found;
   }

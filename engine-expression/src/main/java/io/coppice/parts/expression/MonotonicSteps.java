@@ -1,14 +1,13 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.CodedValues;
-import io.coppice.language.type.DataType;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.bytes.Heap;
-import java.util.Optional;
 import io.coppice.expression.vector.Steps;
-import io.coppice.expression.scalar.Types;
-
+import io.coppice.language.type.DataType;
+import java.util.Optional;
 
 /**
  * Computes a monotonic function of a time, such as its hour or its month, by the {@link Steps} of

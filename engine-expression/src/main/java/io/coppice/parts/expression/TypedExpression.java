@@ -691,7 +691,8 @@ public abstract sealed class TypedExpression {
     private Values run(Values[] values, int rows) {
       Heap.taking(ValueSizes.ofResult(type(), values, rows));
       Values result = RowCost.run(resolved.kernel(), values, rows);
-      Cancellation.spend(0); // a lenient function may have taken the statement's end for a bad value
+      Cancellation.spend(
+          0); // a lenient function may have taken the statement's end for a bad value
       return result;
     }
 

@@ -1,6 +1,5 @@
 package io.coppice.parts.expression;
 
-import io.coppice.expression.vector.StringPicks;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
@@ -12,6 +11,7 @@ import io.coppice.expression.vector.NumberPicks;
 import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Slices;
+import io.coppice.expression.vector.StringPicks;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;

@@ -3,7 +3,6 @@ package io.coppice.expression.vector;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.function.UnaryOperator;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -21,6 +20,7 @@ import java.util.Random;
 import java.util.function.BinaryOperator;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -334,7 +334,8 @@ class VectorEdgesTest {
       boolean all = random.nextBoolean();
       int[] rows = rows(size, row -> all || random.nextBoolean());
       int[] expected = Arrays.stream(rows).filter(row -> passing[codes[row]] != 0).toArray();
-      assertThat(Arrays.copyOf(rows, sparse.select(passing, rows, rows.length))).isEqualTo(expected);
+      assertThat(Arrays.copyOf(rows, sparse.select(passing, rows, rows.length)))
+          .isEqualTo(expected);
       int[] byCode = random.ints(passing.length).toArray();
       int[] sums = new int[size];
       sparse.addLookedUp(byCode, sums);
@@ -353,13 +354,17 @@ class VectorEdgesTest {
       UnaryOperator<long[]> function =
           numbers -> Arrays.stream(numbers).map(x -> sign * Math.floorDiv(x, width)).toArray();
       Bounds range = new Bounds(least, least + span);
-      Steps steps = Steps.cost(function, range) == Long.MAX_VALUE ? null : Steps.find(function, range);
+      Steps steps =
+          Steps.cost(function, range) == Long.MAX_VALUE ? null : Steps.find(function, range);
       if (steps != null) {
         found++;
         long[] numbers =
             LongStream.generate(() -> random.nextLong(span + 1))
                 .limit(400)
-                .flatMap(at -> LongStream.of(at, at - Math.floorMod(least + at, width) - random.nextInt(2)))
+                .flatMap(
+                    at ->
+                        LongStream.of(
+                            at, at - Math.floorMod(least + at, width) - random.nextInt(2)))
                 .map(at -> least + Math.max(0, at))
                 .toArray();
         assertThat(((Values.Longs) steps.of(NumberBuffer.of(numbers, false)).decode()).values())

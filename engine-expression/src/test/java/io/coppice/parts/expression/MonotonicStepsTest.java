@@ -2,8 +2,6 @@ package io.coppice.parts.expression;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Objects;
-import java.util.stream.Stream;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.language.parse.Parser;
@@ -14,9 +12,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class MonotonicStepsTest {
@@ -102,13 +102,17 @@ class MonotonicStepsTest {
                   typed instanceof TypedExpression.FunctionResult result
                       && result.repeatable()
                       && MonotonicSteps.applyTo(result)
- && result.variableArgument().orElseThrow() instanceof TypedExpression.ColumnReference);
+                      && result.variableArgument().orElseThrow()
+                          instanceof TypedExpression.ColumnReference);
     } catch (EngineException notForATime) {
       return Optional.empty();
     }
   }
 
-  /** Nearly sorted or shuffled times around a change of the clocks, an end of the type, or any moment. */
+  /**
+   * Nearly sorted or shuffled times around a change of the clocks, an end of the type, or any
+   * moment.
+   */
   private long[] times(ZoneId zone, int scale) {
     long first = scale < 0 ? 0 : -2_208_988_800L;
     long last = scale < 0 ? 0xffffffffL : 10_413_791_999L;
@@ -143,7 +147,12 @@ class MonotonicStepsTest {
         .limit(32)
         .filter(Objects::nonNull)
         .findFirst()
-        .map(coded -> Arrays.stream(((Values.Longs) coded.decode()).values()).boxed().map(Object.class::cast).toList());
+        .map(
+            coded ->
+                Arrays.stream(((Values.Longs) coded.decode()).values())
+                    .boxed()
+                    .map(Object.class::cast)
+                    .toList());
   }
 
   /** The result of each row, or the code of the first error. */

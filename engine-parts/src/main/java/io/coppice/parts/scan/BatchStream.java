@@ -1,8 +1,8 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.check.Internal;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.base.check.Internal;
 import io.coppice.parts.column.SharedDictionaries;
 import java.io.IOException;
 import org.apache.arrow.vector.VectorSchemaRoot;

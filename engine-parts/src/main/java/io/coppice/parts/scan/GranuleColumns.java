@@ -1,10 +1,10 @@
 package io.coppice.parts.scan;
 
-import io.coppice.expression.vector.CollectedColumn;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CollectedColumn;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -171,7 +171,8 @@ final class GranuleColumns {
         }
       } else if (column == null && isOneRun(wanted) && part.skipsRows(name, plan.type())) {
         int granule = task.ranges().get(0).from();
-        part.readRows(name, plan.type(), granule, wanted.rows()[0], wanted.count(), to.vector(), at);
+        part.readRows(
+            name, plan.type(), granule, wanted.rows()[0], wanted.count(), to.vector(), at);
         return;
       }
       read.put(name, column != null ? column : fromFiles(plan, task));

@@ -1,17 +1,16 @@
 package io.coppice.parts.scan;
 
-import io.coppice.expression.vector.CollectedBatch;
-import io.coppice.language.type.DataType;
-import java.util.function.IntFunction;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.column.SharedDictionaries;
@@ -29,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntFunction;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -258,7 +258,8 @@ final class GranuleReader implements AutoCloseable {
         kept.caches(task.part())
             ? task.bySegment()
             : selects && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
-    IntFunction<DataType> types = i -> keepsCodes ? plans.get(vectors.get(i).getName()).type() : null;
+    IntFunction<DataType> types =
+        i -> keepsCodes ? plans.get(vectors.get(i).getName()).type() : null;
     if (selects || pieces.size() == 1) {
       return collect(pieces, schema, new CollectedBatch(schema, vectors, types));
     }

@@ -1,14 +1,9 @@
 package io.coppice.parts.scan;
 
-import io.coppice.parts.column.Vectors;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The report that serial and parallel scans share. Stateless. */
 final class ScanLimits {
   private ScanLimits() {}
-
-
 
   static ScanReport report(
       ScanReport chosen, long rowsRead, long rowsReturned, long compressed, long uncompressed) {

@@ -1,10 +1,10 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
-import io.coppice.base.error.Closing;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.stream.DirectMemory;
 import java.io.IOException;

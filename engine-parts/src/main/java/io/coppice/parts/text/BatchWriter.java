@@ -1,9 +1,9 @@
 package io.coppice.parts.text;
 
-import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.rowformat.write.ArrowFileOutput;
 import io.coppice.rowformat.write.ArrowStreamOutput;

@@ -1,13 +1,12 @@
 package io.coppice.rowformat.write;
 
-import org.apache.arrow.vector.FieldVector;
 import io.coppice.base.bytes.Heap;
 import io.coppice.parts.column.IndexedVector;
-import java.util.List;
 import io.coppice.parts.text.TextBuffer;
 import io.coppice.parts.text.ValueText;
+import java.util.List;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
-
 
 /**
  * The columns of one batch for a format of text. A value of a dictionary is printed once, and then

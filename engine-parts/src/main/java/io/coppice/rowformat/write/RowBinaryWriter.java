@@ -1,10 +1,10 @@
 package io.coppice.rowformat.write;
 
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.column.IndexedVector;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.column.BinaryValues;
+import io.coppice.parts.column.IndexedVector;
 import io.coppice.parts.dynamic.ValueType;
 import io.coppice.parts.stream.ChannelSink;
 import io.coppice.parts.table.ArrowMapping;
@@ -19,7 +19,6 @@ import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;

@@ -5,8 +5,6 @@ import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.TextBuffer;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The base of the formats that write text row by row. Confined to one thread. */

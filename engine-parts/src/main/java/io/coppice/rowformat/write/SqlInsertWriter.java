@@ -9,7 +9,6 @@ import io.coppice.parts.text.ValueText.Style;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 

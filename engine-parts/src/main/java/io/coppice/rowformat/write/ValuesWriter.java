@@ -5,7 +5,6 @@ import io.coppice.parts.text.ValueText;
 import io.coppice.parts.text.ValueText.Style;
 import java.io.OutputStream;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** {@code (1,'a'),(2,'b')}, without a line feed at the end. */

@@ -110,8 +110,6 @@ public final class Batches {
     }
   }
 
-
-
   /** The columns of expressions over a batch. Equal expressions are computed once. */
   static List<BatchColumn> evaluate(
       List<TypedExpression> expressions, ColumnBatch batch, BatchMemory memory) {

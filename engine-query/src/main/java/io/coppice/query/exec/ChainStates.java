@@ -61,7 +61,7 @@ final class ChainStates implements GroupRows.States {
       if (count > 0) {
         try (BatchMemory memory = new BatchMemory(resources.allocator())) {
           List<FieldVector> inputs =
-BatchColumn.vectors(grouping.hold(rows.columnBatch(memory), memory));
+              BatchColumn.vectors(grouping.hold(rows.columnBatch(memory), memory));
           many.add(maker.of(grouping.keys(inputs), inputs, count, resources.allocator()));
         }
       }

@@ -1,7 +1,5 @@
 package io.coppice.query.exec;
 
-import java.util.Objects;
-import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.Bounds;
@@ -10,9 +8,11 @@ import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Finds groups in an array, where each key is an integer within narrow bounds or has the codes of a
@@ -162,7 +162,8 @@ final class DirectGroups {
         return false;
       }
       widened[key] = domains == null ? needed[key] : domains[key].widenedBy(needed[key]);
-      replaced |= domains != null && !Objects.equals(domains[key].dictionary, needed[key].dictionary);
+      replaced |=
+          domains != null && !Objects.equals(domains[key].dictionary, needed[key].dictionary);
     }
     if (Arrays.equals(widened, domains)) {
       return true;

@@ -1,12 +1,11 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Selection;
-import io.coppice.base.error.Closing;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -15,7 +14,6 @@ import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -116,7 +114,9 @@ public final class DistinctRows extends ColumnRows {
       ColumnBatch input = from.columnBatch(memory);
       int count = seen.add(Grouping.pick(input.columns(), keys), input.rows(), memory);
       if (count > 0) {
-        return count == input.rows() ? input : input.pick(Selection.ascending(fresh, count), memory);
+        return count == input.rows()
+            ? input
+            : input.pick(Selection.ascending(fresh, count), memory);
       }
       memory.release();
     }

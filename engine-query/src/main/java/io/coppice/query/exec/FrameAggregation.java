@@ -1,7 +1,7 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.BatchMemory;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.aggregate.Reserved;
@@ -149,7 +149,8 @@ final class FrameAggregation implements AutoCloseable {
               .toArray();
       try (BatchMemory memory = new BatchMemory(allocator)) {
         // Not Aggregator.oneGroup, for which floats may be summed in another order.
-        shared.addColumns(input.pick(arguments, rows, rows.length, memory), new int[rows.length], rows.length, 1);
+        shared.addColumns(
+            input.pick(arguments, rows, rows.length, memory), new int[rows.length], rows.length, 1);
       }
       reserved.growTo(shared.heapBytes());
       sharedEnd += rows.length;

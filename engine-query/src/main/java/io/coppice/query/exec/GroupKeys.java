@@ -65,7 +65,8 @@ final class GroupKeys implements AutoCloseable {
     return of(keys, rows, Integer.MAX_VALUE, false, memory);
   }
 
-  private int[] of(List<BatchColumn> keys, int rows, int most, boolean repeating, BatchMemory memory) {
+  private int[] of(
+      List<BatchColumn> keys, int rows, int most, boolean repeating, BatchMemory memory) {
     if (count() == 0) {
       chooseNumbered(keys);
     }

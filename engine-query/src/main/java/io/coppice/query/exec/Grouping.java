@@ -2,13 +2,13 @@ package io.coppice.query.exec;
 
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
-import java.util.function.BiFunction;
 import io.coppice.expression.vector.ColumnBatch;
-import java.util.stream.IntStream;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 
 /** What a GROUP BY computes: its keys and aggregates, and the expressions they take, each once. */
 final class Grouping {
@@ -17,6 +17,7 @@ final class Grouping {
 
   /** The expressions to be evaluated for each batch. */
   private final List<TypedExpression> inputs = new ArrayList<>();
+
   private final int[] keyPlaces;
   private final int keyInputCount;
   private final int[][] argumentPlaces;
@@ -80,13 +81,12 @@ final class Grouping {
     return aggregates;
   }
 
-
-
-  /** The inputs as partitions hold them. The keys keep their types, which their hashes depend on. */
+  /**
+   * The inputs as partitions hold them. The keys keep their types, which their hashes depend on.
+   */
   List<OutputColumn> heldColumns() {
     return IntStream.range(0, inputs.size())
-        .mapToObj(
-            i -> new OutputColumn("input", isKey(i) ? type(i) : HeldTypes.of(type(i))))
+        .mapToObj(i -> new OutputColumn("input", isKey(i) ? type(i) : HeldTypes.of(type(i))))
         .toList();
   }
 

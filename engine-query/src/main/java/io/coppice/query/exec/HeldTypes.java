@@ -1,9 +1,8 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.expression.scalar.Types;
-
 
 /**
  * The types in which operators hold rows off the heap. Arrow gives every Decimal 16 bytes, so a

@@ -14,7 +14,6 @@ import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.expression.Values;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -112,7 +111,8 @@ public final class JoinRows implements Rows {
     this.schema = Batches.schema(spec.columns());
     this.leftOnce = spec.once(Join.Kind.LEFT);
     this.rightOnce = spec.once(Join.Kind.RIGHT);
-    this.combinations = new DirectGroups(spec.keys().stream().map(key -> key.left().type()).toList());
+    this.combinations =
+        new DirectGroups(spec.keys().stream().map(key -> key.left().type()).toList());
     for (int i = 0; i < spec.stored().size(); i++) {
       stored.put(spec.stored().get(i).name(), i);
     }
@@ -226,7 +226,8 @@ public final class JoinRows implements Rows {
                 combinations.of(
                     keys,
                     leftRows,
-                    (some, count) -> Arrays.stream(partners(some, count)).map(at -> at + 1).toArray()));
+                    (some, count) ->
+                        Arrays.stream(partners(some, count)).map(at -> at + 1).toArray()));
     for (int i = 0; found != null && i < leftRows; i++) {
       candidates[i] = found[i] - 1;
     }

@@ -1,8 +1,8 @@
 package io.coppice.query.exec;
 
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.TypeOperators.Representation;
 import io.coppice.parts.column.Vectors;

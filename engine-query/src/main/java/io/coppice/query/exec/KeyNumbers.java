@@ -1,8 +1,8 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.ArrowValues;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.Bounds;

@@ -2,14 +2,10 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /** So many rows for each value of some columns, after so many: LIMIT BY. */
 public final class LimitByRows extends PickRows {

@@ -1,26 +1,25 @@
 package io.coppice.query.exec;
 
-import io.coppice.language.type.DataType;
-import java.util.ArrayList;
-import java.util.Arrays;
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.RowCodes;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import java.io.IOException;
-import java.util.stream.IntStream;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
-import io.coppice.language.type.PlainType;
-import io.coppice.expression.vector.RowCodes;
-import org.apache.arrow.vector.types.pojo.Schema;
-import io.coppice.expression.vector.ScratchArrays;
-import java.util.stream.Stream;
 import java.util.function.Supplier;
-import io.coppice.parts.expression.Values;
-
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * A sort of all rows that moves them in narrow columns: in {@link HeldTypes}, and with numbers for
@@ -65,7 +64,10 @@ final class NarrowSortRows extends ColumnRows {
   }
 
   private NarrowSortRows(
-      Rows from, List<SortKey> keys, Supplier<SortRows.Resources> resources, SortRows.Resources first) {
+      Rows from,
+      List<SortKey> keys,
+      Supplier<SortRows.Resources> resources,
+      SortRows.Resources first) {
     super(first.allocator());
     this.from = from;
     this.columns = from.columns();
@@ -193,7 +195,9 @@ final class NarrowSortRows extends ColumnRows {
       super(NarrowSortRows.this.memory.allocator());
       for (OutputColumn column : columns) {
         boolean numbers = numbered[held.size()] != null;
-        held.add(new OutputColumn(column.name(), numbers ? KeyNumbers.TYPE : HeldTypes.of(column.type())));
+        held.add(
+            new OutputColumn(
+                column.name(), numbers ? KeyNumbers.TYPE : HeldTypes.of(column.type())));
       }
       this.heldSchema = Batches.schema(held);
     }
@@ -229,9 +233,11 @@ final class NarrowSortRows extends ColumnRows {
         return false;
       }
       Values.Strings strings =
-          (Values.Strings) batch.columns().get(column).indexedValues(columns.get(column).type()).values();
+          (Values.Strings)
+              batch.columns().get(column).indexedValues(columns.get(column).type()).values();
       return numbered[column].valueBytes() + numbered[column].heapBytes() > maxDictionaryBytes
-          || IntStream.range(0, strings.size()).anyMatch(at -> strings.length(at) > MAX_STRING_BYTES);
+          || IntStream.range(0, strings.size())
+              .anyMatch(at -> strings.length(at) > MAX_STRING_BYTES);
     }
 
     @Override
@@ -267,7 +273,9 @@ final class NarrowSortRows extends ColumnRows {
       for (BatchColumn column : batch.columns()) {
         int i = restored.size();
         restored.add(
-            numbered[i] == null ? HeldTypes.restore(column, columns.get(i).type()) : coded(i, column));
+            numbered[i] == null
+                ? HeldTypes.restore(column, columns.get(i).type())
+                : coded(i, column));
       }
       return new ColumnBatch(schema, restored, batch.rows(), results);
     }

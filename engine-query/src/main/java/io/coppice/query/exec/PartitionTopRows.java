@@ -6,7 +6,6 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Selection;
-import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.Reserved;
 import java.io.IOException;
 import java.util.Arrays;

@@ -1,14 +1,13 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.CollectedBatch;
-import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.base.check.Check;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -94,8 +92,6 @@ public final class ProjectedScanRows extends ColumnRows {
     } while (current != null && current.batch == null);
     return current == null ? null : current.batch.open(memory, results);
   }
-
-
 
   private void release() {
     if (current != null) {

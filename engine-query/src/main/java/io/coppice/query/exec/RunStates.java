@@ -1,14 +1,14 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.cache.ColumnCache;
-import io.coppice.parts.scan.Scan;
 import io.coppice.parts.column.Vectors;
-import io.coppice.base.error.Closing;
-import io.coppice.expression.vector.BatchMemory;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
+import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 

@@ -1,12 +1,11 @@
 package io.coppice.query.exec;
 
-import org.apache.arrow.memory.BufferAllocator;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
 import java.util.List;
-import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.memory.BufferAllocator;
 
 /** The rows of a table's scan. */
 public final class ScanRows extends ColumnRows {
@@ -56,8 +55,6 @@ public final class ScanRows extends ColumnRows {
     bytesCounted = bytes;
     return batch;
   }
-
-
 
   @Override
   public void close() throws IOException {

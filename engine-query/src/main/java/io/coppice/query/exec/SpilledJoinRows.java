@@ -1,11 +1,11 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.expression.TypedExpression;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.statement.Join;
+import io.coppice.parts.expression.TypedExpression;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -123,7 +123,8 @@ final class SpilledJoinRows implements AutoCloseable {
 
   private static List<FieldVector> vectors(
       List<TypedExpression> expressions, VectorSchemaRoot batch, BatchMemory memory) {
-    return BatchColumn.vectors(Batches.evaluate(expressions, ColumnBatch.of(batch, memory), memory));
+    return BatchColumn.vectors(
+        Batches.evaluate(expressions, ColumnBatch.of(batch, memory), memory));
   }
 
   @Override

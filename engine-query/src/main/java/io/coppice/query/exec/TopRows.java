@@ -65,8 +65,6 @@ final class TopRows implements AutoCloseable {
     add(BatchColumn.of(block.vectors(), block.rows(), memory), block.rows(), 0, block.rows());
   }
 
-
-
   /** Offers the rows [from, to) of columns with so many rows, which are borrowed. */
   void add(List<BatchColumn> batch, int rows, int from, int to) {
     if (limit < Integer.MAX_VALUE) {

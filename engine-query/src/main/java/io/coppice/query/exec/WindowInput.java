@@ -1,26 +1,26 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.ArrowValues;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
-import io.coppice.language.type.DataType;
-import org.apache.arrow.vector.FieldVector;
-import java.util.HashMap;
-import io.coppice.expression.vector.ScratchArrays;
-import io.coppice.expression.vector.Selection;
-import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.expression.Values;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
 
 /**
  * The sorted rows over which window functions are computed, by their numbers. They are some whole
@@ -191,7 +191,8 @@ final class WindowInput implements AutoCloseable {
     }
     Values values =
         numbers.computeIfAbsent(
-            column, any -> ScratchArrays.unlent(() -> ArrowValues.readNarrow(vector, type, rowCount)));
+            column,
+            any -> ScratchArrays.unlent(() -> ArrowValues.readNarrow(vector, type, rowCount)));
     return BatchColumn.of(values, type, rowCount, memory);
   }
 

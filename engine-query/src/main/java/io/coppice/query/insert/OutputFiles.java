@@ -1,9 +1,9 @@
 package io.coppice.query.insert;
 
-import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.statement.Query;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;

@@ -278,7 +278,10 @@ public final class FinalSource implements Source {
       try (Rows rows =
           finish(
               new ScanRows(
-                  columns(stored), merge(held, range, stored, context.allocator()), read, context.allocator()))) {
+                  columns(stored),
+                  merge(held, range, stored, context.allocator()),
+                  read,
+                  context.allocator()))) {
         boolean wanted = true;
         while (wanted && rows.next()) {
           wanted = to.add(rows.batch());
@@ -359,13 +362,17 @@ public final class FinalSource implements Source {
               : pieces(parts, rewritten ? List.of() : held, MAX_ROWS_CHECKED_AHEAD);
       if (isOneMerge(pieces)) {
         unused.clear();
-        return new ScanRows(columns(columns), merge(parts, columns, allocator), context.read(), allocator);
+        return new ScanRows(
+            columns(columns), merge(parts, columns, allocator), context.read(), allocator);
       }
       Set<KeyRanges.Range> unmerged = Collections.newSetFromMap(new IdentityHashMap<>());
       pieces.stream().filter(piece -> !piece.merged()).map(Piece::range).forEach(unmerged::add);
       // A lone row is final, so the scan may drop it before it is copied. The rest is asked again.
       boolean repeatable =
-          filter.filter(Expressions::deterministic).filter(one -> !Needed.columns(List.of(one), this).isEmpty()).isPresent();
+          filter
+              .filter(Expressions::deterministic)
+              .filter(one -> !Needed.columns(List.of(one), this).isEmpty())
+              .isPresent();
       Scan lone =
           lone(columns, repeatable ? filter : all(conditions(filter, true)), held)
               .on(Runnable::run, 1)

@@ -123,7 +123,10 @@ public final class ProjectionSource implements Source {
     table.checkLimits(names, scan);
     return RewrittenRows.of(
         new ScanRows(
-            columns(names, known), scan.columns(names).open(context.allocator()), context.read(), context.allocator()),
+            columns(names, known),
+            scan.columns(names).open(context.allocator()),
+            context.read(),
+            context.allocator()),
         context.allocator());
   }
 

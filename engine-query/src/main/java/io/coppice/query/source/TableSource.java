@@ -331,7 +331,8 @@ public final class TableSource implements Source {
   private Rows rows(List<OutputColumn> read, Scan scan) throws IOException {
     checkLimits(read.stream().map(OutputColumn::name).toList(), scan);
     return RewrittenRows.of(
-        new ScanRows(read, scan.open(context.allocator()), context.read(), context.allocator()), context.allocator());
+        new ScanRows(read, scan.open(context.allocator()), context.read(), context.allocator()),
+        context.allocator());
   }
 
   @Override

@@ -5,49 +5,49 @@ import static io.coppice.query.exec.SortingTest.lines;
 import static io.coppice.query.exec.SortingTest.table;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.coppice.parts.aggregate.AggregateFunctions;
-import io.coppice.parts.aggregate.Aggregator;
-import java.util.ArrayList;
-import io.coppice.parts.table.ArrowMapping;
-import io.coppice.parts.text.BatchWriter;
-import java.io.ByteArrayOutputStream;
-import java.util.Collections;
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.text.DataFormat;
-import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.base.error.EngineException;
-import java.util.HashSet;
-import java.util.Optional;
-import io.coppice.expression.vector.ResultVectors;
-import org.apache.arrow.vector.types.pojo.Schema;
-import java.util.Set;
-import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
-import io.coppice.fixtures.Sweep;
-import org.junit.jupiter.api.Tag;
-import java.io.UncheckedIOException;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import java.time.ZoneOffset;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CodedValues;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Compactor;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.ResultVectors;
 import io.coppice.expression.vector.RowCodes;
 import io.coppice.expression.vector.Selection;
+import io.coppice.fixtures.Sweep;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.text.BatchWriter;
+import io.coppice.parts.text.DataFormat;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Operators give the same rows for every form in which a column comes. */
@@ -60,7 +60,9 @@ class ColumnFormsTest {
     void of(OutputColumn declared, BatchColumn column, BatchMemory memory);
   }
 
-  /** Checks each column as a vector, flat, compact, coded, in runs, sparse, constant and selected. */
+  /**
+   * Checks each column as a vector, flat, compact, coded, in runs, sparse, constant and selected.
+   */
   private static void forEachForm(Random random, Check check) throws IOException {
     try (Engine engine = engine(1, table(300));
         QueryResult result = new Session(engine).execute("SELECT * FROM t ORDER BY id")) {
@@ -165,7 +167,10 @@ class ColumnFormsTest {
           VectorSchemaRoot expected =
               Batches.of(schema, List.of(plain(declared, column, memory).vector()), column.rows());
           for (DataFormat format :
-              List.of(DataFormat.NATIVE, formats.get(written.size() % formats.size()), formats.get(random.nextInt(formats.size())))) {
+              List.of(
+                  DataFormat.NATIVE,
+                  formats.get(written.size() % formats.size()),
+                  formats.get(random.nextInt(formats.size())))) {
             assertThat(bytes(format, schema, memory, writer -> writer.writeColumns(batch)))
                 .as("%s as %s", declared, format)
                 .isEqualTo(bytes(format, schema, memory, writer -> writer.write(expected)));
@@ -212,9 +217,11 @@ class ColumnFormsTest {
                 resolved(name, Collections.nCopies(count, declared.type()));
             if (function.isPresent()) {
               compared[0]++;
-              assertThat(results(function.get(), Collections.nCopies(count, column), groups, memory))
+              assertThat(
+                      results(function.get(), Collections.nCopies(count, column), groups, memory))
                   .as("%s of %d times %s", name, count, declared)
-                  .isEqualTo(results(function.get(), Collections.nCopies(count, plain), groups, memory));
+                  .isEqualTo(
+                      results(function.get(), Collections.nCopies(count, plain), groups, memory));
             }
           }
         });
@@ -231,7 +238,10 @@ class ColumnFormsTest {
 
   /** The results as text, or the code of the error. */
   private static String results(
-      AggregateFunctions.Resolved function, List<BatchColumn> arguments, int[] groups, BatchMemory memory) {
+      AggregateFunctions.Resolved function,
+      List<BatchColumn> arguments,
+      int[] groups,
+      BatchMemory memory) {
     try (Aggregator states = function.create(memory.allocator())) {
       states.addColumns(arguments, groups, groups.length, 3);
       Schema schema = Batches.schema(List.of(new OutputColumn("result", function.type())));

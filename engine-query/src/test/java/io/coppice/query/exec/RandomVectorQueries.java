@@ -225,7 +225,14 @@ final class RandomVectorQueries {
           case WIDE_INTEGER, DECIMAL -> pick(random, "sum(@)", "sum(@)", "min(@)", "max(@)");
           case FLOAT -> pick(random, "sum(@ + 0)", "count(@)", "argMax(@, id)");
           case TIME, STRING, ORDERED ->
-              pick(random, "min(@)", "max(@)", "uniqExact(@)", "uniqExact(@, id % 3)", "count(@)", "argMin(@, id)");
+              pick(
+                  random,
+                  "min(@)",
+                  "max(@)",
+                  "uniqExact(@)",
+                  "uniqExact(@, id % 3)",
+                  "count(@)",
+                  "argMin(@, id)");
           case ARRAY, MAP -> pick(random, "argMax(@, id)", "uniqExact(@)");
           case OTHER -> "max(toString(@))";
         };

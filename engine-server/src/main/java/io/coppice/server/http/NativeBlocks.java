@@ -1,8 +1,8 @@
 package io.coppice.server.http;
 
-import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.stream.ChannelSink;
 import io.coppice.parts.text.BatchWriter;
@@ -48,7 +48,8 @@ final class NativeBlocks implements BatchWriter {
   @Override
   public void writeColumns(ColumnBatch batch) throws IOException {
     if (batch.rows() > 0) {
-      BlockFormat.write(batch.schema(), batch.indexed(), batch.rows(), sink, revision, form, allocator);
+      BlockFormat.write(
+          batch.schema(), batch.indexed(), batch.rows(), sink, revision, form, allocator);
     }
   }
 

@@ -1,12 +1,11 @@
 package io.coppice.server.http;
 
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.protocol.Progress;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.UseDatabase;

@@ -1,11 +1,11 @@
 package io.coppice.server.tcp;
 
-import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;

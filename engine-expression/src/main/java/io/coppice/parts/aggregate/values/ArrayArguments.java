@@ -1,15 +1,14 @@
 package io.coppice.parts.aggregate.values;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import io.coppice.parts.table.ArrowMapping;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.language.type.DataType;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.List;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Values;
-
+import io.coppice.parts.table.ArrowMapping;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 
 /**
  * The elements of arrays that have equal sizes in each row.

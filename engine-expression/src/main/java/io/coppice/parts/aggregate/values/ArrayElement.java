@@ -1,9 +1,9 @@
 package io.coppice.parts.aggregate.values;
 
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.NullableType;
@@ -112,8 +112,6 @@ public final class ArrayElement {
   public void skip(ByteReader from) {
     from.skip(sized ? from.count("bytes of an element", from.remaining()) : type.widthBytes());
   }
-
-
 
   /** The inverse of {@link MemoryBytes}, to a vector that has been filled up to that row. */
   public static void take(DataType given, ByteReader from, FieldVector vector, int row) {

@@ -1,20 +1,19 @@
 package io.coppice.parts.aggregate.values;
 
-import java.util.Arrays;
-import io.coppice.parts.table.ArrowMapping;
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.language.type.DataType;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.language.type.PlainType;
 import io.coppice.expression.vector.RawBytes;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
-
+import io.coppice.parts.table.ArrowMapping;
+import java.util.Arrays;
 
 /**
- * Writes the rows of one column as ClickHouse has values in its memory. {@link ArrayElement} has the
- * layout.
+ * Writes the rows of one column as ClickHouse has values in its memory. {@link ArrayElement} has
+ * the layout.
  */
 public interface MemoryBytes {
   /** Appends the value of a row. */

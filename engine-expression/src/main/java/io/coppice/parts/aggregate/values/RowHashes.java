@@ -1,30 +1,18 @@
 package io.coppice.parts.aggregate.values;
 
-import java.util.Arrays;
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.expression.vector.IndexedValues;
-import java.util.function.IntFunction;
-import io.coppice.parts.expression.Values;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.Hash128Slot;
 import io.coppice.base.hash.SipHash;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.LowCardinalityType;
-import io.coppice.language.type.DataType.MapType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
+import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.BitVector;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
+import java.util.function.IntFunction;
 
 /**
  * Hashes of the arguments of one row, as functions that count distinct values keep them where they

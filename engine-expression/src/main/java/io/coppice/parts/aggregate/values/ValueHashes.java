@@ -1,19 +1,15 @@
 package io.coppice.parts.aggregate.values;
 
-import io.coppice.expression.vector.IndexedValues;
-import io.coppice.expression.vector.RawBytes;
-import io.coppice.parts.expression.Values;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.IntHash;
 import io.coppice.base.hash.SipHash;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.UUID;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The 64 bits that approximate distinct counts keep of a value. Numbers are their own 64 bits,
@@ -88,7 +84,9 @@ public final class ValueHashes {
     }
     if (type.isFloat()) {
       RawBytes.bits(column.values(type), type).buffer().read(0, to, rows);
-      for (int row = 0; type == PlainType.BFLOAT16 && TypePredicates.signed(type) && row < rows; row++) {
+      for (int row = 0;
+          type == PlainType.BFLOAT16 && TypePredicates.signed(type) && row < rows;
+          row++) {
         to[row] = (short) to[row];
       }
       return;
@@ -96,7 +94,8 @@ public final class ValueHashes {
     IndexedValues indexed = column.indexedValues(type);
     Values.Strings bytes = RawBytes.of(indexed.values(), type);
     if (string(type)) {
-      indexed.map(rows, at -> CityHash.cityHash64(bytes.bytes, bytes.from(at), bytes.length(at)), to);
+      indexed.map(
+          rows, at -> CityHash.cityHash64(bytes.bytes, bytes.from(at), bytes.length(at)), to);
     } else {
       indexed.map(rows, at -> folded(bytes, at), to);
     }

@@ -1,15 +1,14 @@
 package io.coppice.parts.aggregate.values;
 
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.language.type.DataType;
-import io.coppice.base.hash.Hash128Slot;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.hash.Hash128Slot;
+import io.coppice.base.hash.SipHash;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.RawBytes;
-import io.coppice.base.hash.SipHash;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Values;
-
 
 /**
  * The rows of a column of numbers or strings as one or two words each, which differ if the values
