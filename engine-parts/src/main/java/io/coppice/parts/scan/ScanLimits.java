@@ -1,6 +1,5 @@
 package io.coppice.parts.scan;
 
-
 /** The report that serial and parallel scans share. Stateless. */
 final class ScanLimits {
   private ScanLimits() {}
