@@ -57,6 +57,11 @@ final class Cli {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Main.class.getName()));
+    if (Runtime.version().feature() >= 24) { // as the launcher, or the JVM warns in the log
+      command.addAll(
+          1,
+          List.of("--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"));
+    }
     Arrays.stream(arguments).map(Object::toString).forEach(command::add);
     if (arguments.length > 0 && arguments[0].equals("server")) {
       command.add("--no-warm-up"); // it would take the processors from the tests

@@ -41,7 +41,7 @@ class ServerLogTest {
     try {
       assertThat(server.inputReader().readLine()).startsWith("ready for statements");
       while (!hasFile("facts.sql")) { // its requests over HTTP come before its tables
-        assertThat(log).isEmptyFile();
+        assertThat(log).content().isEmpty();
         TimeSource.system().pause(Duration.ofMillis(20));
       }
       server.destroy();
@@ -49,7 +49,7 @@ class ServerLogTest {
     } finally {
       server.destroyForcibly().waitFor();
     }
-    assertThat(log).isEmptyFile();
+    assertThat(log).content().isEmpty();
     assertThat(hasFile("coppice-warm-up")).isFalse();
     assertThat(hasFile("facts")).isFalse();
   }
