@@ -8,6 +8,7 @@ import io.coppice.expression.vector.RawBytes;
 import io.coppice.expression.vector.Slices;
 import io.coppice.expression.vector.TextLoops;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.value.TextBytes;
 import java.util.Locale;
 import java.util.function.IntUnaryOperator;
 
@@ -20,6 +21,11 @@ public final class CaseFolding {
   /** A final sigma is a sigma, and a dotted capital I is no i. */
   public static final CaseFolding FOR_PATTERNS =
       new CaseFolding(c -> c == 'ς' ? 'σ' : c == 'İ' ? c : Character.toLowerCase(c));
+
+  private static final CaseFolding UPPER = new CaseFolding(CaseFolding::singleUpper);
+
+  /** Stands for an upper case of several characters. It is the upper case of no other. */
+  private static final int SEVERAL = 1;
 
   private static final int COMBINING_DOT = 0x307;
   private static final String INSIDE_WORDS =
@@ -50,30 +56,62 @@ public final class CaseFolding {
     if (ByteScans.endOfAscii(ascii.bytes, 0, ascii.end()) == ascii.end()) {
       return ascii;
     }
-    return TextLoops.strings(
-        ascii,
-        (bytes, from, to, out) -> {
-          boolean afterLetter = false;
-          for (int at = from; at < to; at = Utf8.next(bytes, at, to)) {
-            int point = pointAt(bytes, at, to);
-            if (point < 0x80) {
-              out.put(bytes[at]);
-            } else if (upper) {
-              Character.toString(point)
-                  .toUpperCase(Locale.ROOT)
-                  .codePoints()
-                  .forEach(one -> Utf8.append(one, out));
-            } else if (point == 'Σ' && afterLetter && !beforeLetter(bytes, at + 2, to)) {
-              Utf8.append('ς', out);
-            } else {
-              Utf8.append(LOWER.folded(point), out);
-              if (point == 'İ') {
-                Utf8.append(COMBINING_DOT, out);
-              }
-            }
-            afterLetter = ignorable(point) ? afterLetter : cased(point);
-          }
-        });
+    return upper
+        ? TextLoops.strings(ascii, CaseFolding::upper)
+        : TextLoops.strings(ascii, CaseFolding::lower);
+  }
+
+  /** Copies the bytes up to the next character of several bytes, and gives its place. */
+  private static int copyToWideCharacter(byte[] bytes, int from, int to, TextBytes out) {
+    int at = ByteScans.endOfAscii(bytes, from, to);
+    while (at < to && Utf8.length(bytes, at, to) == 0) {
+      at = ByteScans.endOfAscii(bytes, at + 1, to);
+    }
+    out.put(bytes, from, at - from);
+    return at;
+  }
+
+  private static void upper(byte[] bytes, int from, int to, TextBytes out) {
+    int at = copyToWideCharacter(bytes, from, to, out);
+    while (at < to) {
+      int point = pointAt(bytes, at, to);
+      int single = UPPER.folded(point);
+      if (single != SEVERAL) {
+        Utf8.append(single, out);
+      } else {
+        upperText(point).codePoints().forEach(one -> Utf8.append(one, out));
+      }
+      at = copyToWideCharacter(bytes, at + Utf8.lengthOf(point), to, out);
+    }
+  }
+
+  private static String upperText(int point) {
+    return Character.toString(point).toUpperCase(Locale.ROOT);
+  }
+
+  private static int singleUpper(int point) {
+    String upper = upperText(point);
+    return upper.codePointCount(0, upper.length()) == 1 ? upper.codePointAt(0) : SEVERAL;
+  }
+
+  private static void lower(byte[] bytes, int from, int to, TextBytes out) {
+    // Only a sigma asks what came before it, so that is looked at only then.
+    int seen = from;
+    boolean afterLetter = false;
+    int at = copyToWideCharacter(bytes, from, to, out);
+    while (at < to) {
+      int point = pointAt(bytes, at, to);
+      for (; point == 'Σ' && seen < at; seen = Utf8.next(bytes, seen, to)) {
+        int earlier = pointAt(bytes, seen, to);
+        afterLetter = ignorable(earlier) ? afterLetter : cased(earlier);
+      }
+      boolean last = point == 'Σ' && afterLetter && !beforeLetter(bytes, at + 2, to);
+      Utf8.append(last ? 'ς' : LOWER.folded(point), out);
+      if (point == 'İ') {
+        Utf8.append(COMBINING_DOT, out);
+      }
+      at = copyToWideCharacter(bytes, at + Utf8.lengthOf(point), to, out);
+    }
   }
 
   /** The character at a place; 0 for a byte that is not UTF-8. */

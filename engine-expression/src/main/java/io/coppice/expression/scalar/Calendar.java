@@ -234,11 +234,10 @@ public final class Calendar {
   }
 
   public static int daysInMonth(int year, int month) {
-    return switch (month) {
-      case 4, 6, 9, 11 -> 30;
-      case 2 -> year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28;
-      default -> 31;
-    };
+    if (month == 2) {
+      return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28;
+    }
+    return 31 - ((1 << 4 | 1 << 6 | 1 << 9 | 1 << 11) >> month & 1);
   }
 
   /** {@code months} later, the day cut to the month's last. */

@@ -7,7 +7,7 @@ import java.util.Arrays;
 /** Makes arrays, one after the other, of places in a column of elements. Confined to one thread. */
 public final class ArraysBuilder {
   private final int[] offsets;
-  private int[] places = new int[64];
+  private int[] places;
   private int size;
 
   /** Chooses the elements of one array. */
@@ -15,13 +15,15 @@ public final class ArraysBuilder {
     void choose(int row, ArraysBuilder out);
   }
 
-  private ArraysBuilder(int rows) {
+  private ArraysBuilder(int rows, int expected) {
     offsets = new int[rows + 1];
+    Heap.taking(4L * expected);
+    places = ScratchArrays.ints(expected);
   }
 
   /** Builds an array for each row, of the elements that a function chooses. */
   public static Values.Lists of(Values elements, int rows, Chooser chooser) {
-    ArraysBuilder out = new ArraysBuilder(rows);
+    ArraysBuilder out = new ArraysBuilder(rows, Math.max(rows, elements.size()));
     Loops.each(
         rows,
         row -> {
@@ -33,9 +35,16 @@ public final class ArraysBuilder {
 
   private void reserve(long more) {
     if (size + more > places.length) {
-      int needed = ValueSizes.elementCount(size + Math.min(more, Integer.MAX_VALUE));
-      places = Heap.copyOf(places, Math.max(needed, size + size / 2));
+      grow(ValueSizes.elementCount(size + Math.min(more, Integer.MAX_VALUE)));
     }
+  }
+
+  private void grow(int needed) {
+    int length = Math.max(needed, size + size / 2);
+    Heap.taking(4L * length);
+    int[] larger = ScratchArrays.ints(length);
+    System.arraycopy(places, 0, larger, 0, size);
+    places = larger;
   }
 
   public void add(int place) {

@@ -15,6 +15,7 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
@@ -26,7 +27,16 @@ public final class PrintfFormat {
       java.util.regex.Pattern.compile("%([-+ 0]*)(\\d{0,6})(?:\\.(\\d{1,3}))?([diuxXocfeEs])");
 
   /** The text before a conversion, and the conversion. The precision is -1 if there is none. */
-  private record Piece(String before, String flags, int width, int precision, char letter) {}
+  private record Piece(String before, Flags flags, int width, int precision, char letter) {}
+
+  /** The sign is what stands before a signed number that is not negative. */
+  private record Flags(boolean left, boolean zeros, String sign) {
+    static Flags of(String flags) {
+      boolean left = flags.contains("-");
+      String sign = flags.contains("+") ? "+" : flags.contains(" ") ? " " : "";
+      return new Flags(left, !left && flags.contains("0"), sign);
+    }
+  }
 
   private final List<Piece> pieces = new ArrayList<>();
   private final String rest;
@@ -43,7 +53,7 @@ public final class PrintfFormat {
         pieces.add(
             new Piece(
                 text.toString(),
-                conversion.group(1),
+                Flags.of(conversion.group(1)),
                 Integer.parseInt("0" + conversion.group(2)),
                 conversion.group(3) == null ? -1 : Integer.parseInt(conversion.group(3)),
                 conversion.group(4).charAt(0)));
@@ -95,78 +105,88 @@ public final class PrintfFormat {
   }
 
   private static void print(Piece piece, Values values, int row, StringsBuilder out) {
-    boolean left = piece.flags.contains("-");
+    int start = out.size();
     if (values instanceof Values.Strings strings) {
       int from = strings.from(row);
       int to =
           piece.precision < 0
               ? strings.to(row)
               : Utf8Functions.skip(strings.bytes, from, strings.to(row), piece.precision);
-      String blanks =
-          " ".repeat((int) Math.max(0, piece.width - Utf8.count(strings.bytes, from, to)));
-      out.put(left ? "" : blanks);
       out.append(strings.bytes, from, to);
-      out.put(left ? blanks : "");
+      if (piece.width > 0) {
+        addBlanks(piece, start, Utf8.count(strings.bytes, from, to), out);
+      }
       return;
     }
-    String number =
-        values instanceof Values.Doubles floats
-            ? ofFloat(piece, floats.values()[floats.at(row)])
-            : ofInteger(piece, ((Values.Longs) values).get(row));
-    boolean signed = "difeE".indexOf(piece.letter) >= 0;
-    boolean negative = signed && number.startsWith("-");
-    String sign =
-        negative
-            ? "-"
-            : signed && piece.flags.contains("+")
-                ? "+"
-                : signed && piece.flags.contains(" ") ? " " : "";
-    String digits = negative ? number.substring(1) : number;
-    int lacking = Math.max(0, piece.width - sign.length() - digits.length());
-    boolean zeros =
-        piece.flags.contains("0")
-            && !left
-            && (piece.precision < 0 || values instanceof Values.Doubles)
-            && !digits.matches("(?i)inf|nan");
-    out.put(
-        left
-            ? sign + digits + " ".repeat(lacking)
-            : zeros ? sign + "0".repeat(lacking) + digits : " ".repeat(lacking) + sign + digits);
-  }
-
-  /** An integer has 64 bits, and the conversion says whether it has a sign. */
-  private static String ofInteger(Piece piece, long value) {
-    if (piece.letter == 'c') {
-      return String.valueOf((char) (value & 0xFF));
+    int digits;
+    boolean takesZeros;
+    if (values instanceof Values.Doubles floats) {
+      double value = floats.values()[floats.at(row)];
+      out.put(Double.compare(value, 0) < 0 ? "-" : piece.flags.sign);
+      digits = out.size();
+      putFloat(piece, Math.abs(value), out);
+      takesZeros = Double.isFinite(value);
+    } else {
+      // An integer has 64 bits, and the conversion says whether it has a sign.
+      long value = ((Values.Longs) values).get(row);
+      boolean signed = piece.letter == 'd' || piece.letter == 'i';
+      out.put(!signed ? "" : value < 0 ? "-" : piece.flags.sign);
+      digits = out.size();
+      putInteger(piece, signed ? Math.abs(value) : value, out);
+      takesZeros = piece.precision < 0;
     }
-
-    boolean negative = (piece.letter == 'd' || piece.letter == 'i') && value < 0;
-    int radix = piece.letter == 'o' ? 8 : piece.letter == 'x' || piece.letter == 'X' ? 16 : 10;
-    String digits = Long.toUnsignedString(negative ? -value : value, radix);
-    return (negative ? "-" : "")
-        + "0".repeat(Math.max(0, piece.precision - digits.length()))
-        + (piece.letter == 'X' ? digits.toUpperCase(Locale.ROOT) : digits);
+    if (takesZeros && piece.flags.zeros) {
+      insert('0', piece.width - (out.size() - start), digits, out);
+    } else {
+      addBlanks(piece, start, out.size() - start, out);
+    }
   }
 
-  private static String ofFloat(Piece piece, double value) {
+  private static void addBlanks(Piece piece, int start, long characters, StringsBuilder out) {
+    insert(' ', (int) (piece.width - characters), piece.flags.left ? out.size() : start, out);
+  }
+
+  /** Puts a character so many times at a place of the text, if that is more than none. */
+  private static void insert(char filler, int count, int at, StringsBuilder out) {
+    if (count > 0) {
+      int end = out.reserve(count);
+      System.arraycopy(out.array(), at, out.array(), at + count, end - at);
+      Arrays.fill(out.array(), at, at + count, (byte) filler);
+      out.truncate(end + count);
+    }
+  }
+
+  private static void putInteger(Piece piece, long unsigned, StringsBuilder out) {
+    int start = out.size();
+    switch (piece.letter) {
+      case 'c' -> {
+        out.put((int) unsigned);
+        return;
+      }
+      case 'o' -> out.put(Long.toOctalString(unsigned));
+      case 'x' -> out.put(Long.toHexString(unsigned));
+      case 'X' -> out.put(Long.toHexString(unsigned).toUpperCase(Locale.ROOT));
+      default -> out.putUnsigned(unsigned);
+    }
+    insert('0', piece.precision - (out.size() - start), start, out);
+  }
+
+  private static void putFloat(Piece piece, double magnitude, StringsBuilder out) {
     int precision = piece.precision < 0 ? 6 : piece.precision;
     String digits;
-    if (!Double.isFinite(value)) {
-      digits = Double.isNaN(value) ? "nan" : "inf";
+    if (!Double.isFinite(magnitude)) {
+      digits = Double.isNaN(magnitude) ? "nan" : "inf";
     } else if (piece.letter == 'f') {
-      digits =
-          new BigDecimal(Math.abs(value))
-              .setScale(precision, RoundingMode.HALF_EVEN)
-              .toPlainString();
+      FixedPoint.put(magnitude, precision, RoundingMode.HALF_EVEN, out);
+      return;
     } else {
       digits =
           String.format(
               Locale.ROOT,
               "%." + precision + "e",
-              new BigDecimal(Math.abs(value))
+              new BigDecimal(magnitude)
                   .round(new java.math.MathContext(precision + 1, RoundingMode.HALF_EVEN)));
     }
-    return (Double.compare(value, 0) < 0 ? "-" : "")
-        + (piece.letter == 'E' ? digits.toUpperCase(Locale.ROOT) : digits);
+    out.put(piece.letter == 'E' ? digits.toUpperCase(Locale.ROOT) : digits);
   }
 }

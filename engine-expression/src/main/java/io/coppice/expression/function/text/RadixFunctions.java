@@ -11,6 +11,7 @@ import io.coppice.expression.function.TextArguments;
 import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.vector.TextLoops;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values.StringsBuilder;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -25,6 +26,15 @@ public final class RadixFunctions {
   /** Base58 takes quadratic time. */
   private static final int MAX_BASE58_BYTES = 10_000;
 
+  /** Five digits of Base58 are computed at once. */
+  private static final long BASE58_GROUP = 58L * 58 * 58 * 58 * 58;
+
+  private static final byte[] BASE32 = ByteScans.ascii("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567");
+
+  private static final ByteReplacements BITS_OF_HEX_DIGITS =
+      new ByteReplacements(
+          digit -> Integer.toBinaryString(16 | Character.digit(digit, 16) & 15).substring(1));
+
   private RadixFunctions() {}
 
   public static void register(Family family) {
@@ -36,21 +46,7 @@ public final class RadixFunctions {
           Resolved hex = call.resolveAs("hex");
           return new Resolved(
               PlainType.STRING,
-              (args, rows) ->
-                  TextLoops.strings(
-                      hex.kernel().run(args, rows),
-                      (digits, from, to, out) -> {
-                        for (int at = from; at < to; at++) {
-                          int four = ByteScans.hexDigit(digits[at]);
-                          out.putWord(
-                              0x3030_3030
-                                  | four >> 3
-                                  | (four & 4) << 6
-                                  | (four & 2) << 15
-                                  | (four & 1) << 24,
-                              4);
-                        }
-                      }));
+              (args, rows) -> TextLoops.strings(hex.kernel().run(args, rows), BITS_OF_HEX_DIGITS));
         });
     family.add(
         "unbin('1000001')",
@@ -70,7 +66,7 @@ public final class RadixFunctions {
         family,
         "32",
         "NBUQ====",
-        base32::encode,
+        RadixFunctions::toBase32,
         text -> {
           byte[] decoded = base32.decode(text.toUpperCase(Locale.ROOT));
           if (!base32.encode(decoded).equalsIgnoreCase(text)) {
@@ -79,11 +75,15 @@ public final class RadixFunctions {
           return decoded;
         });
     add(family, "58", "8wr", RadixFunctions::toBase58, RadixFunctions::fromBase58);
+    Base64.Encoder forUrls = Base64.getUrlEncoder().withoutPadding();
     add(
         family,
         "64URL",
         "aGk",
-        Base64.getUrlEncoder().withoutPadding()::encodeToString,
+        (bytes, from, to, out) -> {
+          byte[] encoded = forUrls.encode(Arrays.copyOfRange(bytes, from, to));
+          out.append(encoded, 0, encoded.length);
+        },
         text ->
             Base64.getDecoder()
                 .decode(text.replaceAll("\\s", "").replace('-', '+').replace('_', '/')));
@@ -101,15 +101,14 @@ public final class RadixFunctions {
       Family family,
       String base,
       String hi,
-      java.util.function.Function<byte[], String> encode,
+      TextLoops.Writer encode,
       java.util.function.Function<String, byte[]> decode) {
     String name = "base" + base;
     family.add(
         name + "Encode(String)",
         "Encodes as Base" + base + ".",
         name + "Encode('hi') => '" + hi + "'",
-        TextArguments.toText(
-            (bytes, from, to, out) -> out.put(encode.apply(Arrays.copyOfRange(bytes, from, to)))));
+        TextArguments.toText(encode));
     family.add(
         name + "Decode('" + hi + "')",
         "Decodes Base" + base + ".",
@@ -148,19 +147,48 @@ public final class RadixFunctions {
     }
   }
 
-  private static String toBase58(byte[] bytes) {
-    requireShort(bytes.length, MAX_BASE58_BYTES);
-    Cancellation.spend((long) bytes.length * bytes.length);
-    StringBuilder digits = new StringBuilder();
-    for (BigInteger rest = new BigInteger(1, bytes); rest.signum() > 0; ) {
-      BigInteger[] divided = rest.divideAndRemainder(FIFTY_EIGHT);
-      digits.append(BASE58.charAt(divided[1].intValue()));
-      rest = divided[0];
+  /** Five bytes become eight digits, and the last group is filled up with {@code =}. */
+  private static void toBase32(byte[] bytes, int from, int to, StringsBuilder out) {
+    for (int at = from; at < to; at += 5) {
+      int count = Math.min(5, to - at);
+      long bits = Long.reverseBytes(ByteScans.word(bytes, at) & ByteScans.mask(count));
+      long digits = 0;
+      for (int i = 0; i < Long.BYTES; i++) {
+        digits |= (long) BASE32[(int) (bits >>> 59 - 5 * i) & 31] << 8 * i;
+      }
+      long used = ByteScans.mask((8 * count + 4) / 5);
+      out.putWord(digits & used | '=' * ByteScans.ONES & ~used, Long.BYTES);
     }
-    for (int at = 0; at < bytes.length && bytes[at] == 0; at++) {
-      digits.append('1');
+  }
+
+  private static void toBase58(byte[] bytes, int from, int to, StringsBuilder out) {
+    requireShort(to - from, MAX_BASE58_BYTES);
+    Cancellation.spend((long) (to - from) * (to - from));
+    int at = from;
+    for (; at < to && bytes[at] == 0; at++) {
+      out.put('1');
     }
-    return digits.reverse().toString();
+    // The number so far, the lowest group first. Each step appends up to four bytes to it.
+    int[] groups = new int[(to - at) / 3 + 2];
+    int size = 0;
+    for (int count; at < to; at += count) {
+      count = Math.min(4, to - at);
+      long carry = Long.reverseBytes(ByteScans.word(bytes, at)) >>> 64 - 8 * count;
+      for (int i = 0; i < size || carry != 0; i++) {
+        carry += (long) groups[i] << 8 * count;
+        groups[i] = (int) (carry % BASE58_GROUP);
+        carry /= BASE58_GROUP;
+        size = Math.max(size, i + 1);
+      }
+    }
+    for (int i = size - 1; i >= 0; i--) {
+      long digits = 0;
+      int count = 0;
+      for (int rest = groups[i]; i == size - 1 ? rest != 0 : count < 5; rest /= 58, count++) {
+        digits = digits << 8 | BASE58.charAt(rest % 58);
+      }
+      out.putWord(digits, count);
+    }
   }
 
   private static byte[] fromBase58(String text) {

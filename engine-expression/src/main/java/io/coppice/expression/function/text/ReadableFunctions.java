@@ -115,9 +115,10 @@ public final class ReadableFunctions {
       out.putDouble(value);
       return;
     }
-    String text =
-        new BigDecimal(Math.abs(value)).setScale(digits, RoundingMode.HALF_UP).toPlainString();
-    out.put(Double.compare(value, 0) < 0 ? "-" + text : text);
+    if (Double.compare(value, 0) < 0) {
+      out.put('-');
+    }
+    FixedPoint.put(Math.abs(value), digits, RoundingMode.HALF_UP, out);
   }
 
   private static Function scaled(int step, String... units) {
@@ -138,19 +139,7 @@ public final class ReadableFunctions {
                   for (; unit + 1 < units.length && Math.abs(value) >= step; unit++) {
                     value /= step;
                   }
-                  double hundredths = value * 100;
-                  // Only a product close to a half needs exact arithmetic.
-                  if (digits == 2
-                      && value > 0
-                      && value < step
-                      && Math.abs(hundredths - Math.rint(hundredths)) < 0.499) {
-                    long rounded = Math.round(hundredths);
-                    out.putLong(rounded / 100);
-                    out.put('.');
-                    out.putPadded(rounded % 100, 2);
-                  } else {
-                    putFixed(value, (int) digits, out);
-                  }
+                  putFixed(value, (int) digits, out);
                   out.put(units[unit]);
                 });
           });

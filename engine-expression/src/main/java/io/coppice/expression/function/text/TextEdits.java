@@ -1,5 +1,6 @@
 package io.coppice.expression.function.text;
 
+import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -83,7 +84,16 @@ public final class TextEdits {
             throw EngineException.of(
                 ErrorCode.BAD_ARGUMENTS, "function %s appends one byte", call.name());
           }
-          return Formulas.of(call, 2, "if(empty(a) OR endsWith(a, b), a, concat(a, b))");
+          byte last = call.constantBytes(1)[0];
+          return new Resolved(
+              PlainType.STRING,
+              (args, rows) ->
+                  TextLoops.strings(
+                      args[0],
+                      (bytes, from, to, out) -> {
+                        out.append(bytes, from, to);
+                        out.putWord(last, from < to && bytes[to - 1] != last ? 1 : 0);
+                      }));
         });
     family.add(
         "initcap(String)",
@@ -92,51 +102,29 @@ public final class TextEdits {
         call ->
             new Resolved(
                 call.resolveAs("lower").type(),
-                (args, rows) ->
-                    TextLoops.strings(
-                        args[0],
-                        (bytes, from, to, out) -> {
-                          for (int at = from; at < to; at++) {
-                            boolean inWord =
-                                at > from
-                                    && (ByteScans.isLetter(bytes[at - 1])
-                                        || ByteScans.isDigit(bytes[at - 1]));
-                            out.put(
-                                !ByteScans.isLetter(bytes[at])
-                                    ? bytes[at]
-                                    : inWord ? bytes[at] | 0x20 : bytes[at] & ~0x20);
-                          }
-                        })));
+                (args, rows) -> TextLoops.strings(args[0], TextEdits::capitalize)));
     family.add(
         "regexpQuoteMeta(String)",
         "Escapes what has a meaning in a regular expression.",
         "regexpQuoteMeta('a.b') => 'a\\\\.b'",
         TextArguments.toText(
-            (bytes, from, to, out) -> {
-              for (int at = from; at < to; at++) {
-                if ("\0\\|()^$.[]?*+{:-".indexOf(bytes[at]) >= 0) {
-                  out.put('\\');
-                }
-                out.put(bytes[at]);
-              }
-            }));
+            new ByteReplacements(
+                one -> ("\0\\|()^$.[]?*+{:-".indexOf(one) >= 0 ? "\\" : "") + (char) one)));
     family.add(
         "encodeXMLComponent(String)",
         "Escapes the five special characters of XML.",
         "encodeXMLComponent('a<b') => 'a&lt;b'",
         TextArguments.toText(
-            (bytes, from, to, out) -> {
-              for (int at = from; at < to; at++) {
-                switch (bytes[at]) {
-                  case '<' -> out.put("&lt;");
-                  case '>' -> out.put("&gt;");
-                  case '&' -> out.put("&amp;");
-                  case '"' -> out.put("&quot;");
-                  case '\'' -> out.put("&apos;");
-                  default -> out.put(bytes[at]);
-                }
-              }
-            }));
+            new ByteReplacements(
+                one ->
+                    switch (one) {
+                      case '<' -> "&lt;";
+                      case '>' -> "&gt;";
+                      case '&' -> "&amp;";
+                      case '"' -> "&quot;";
+                      case '\'' -> "&apos;";
+                      default -> Character.toString(one);
+                    })));
     family.add(
         "decodeXMLComponent(String)",
         "Resolves the five entities and the numeric references of XML.",
@@ -195,15 +183,47 @@ public final class TextEdits {
         "byteHammingDistance(word, word)",
         "Counts the places at which two strings differ.",
         "byteHammingDistance('abc', 'ax') => 2",
-        call ->
-            compared(
-                call,
-                PlainType.UINT64,
-                (a, b) ->
-                    Math.max(a.length, b.length)
-                        - IntStream.range(0, Math.min(a.length, b.length))
-                            .filter(i -> a[i] == b[i])
-                            .count()));
+        TextEdits::hammingDistance);
+  }
+
+  /** Looks at eight bytes at a time, of which each letter and digit gets its top bit set. */
+  private static void capitalize(byte[] bytes, int from, int to, StringsBuilder out) {
+    long before = 0;
+    for (int at = from; at < to; at += Long.BYTES) {
+      long word = ByteScans.word(bytes, at);
+      long letters = Digits.between(word | 0x20 * ByteScans.ONES, 'a', 'z');
+      long inWords = letters | Digits.between(word, '0', '9');
+      long firsts = letters & ~(inWords << 8 | before);
+      out.putWord((word | letters >>> 2) ^ firsts >>> 2, Math.min(Long.BYTES, to - at));
+      before = inWords >>> 56;
+    }
+  }
+
+  private static Resolved hammingDistance(Call call) {
+    TextArguments.strings(call, 2);
+    return Resolved.byColumns(
+        PlainType.UINT64,
+        (args, rows) -> {
+          Values.Strings a = (Values.Strings) args[0];
+          Values.Strings b = (Values.Strings) args[1];
+          return Loops.rows(
+              rows,
+              false,
+              PlainType.UINT64,
+              row -> {
+                int common = Math.min(a.length(row), b.length(row));
+                int distance = Math.max(a.length(row), b.length(row)) - common;
+                for (int i = 0; i < common; i += Long.BYTES) {
+                  long other =
+                      ByteScans.word(a.bytes, a.from(row) + i)
+                          ^ ByteScans.word(b.bytes, b.from(row) + i);
+                  long tops = other | (other & ~ByteScans.HIGH_BITS) + ~ByteScans.HIGH_BITS;
+                  distance +=
+                      Long.bitCount(tops & ByteScans.HIGH_BITS & ByteScans.mask(common - i));
+                }
+                return distance;
+              });
+        });
   }
 
   /** The bytes or the code points of a text. A byte that begins no character is negative. */
@@ -281,14 +301,28 @@ public final class TextEdits {
     for (int i = 0; i < old.length; i++) {
       table[old[i]] = i < fresh.length ? fresh[i] : -1;
     }
+    DataType type = !characters && old.length == fresh.length ? call.type(0) : PlainType.STRING;
+    if (table.length <= 0x80) { // only ASCII is replaced
+      ByteReplacements replacements =
+          new ByteReplacements(
+              one ->
+                  one >= table.length
+                      ? Character.toString(one)
+                      : table[one] < 0
+                          ? ""
+                          : new String(
+                              Character.toString(table[one]).getBytes(StandardCharsets.UTF_8),
+                              StandardCharsets.ISO_8859_1));
+      return new Resolved(type, (args, rows) -> TextLoops.strings(args[0], replacements));
+    }
     return new Resolved(
-        !characters && old.length == fresh.length ? call.type(0) : PlainType.STRING,
+        type,
         (args, rows) ->
             TextLoops.strings(
                 args[0],
                 (bytes, from, to, out) -> {
                   for (int at = from; at < to; ) {
-                    int length = Math.max(1, characters ? Utf8.length(bytes, at, to) : 1);
+                    int length = Math.max(1, Utf8.length(bytes, at, to));
                     int unit = length > 1 ? Utf8.codePoint(bytes, at, length) : bytes[at];
                     if (unit < 0 || unit >= table.length) {
                       out.put(bytes, at, length);
@@ -324,6 +358,9 @@ public final class TextEdits {
                 for (int at = step > 0 ? from : to - 1;
                     step != 0 && at >= from && at < to;
                     at += step) {
+                  if (step > 0) {
+                    at = ByteScans.indexOf(texts.bytes, at, to, (char) (delimiter[0] & 0xFF));
+                  }
                   left -= ByteScans.startsWith(texts.bytes, at, to, delimiter) ? step : 0;
                   if (left == 0) {
                     return step > 0 ? Slices.of(from, at) : Slices.of(at + delimiter.length, to);

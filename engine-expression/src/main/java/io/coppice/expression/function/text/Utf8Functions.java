@@ -23,6 +23,7 @@ public final class Utf8Functions {
   private static final int MAX_MARKS = 1000;
 
   private static final int REPLACEMENT = 0xFFFD;
+  private static final int FILLER_BYTES = 64;
 
   private Utf8Functions() {}
 
@@ -101,15 +102,24 @@ public final class Utf8Functions {
     }
   }
 
-  /** The index after so many characters, or {@code to}. */
+  /** The index after so many characters, or {@code to}. The first byte always begins one. */
   static int skip(byte[] bytes, int from, int to, long characters) {
-    int at = from;
-    for (long left = characters; left > 0 && at < to; left--) {
-      do {
-        at++;
-      } while (at < to && Utf8.continues(bytes[at]));
+    if (characters <= 0 || characters >= to - from) {
+      return characters <= 0 ? from : to;
     }
-    return at;
+    int left = (int) characters;
+    for (int at = from + 1; at < to; at += Long.BYTES) {
+      long word = ByteScans.word(bytes, at);
+      long starts = (~word | word << 1) & ByteScans.HIGH_BITS;
+      int count = Long.bitCount(starts);
+      if (count >= left) {
+        // Each byte of the product counts the starts up to it.
+        long reached = (starts >>> 7) * ByteScans.ONES + (0x80 - left) * ByteScans.ONES;
+        return Math.min(to, at + ByteScans.first(reached & ByteScans.HIGH_BITS));
+      }
+      left -= count;
+    }
+    return to;
   }
 
   private static int endOfValid(byte[] bytes, int from, int to) {
@@ -134,9 +144,16 @@ public final class Utf8Functions {
   }
 
   private static void reverse(byte[] bytes, int from, int to, StringsBuilder out) {
-    int end = to;
-    for (int at = to - 1; at >= from; at--) {
-      if (at == from || !Utf8.continues(bytes[at])) {
+    for (int end = to; end > from; ) {
+      long word = Long.reverseBytes(ByteScans.word(bytes, end - Long.BYTES));
+      int ascii = Math.min(end - from, ByteScans.first(word & ByteScans.HIGH_BITS));
+      out.putWord(word, ascii);
+      end -= ascii;
+      if (ascii < Long.BYTES && end > from) {
+        int at = end - 1;
+        while (at > from && Utf8.continues(bytes[at])) {
+          at--;
+        }
         out.append(bytes, at, end);
         end = at;
       }
@@ -195,7 +212,12 @@ public final class Utf8Functions {
     call.resolveAs("leftPad");
     byte[] given = call.count() == 3 ? call.constantBytes(2) : new byte[0];
     byte[] piece = Utf8.count(given, 0, given.length) == 0 ? new byte[] {' '} : given;
-    long perPiece = Utf8.count(piece, 0, piece.length);
+    // Repeated, it fills most rows with one copy.
+    byte[] filler = new byte[piece.length * (1 + FILLER_BYTES / piece.length)];
+    for (int at = 0; at < filler.length; at++) {
+      filler[at] = piece[at % piece.length];
+    }
+    long perFiller = Utf8.count(filler, 0, filler.length);
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
@@ -210,8 +232,8 @@ public final class Utf8Functions {
                 out.append(strings.bytes, from, left ? from : to);
                 for (long lacking = wanted - Utf8.count(strings.bytes, from, to);
                     lacking > 0;
-                    lacking -= perPiece) {
-                  out.append(piece, 0, skip(piece, 0, piece.length, lacking));
+                    lacking -= perFiller) {
+                  out.append(filler, 0, skip(filler, 0, filler.length, lacking));
                 }
                 out.append(strings.bytes, from, left ? to : from);
               });

@@ -16,6 +16,7 @@ import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.convert.TimeConversions;
 import io.coppice.expression.function.Formulas;
 import io.coppice.expression.function.TextArguments;
+import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.Divisor;
 import io.coppice.expression.scalar.NumberLimits;
@@ -33,8 +34,6 @@ import io.coppice.language.type.DataType.IntervalType.Unit;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
-import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.List;
@@ -609,15 +608,23 @@ public final class CalendarFunctions {
 
   /** The modified Julian day of a text; the least long if it is no date. */
   private static long julianDay(byte[] text, int from, int to) {
-    try {
-      return to - from == 10
-          ? LocalDate.parse(new String(text, from, to - from, StandardCharsets.ISO_8859_1))
-                  .toEpochDay()
-              + JULIAN_DAY_OF_1970
-          : Long.MIN_VALUE;
-    } catch (DateTimeException e) {
+    if (to - from != 10) {
       return Long.MIN_VALUE;
     }
+    int digits = 0;
+    for (int i = 0; i < 10; i++) {
+      boolean hyphen = i == 4 || i == 7;
+      if (hyphen ? text[from + i] != '-' : !ByteScans.isDigit(text[from + i])) {
+        return Long.MIN_VALUE;
+      }
+      digits = hyphen ? digits : digits * 10 + text[from + i] - '0';
+    }
+    int year = digits / 10_000;
+    int month = digits / 100 % 100;
+    int day = digits % 100;
+    return month < 1 || month > 12 || day < 1 || day > Calendar.daysInMonth(year, month)
+        ? Long.MIN_VALUE
+        : Calendar.days(year, month, day) + JULIAN_DAY_OF_1970;
   }
 
   private static Resolved fromJulianDay(Call call) {

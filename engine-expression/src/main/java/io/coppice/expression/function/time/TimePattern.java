@@ -29,8 +29,21 @@ final class TimePattern {
    * @param count of the letters; 0 for a literal
    * @param least digits of a number
    * @param most digits of a number
+   * @param plain whether it is a number that is the value of its letter as it stands
    */
-  private record Field(char letter, int count, int least, int most) {}
+  private record Field(char letter, int count, int least, int most, boolean plain) {
+    Field(char letter, int count, int least, int most) {
+      this(
+          letter,
+          count,
+          least,
+          most,
+          count > 0
+              && (letter == 'M'
+                  ? count < 3
+                  : letter == 'y' ? count != 2 : "dDwehHKkms".indexOf(letter) >= 0));
+    }
+  }
 
   private final List<Field> fields = new ArrayList<>();
   private final boolean joda;
@@ -178,7 +191,9 @@ final class TimePattern {
   final class Reader {
     private static final int UNSET = Integer.MIN_VALUE;
 
-    /** The value of each letter. */
+    private final Field[] steps = fields.toArray(Field[]::new);
+
+    /** The value of each letter. Each text that fits sets the same letters. */
     private final int[] values = new int[128];
 
     private final Calendar usualCalendar;
@@ -195,6 +210,7 @@ final class TimePattern {
 
     Reader(Calendar calendar) {
       this.usualCalendar = calendar;
+      Arrays.fill(values, UNSET);
     }
 
     /** Reads a text; false if it does not fit the pattern or is no valid time. */
@@ -205,9 +221,15 @@ final class TimePattern {
       valid = true;
       nanos = 0;
       calendar = usualCalendar;
-      Arrays.fill(values, UNSET);
-      for (int i = 0; i < fields.size() && valid; i++) {
-        read(fields.get(i));
+      for (int i = 0; i < steps.length && valid; i++) {
+        Field field = steps[i];
+        if (field.count == 0) {
+          valid = skip(field.letter);
+        } else if (field.plain) {
+          values[field.letter] = number(field.least, field.most);
+        } else {
+          read(field);
+        }
       }
       return valid && at == to && combine();
     }
@@ -219,13 +241,14 @@ final class TimePattern {
     }
 
     private int number(int least, int most) {
-      int start = at;
-      int end = ByteScans.endOfDigits(text, at, Math.min(to, at + Math.min(most, 9)));
+      int next = at;
+      int end = Math.min(to, next + Math.min(most, 9));
       int number = 0;
-      for (; at < end; at++) {
-        number = number * 10 + text[at] - '0';
+      for (; next < end && ByteScans.isDigit(text[next]); next++) {
+        number = number * 10 + text[next] - '0';
       }
-      valid &= end - start >= least;
+      valid &= next - at >= least;
+      at = next;
       return number;
     }
 
@@ -259,10 +282,6 @@ final class TimePattern {
     }
 
     private void read(Field field) {
-      if (field.count == 0) {
-        valid = skip(field.letter);
-        return;
-      }
       int start = at;
       int letters = field.count < 4 ? 3 : Integer.MAX_VALUE;
       switch (field.letter) {
@@ -270,8 +289,7 @@ final class TimePattern {
         case 'G' -> name(List.of("AD"), 2);
         case 'a' -> values['a'] = name(List.of("AM", "PM"), 2);
         case 'E' -> values['e'] = name(TimeFormat.WEEKDAYS, letters);
-        case 'M' ->
-            values['M'] = field.count < 3 ? number(field.least, field.most) : month(letters);
+        case 'M' -> values['M'] = month(letters);
         case 'c' -> values['e'] = (number(1, 1) + 6) % 7 + 1;
         case 'C' -> values['y'] = 100 * number(field.least, field.most);
         case 'S' ->
@@ -300,7 +318,7 @@ final class TimePattern {
             valid = false;
           }
         }
-        default -> values[field.letter] = number(field.least, field.most);
+        default -> throw new AssertionError(field);
       }
     }
 
