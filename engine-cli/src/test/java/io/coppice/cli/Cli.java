@@ -1,6 +1,7 @@
 package io.coppice.cli;
 
 import io.coppice.cli.shell.Shell;
+import io.coppice.fixtures.ForkedJvm;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
@@ -51,17 +52,12 @@ final class Cli {
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "-XX:TieredStopAtLevel=1",
                 "-Djava.io.tmpdir=" + temporary,
                 "-cp",
                 System.getProperty("java.class.path"),
                 Main.class.getName()));
-    if (Runtime.version().feature() >= 24) { // as the launcher, or the JVM warns in the log
-      command.addAll(
-          1,
-          List.of("--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"));
-    }
+    command.addAll(1, ForkedJvm.accessFlags());
     Arrays.stream(arguments).map(Object::toString).forEach(command::add);
     if (arguments.length > 0 && arguments[0].equals("server")) {
       command.add("--no-warm-up"); // it would take the processors from the tests

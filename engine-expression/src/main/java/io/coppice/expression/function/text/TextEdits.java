@@ -20,6 +20,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.expression.Values.StringsBuilder;
+import io.coppice.parts.value.EightBytes;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -212,14 +213,13 @@ public final class TextEdits {
               PlainType.UINT64,
               row -> {
                 int common = Math.min(a.length(row), b.length(row));
-                int distance = Math.max(a.length(row), b.length(row)) - common;
+                int distance = Math.max(a.length(row), b.length(row));
                 for (int i = 0; i < common; i += Long.BYTES) {
                   long other =
                       ByteScans.word(a.bytes, a.from(row) + i)
                           ^ ByteScans.word(b.bytes, b.from(row) + i);
-                  long tops = other | (other & ~ByteScans.HIGH_BITS) + ~ByteScans.HIGH_BITS;
-                  distance +=
-                      Long.bitCount(tops & ByteScans.HIGH_BITS & ByteScans.mask(common - i));
+                  distance -=
+                      Long.bitCount(EightBytes.equal(other, '\0') & ByteScans.mask(common - i));
                 }
                 return distance;
               });
