@@ -179,3 +179,10 @@ SELECT min(ts), max(ts) FROM t;
 -- expect:
 -- 2024-01-01 12:00:00	2024-01-01 12:00:00
 -- 2024-01-01 11:00:00	2024-01-01 11:00:00
+
+-- case day_added_into_skipped_hour: a day later is an hour that clocks skip, which counts as the hour before
+CREATE TABLE t (at DateTime('Europe/Berlin')) ENGINE = MergeTree ORDER BY at;
+INSERT INTO t VALUES ('2020-03-28 01:30:00'), ('2020-03-28 02:10:00'), ('2020-03-29 04:00:00');
+SELECT at FROM t WHERE at + INTERVAL 1 DAY < '2020-03-29 01:20:00';
+-- expect:
+-- 2020-03-28 02:10:00

@@ -43,11 +43,7 @@ public final class TimeOrder {
       return rule;
     }
     MonotonicityRule days =
-        where(
-            type,
-            (low, high) ->
-                !calendar.setBackAcrossMidnight(
-                    seconds(low, type, calendar), seconds(high, type, calendar)));
+        where(type, (low, high) -> keepsPeriods(DAY, low, high, type, calendar));
     return (low, high) -> days.on(low, high).monotonic() ? rule.on(low, high) : Monotonicity.NONE;
   }
 
@@ -90,6 +86,13 @@ public final class TimeOrder {
   public static boolean steady(long low, long high, DataType type, Calendar calendar) {
     return type.isDateOrDate32()
         || !calendar.setBack(seconds(low, type, calendar), seconds(high, type, calendar));
+  }
+
+  /** Whether the wall clock is never set back into an earlier period of so many seconds. */
+  public static boolean keepsPeriods(
+      long period, long low, long high, DataType type, Calendar calendar) {
+    return !calendar.setBackAcross(
+        period, seconds(low, type, calendar), seconds(high, type, calendar));
   }
 
   /** Whether the wall clock is neither set back nor forward between two values. */

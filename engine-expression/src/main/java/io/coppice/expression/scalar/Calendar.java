@@ -280,12 +280,13 @@ public final class Calendar {
   }
 
   /**
-   * Whether clocks are set back into the day before, as from 00:01 to 23:01, after {@code from} and
-   * not later than {@code to}, in seconds.
+   * Whether clocks are set back into an earlier period of so many seconds, after {@code from} and
+   * not later than {@code to}. From 00:01 to 23:01 they are set back into an earlier day.
    */
-  public boolean setBackAcrossMidnight(long from, long to) {
+  public boolean setBackAcross(long period, long from, long to) {
     for (int i = index(from) + 1; i < offsets.length && starts[i] <= to; i++) {
-      if (floorDay(starts[i] + offsets[i]) < floorDay(starts[i] - 1 + offsets[i - 1])) {
+      if (Math.floorDiv(starts[i] + offsets[i], period)
+          < Math.floorDiv(starts[i] - 1 + offsets[i - 1], period)) {
         return true;
       }
     }

@@ -23,7 +23,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.DoubleStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Pruning believes a function that says it keeps the order of its argument. Every function is asked
@@ -58,6 +61,7 @@ class MonotonicityTest {
           "%s('week', x)",
           "%s(x, INTERVAL 1 MONTH)",
           "%s(x, INTERVAL 1 DAY)",
+          "%s(x, INTERVAL 3 HOUR)",
           "%s(x, INTERVAL 5 HOUR)",
           "%s(x, INTERVAL 7 MINUTE)",
           "%s(x, INTERVAL 100 YEAR)");
@@ -98,6 +102,24 @@ class MonotonicityTest {
 
     assertThat(String.join("\n", broken)).isEmpty();
     assertThat(claims).isGreaterThan(100_000);
+  }
+
+  /** A range may have a change of clocks, and so may that of the results a day or three later. */
+  @ParameterizedTest
+  @CsvSource({
+    "Europe/Berlin, 1585443600",
+    "Pacific/Chatham, 1586008800",
+    "Australia/Lord_Howe, 1601739000"
+  })
+  void theClaimsHoldAroundAChangeOfClocks(String zone, long change) {
+    check(
+        "DateTime('" + zone + "')",
+        LongStream.of(change - 3 * 86_400, change - 86_400, change, change + 86_400)
+            .flatMap(at -> LongStream.of(at - 3000, at - 1, at, at + 900, at + 4000))
+            .<Values>mapToObj(Values.Longs::constant)
+            .toList());
+    assertThat(String.join("\n", broken)).isEmpty();
+    assertThat(claims).isGreaterThan(1000);
   }
 
   private static List<Values> whole(DataType range, String numbers, long factor) {

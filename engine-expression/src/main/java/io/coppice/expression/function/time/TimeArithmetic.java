@@ -179,7 +179,7 @@ public final class TimeArithmetic {
       boolean onClock = !type.isDateOrDate32() && unit.compareTo(Unit.DAY) >= 0;
       boolean mixes =
           onClock
-              && (!TimeOrder.steady(from, to, type, calendar)
+              && (!TimeOrder.sameOffset(from, to, type, calendar)
                   || !TimeOrder.steady(a, b, type, calendar)
                   || b - a != to - from
                   || unit.compareTo(Unit.WEEK) > 0 && reachesEndOfMonth(from, to, type, calendar));

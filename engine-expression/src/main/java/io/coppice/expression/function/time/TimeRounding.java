@@ -103,7 +103,9 @@ final class TimeRounding {
                           .values()[0];
                   boolean even =
                       unit == Unit.DAY
-                          || unit == Unit.HOUR
+                          || (unit == Unit.HOUR
+                              && (count == 1
+                                  || TimeOrder.keepsPeriods(span, low, high, type, calendar)))
                           || origin == Origin.EPOCH
                           || 1800 % spans == 0; // a change of clocks moves no border
                   return (even || TimeOrder.sameOffset(low, high, type, calendar))
