@@ -4,19 +4,19 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.function.logic.LogicFunctions;
 import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /**
  * The arguments of {@code and}, {@code or}, {@code if} and {@code multiIf}. An argument may fail on
  * rows that the earlier arguments have already decided, as in {@code if(x = 0, 0, intDiv(1, x))}.
  * It is first evaluated for all rows, which is fastest. If that fails, it is evaluated for the rows
- * that need it alone.
+ * that need it alone. So is an argument whose result may be huge.
  */
 public final class ShortCircuit {
   private static final Set<String> FUNCTIONS = Set.of("and", "or", "if", "multiIf");
@@ -59,7 +59,7 @@ public final class ShortCircuit {
       return argument.values(batch);
     }
     // A retry does not try all rows again, or nested conditions would take exponential time.
-    if (batch.isRetry()) {
+    if (batch.isRetry() || !argument.boundedCost()) {
       return forRows(argument, needing(call, index, earlier, batch.rows()), batch);
     }
     try {
@@ -100,25 +100,17 @@ public final class ShortCircuit {
     if (rows.length == 0) {
       return DefaultValues.of(argument.type());
     }
-    Map<String, Values> columns = new HashMap<>();
-    pickColumns(argument, rows, batch, columns);
-    Values values = argument.values(TypedExpression.Batch.retry(columns, rows.length));
-    if (values.constant()) {
+    Values values = argument.values(batch.retry(argument, rows));
+    if (values.constant() || rows.length == batch.rows()) {
       return values;
     }
+    // The other rows get the default, because copies of a computed value could be large.
     int[] places = new int[batch.rows()];
+    Arrays.fill(places, rows.length);
     for (int i = 0; i < rows.length; i++) {
       places[rows[i]] = i;
     }
-    return values.pick(places, places.length);
-  }
-
-  private static void pickColumns(
-      TypedExpression expression, int[] rows, TypedExpression.Batch batch, Map<String, Values> to) {
-    if (expression instanceof TypedExpression.ColumnReference column) {
-      to.computeIfAbsent(column.name(), name -> column.values(batch).pick(rows, rows.length));
-    } else if (expression instanceof TypedExpression.FunctionResult call) {
-      call.arguments().forEach(argument -> pickColumns(argument, rows, batch, to));
-    }
+    return Concatenation.of(new Values[] {values, DefaultValues.of(argument.type())})
+        .pick(places, places.length);
   }
 }

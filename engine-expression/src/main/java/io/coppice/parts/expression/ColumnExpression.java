@@ -1,5 +1,6 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.compile.InsertingUser;
 import io.coppice.expression.compile.PinnedSettings;
@@ -124,6 +125,12 @@ public final class ColumnExpression {
   /** The columns that it uses, in the order of first use. */
   public Set<String> columns() {
     return expression.columns();
+  }
+
+  /** As {@link TypedExpression#boundedCost}. */
+  @Internal
+  public boolean boundedCost() {
+    return expression.boundedCost();
   }
 
   /**

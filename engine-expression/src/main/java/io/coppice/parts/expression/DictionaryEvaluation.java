@@ -94,7 +94,7 @@ final class DictionaryEvaluation {
 
   /** Whether any batch may give it codes. */
   boolean isPossible() {
-    return onlyColumn != null || labels || ofTimes || inner != null;
+    return call.boundedCost() && (onlyColumn != null || labels || ofTimes || inner != null);
   }
 
   /**

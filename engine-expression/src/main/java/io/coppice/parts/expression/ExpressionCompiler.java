@@ -442,7 +442,7 @@ public final class ExpressionCompiler {
         names.stream().map(name -> column(Identifier.of(name))).toList(),
         resolved,
         call.text(),
-        body.repeatable());
+        body);
   }
 
   /** Whether an expression asks for a column, though its value is folded here. */
@@ -555,7 +555,7 @@ public final class ExpressionCompiler {
       arguments.add(column(Identifier.of(column)));
     }
     TypedExpression.FunctionResult result =
-        new TypedExpression.FunctionResult(name, arguments, resolved, text, body.repeatable());
+        new TypedExpression.FunctionResult(name, arguments, resolved, text, body);
     boolean constant = arguments.stream().allMatch(a -> a.constantValue().isPresent());
     return constant && body.repeatable() ? folded(result) : result;
   }

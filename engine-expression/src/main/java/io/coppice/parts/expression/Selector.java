@@ -241,7 +241,8 @@ public final class Selector {
       return 0;
     }
     BatchColumn column = type == null ? null : batch.column(columns.iterator().next());
-    CodedValues coded = column == null || !repeatable ? null : column.coded();
+    CodedValues coded =
+        column == null || !repeatable || !condition.boundedCost() ? null : column.coded();
     DictionaryResults.Entry known = coded == null ? null : batch.results().of(this);
     Answers answers =
         known == null || !known.pays(coded)
@@ -305,7 +306,7 @@ public final class Selector {
   }
 
   private int evaluate(ColumnBatch batch, int[] rows, int count, BufferAllocator allocator) {
-    if (count < batch.rows() / 2 && !columns.isEmpty()) {
+    if (count < (condition.boundedCost() ? batch.rows() / 2 : batch.rows()) && !columns.isEmpty()) {
       return selectFew(batch, rows, count, allocator);
     }
     try {

@@ -122,6 +122,15 @@ public abstract sealed class TypedExpression {
     return true;
   }
 
+  /**
+   * Whether a value of a few bytes cannot ask for a huge result, as that of {@code range} can. Only
+   * then may this be computed for rows or values that no result needs.
+   */
+  @Internal
+  public boolean boundedCost() {
+    return true;
+  }
+
   /** The values for {@code rows} rows, or a constant. */
   @Internal
   public abstract Values values(Batch batch);
@@ -379,12 +388,27 @@ public abstract sealed class TypedExpression {
           columns.pick(Selection.ascending(Offsets.first(count), count), memory), memory);
     }
 
-    /** Some rows of another batch, on all of whose rows an expression failed. */
+    /** Some of the rows, with the columns that an expression reads. */
     @Internal
-    public static Batch retry(Map<String, Values> given, int rows) {
-      Batch batch = new Batch(given, rows);
+    public Batch retry(TypedExpression expression, int[] some) {
+      Batch batch = new Batch(new HashMap<>(), some.length);
       batch.retry = true;
+      pick(expression, some, batch);
       return batch;
+    }
+
+    /** A call such as {@code rand()} keeps the values that the other expressions see. */
+    private void pick(TypedExpression expression, int[] some, Batch to) {
+      if (expression instanceof ColumnReference column) {
+        to.given.computeIfAbsent(column.name, name -> column.values(this).pick(some, some.length));
+      } else if (expression instanceof FunctionResult call) {
+        if (!call.repeatable
+            && call.arguments.stream().allMatch(one -> one.constantValue().isPresent())) {
+          Values all = call.values(this);
+          to.computed.put(call.text(), all.constant() ? all : all.pick(some, some.length));
+        }
+        call.arguments.forEach(argument -> pick(argument, some, to));
+      }
     }
 
     /** Forgets what was computed, so that the thread's next batch can use its memory. */
@@ -553,35 +577,64 @@ public abstract sealed class TypedExpression {
 
   /** A function of other expressions. */
   public static final class FunctionResult extends TypedExpression {
+    /** Functions whose result is as long as a number among their arguments says. */
+    private static final Set<String> SIZED_BY_NUMBERS =
+        Set.of(
+            "range",
+            "arrayWithConstant",
+            "arrayResize",
+            "mapPopulateSeries",
+            "timeSlots",
+            "repeat",
+            "space",
+            "leftPad",
+            "rightPad",
+            "leftPadUTF8",
+            "rightPadUTF8",
+            "randomString",
+            "randomStringUTF8",
+            "randomPrintableASCII");
+
     private final String function;
     private final List<TypedExpression> arguments;
     private final Function.Resolved resolved;
     private final boolean repeatable;
+    private final boolean boundedCost;
 
     private final DictionaryEvaluation byDictionary;
 
     @Internal
     public FunctionResult(
         String function, List<TypedExpression> arguments, Function.Resolved resolved, String text) {
-      this(function, arguments, resolved, text, true);
+      this(function, arguments, resolved, text, null);
     }
 
-    /** A function, perhaps of a lambda whose body need not be repeatable. */
+    /** A function that evaluates the body of a lambda, unless that is null. */
     FunctionResult(
         String function,
         List<TypedExpression> arguments,
         Function.Resolved resolved,
         String text,
-        boolean repeatableBody) {
+        TypedExpression body) {
       super(resolved.type(), DeclaredTypes.of(function, arguments, resolved.type()), text);
       this.function = function;
       this.arguments = List.copyOf(arguments);
       this.resolved = resolved;
-      boolean same = repeatableBody && FunctionRegistry.instance().deterministic(function);
+      boolean same =
+          (body == null || body.repeatable())
+              && FunctionRegistry.instance().deterministic(function);
+      boolean bounded = body == null || body.boundedCost();
+      boolean sized = SIZED_BY_NUMBERS.contains(function);
       for (TypedExpression argument : arguments) {
         same &= argument.repeatable();
+        bounded &=
+            argument.boundedCost()
+                && (!sized
+                    || argument.constantValue().isPresent()
+                    || argument.type().bare().isStringOrFixedString());
       }
       this.repeatable = same;
+      this.boundedCost = bounded;
       this.byDictionary = new DictionaryEvaluation(this);
     }
 
@@ -602,6 +655,12 @@ public abstract sealed class TypedExpression {
     @Override
     public boolean repeatable() {
       return repeatable;
+    }
+
+    @Internal
+    @Override
+    public boolean boundedCost() {
+      return boundedCost;
     }
 
     @Override

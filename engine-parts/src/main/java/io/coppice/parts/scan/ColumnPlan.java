@@ -60,5 +60,8 @@ record ColumnPlan(
 
     /** Whether it is used although the part holds the column: an ALIAS. */
     boolean always();
+
+    /** Whether it may be computed for rows that are not wanted, because no result is huge. */
+    boolean boundedCost();
   }
 }

@@ -347,11 +347,14 @@ final class GranuleColumns {
         part.part().granuleStart(range.to()) - part.part().granuleStart(range.from()));
   }
 
-  /** Reads or computes a column; false if its expression fails for some row. */
+  /** Reads or computes a column; false if its expression fails for some row, or may be huge. */
   boolean hasAllRows(ColumnPlan plan) throws IOException {
     if (has(plan.name()) || !isComputedAlone(plan)) {
       column(plan);
       return true;
+    }
+    if (!plan.computed().orElseThrow().boundedCost()) {
+      return false;
     }
     for (String input : plan.computed().orElseThrow().columns()) {
       if (!hasAllRows(plans.get(input))) {

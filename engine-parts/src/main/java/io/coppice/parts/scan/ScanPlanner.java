@@ -147,6 +147,11 @@ final class ScanPlanner {
       public boolean always() {
         return alias;
       }
+
+      @Override
+      public boolean boundedCost() {
+        return compiled.boundedCost();
+      }
     };
   }
 
