@@ -572,3 +572,7 @@ insert into dn (k) values (1)
 ;
 select * from dn
 ;
+-- unlike 26.7: UInt64 and a signed integer have the common type Int128; 26.7 makes a Variant
+-- ours: Int128
+select toTypeName(ifNull(materialize(toNullable(toUInt64(1))), toInt64(-1)))
+;

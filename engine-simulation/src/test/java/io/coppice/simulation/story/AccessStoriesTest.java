@@ -39,6 +39,12 @@ class AccessStoriesTest {
   private static final String READ = "SELECT k FROM t";
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
+  /**
+   * The server of a DROP syncs and reads twice, sends the transaction, and catches up in four
+   * requests. The watches of the znode and of the list cost three more if both come after that.
+   */
+  private static final int MAX_REQUESTS = 12;
+
   private final SimWorld world = new SimWorld(Seeds.seed());
   private final AtomicInteger requestsOfA = new AtomicInteger();
   private final AtomicInteger requestsOfB = new AtomicInteger();
@@ -156,7 +162,7 @@ class AccessStoriesTest {
       List<List<Integer>> costs = costs(users);
       assertThat(costs.stream().flatMap(List::stream))
           .as("%s with %d users", costs, users)
-          .allMatch(requests -> requests > 0 && requests < 10);
+          .allMatch(requests -> requests > 0 && requests <= MAX_REQUESTS);
       assertThat(b.sql("SELECT user_name FROM system.grants WHERE table = 't" + users + "'"))
           .containsExactlyInAnyOrder("u", "x0");
       assertThat(b.sql("SHOW USERS")).hasSize(users + 1);

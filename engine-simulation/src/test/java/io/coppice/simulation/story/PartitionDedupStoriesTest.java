@@ -71,6 +71,8 @@ class PartitionDedupStoriesTest extends TwoReplicas {
   void groupedInsertsAreKnownByPartitionAndKnowEarlierInserts() {
     create("max_replicated_merges_in_queue = 0");
     assertThat(stored(a, "VALUES (2, 99, 0), (1, 10, 0), (1, 11, 0)")).isEqualTo(3);
+    // The other inserts arrive while the first commit waits.
+    a.ensemble().beforeNext(COMMIT, () -> seconds(1));
     List<Long> rows =
         IntStream.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 7)
             .mapToObj(
