@@ -381,7 +381,19 @@ public final class BatchColumn {
         return;
       }
     }
-    ResultVectors.append(values(type), type, to, at, rows);
+    if (values == null && hasFewWideValues()) {
+      Gather.append(dictionary().vector(), coded.codes().ints(), 0, rows, to, at);
+    } else {
+      ResultVectors.append(values(type), type, to, at, rows);
+    }
+  }
+
+  /** Whether it has a small dictionary of values such as UUIDs, which are slow to decode. */
+  private boolean hasFewWideValues() {
+    return coded() != null
+        && coded.dictionary().size() <= rows / 2
+        && (coded.dictionary() instanceof Values.Strings
+            || coded.dictionary() instanceof Values.Bigs);
   }
 
   private void gather(FieldVector from, FieldVector to, int at) {

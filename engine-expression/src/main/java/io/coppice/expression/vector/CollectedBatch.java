@@ -1,6 +1,7 @@
 package io.coppice.expression.vector;
 
 import io.coppice.language.type.DataType;
+import io.coppice.parts.column.VectorSize;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +39,18 @@ public final class CollectedBatch implements AutoCloseable {
   public void finish(int count) {
     columns.forEach(column -> column.finish(count));
     rows = count;
+  }
+
+  /** The size of each vector of a batch that is finished. */
+  public List<VectorSize> sizes() {
+    return vectors.stream().map(VectorSize::of).toList();
+  }
+
+  /** Before any row is added, makes room as in an earlier batch. That may have no sizes. */
+  public void reserve(List<VectorSize> sizes) {
+    for (int i = 0; i < sizes.size(); i++) {
+      sizes.get(i).reserve(vectors.get(i));
+    }
   }
 
   public int rows() {

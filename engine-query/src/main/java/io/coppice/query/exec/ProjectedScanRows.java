@@ -8,6 +8,7 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.parts.column.VectorSize;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
@@ -36,6 +37,9 @@ public final class ProjectedScanRows extends ColumnRows {
   private Runs<Projected> runs;
   private ScanReport counted;
   private Projected current;
+
+  /** Of the batch that any thread has finished last. */
+  private volatile List<VectorSize> lastSizes = List.of();
 
   /** Opens the runs of a scan, if it has any. */
   public interface Opener {
@@ -136,6 +140,7 @@ public final class ProjectedScanRows extends ColumnRows {
         batch =
             new CollectedBatch(
                 schema, Batches.vectors(columns, allocator), i -> columns.get(i).type());
+        batch.reserve(lastSizes);
       }
       Check.invariant(batch.rows() == 0, "a run of one batch has two");
       try (Cancellation.Binding statement = read.cancellation().bind();
@@ -152,6 +157,7 @@ public final class ProjectedScanRows extends ColumnRows {
     public void endBatch() {
       if (batch != null) {
         batch.finish(filled);
+        lastSizes = batch.sizes();
       }
     }
 
