@@ -23,6 +23,17 @@ SELECT sum(length(range(coded))) FROM t;
 -- 12000
 -- 12000
 
+-- case extremes_with_a_common_start: later batches are compared with the kept strings beyond their first word
+CREATE TABLE pages (n UInt32, url String) ENGINE = MergeTree ORDER BY n SETTINGS index_granularity = 64;
+INSERT INTO pages SELECT number, concat('https://', ['example.', 'example.org/', 'example.org/é', ''][intHash32(number) % 4 + 1], substring(hex(intHash64(number)), 1, 1 + number % 11), repeat('\0', number % 2)) FROM numbers(40000);
+SELECT n % 3 AS k, min(url), max(url), argMin(n, url), argMax(n, url) FROM pages WHERE url LIKE '%example%' GROUP BY k ORDER BY k SETTINGS max_block_size = 1000, max_threads = 1;
+SELECT sum(cityHash64(least, greatest)) FROM (SELECT min(url) AS least, max(url) AS greatest FROM pages GROUP BY n % 997) SETTINGS max_block_size = 1000;
+-- expect:
+-- 0	https://example.0	https://example.org/éFFFC\0	4488	33135
+-- 1	https://example.0	https://example.org/éFFF28159\0	286	3109
+-- 2	https://example.0	https://example.org/éFFE	6776	37160
+-- 5714437139241293116
+
 -- case huge_default_of_excluded_row: a column that the part lacks is computed for the rows that pass
 CREATE TABLE t (id UInt32, n UInt64) ENGINE = MergeTree ORDER BY id;
 INSERT INTO t SELECT number, if(number = 7, 400000000, 2) FROM numbers(100);

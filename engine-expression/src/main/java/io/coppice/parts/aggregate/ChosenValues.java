@@ -145,30 +145,11 @@ final class ChosenValues extends Aggregator {
       winners[changed[i]] = -1;
     }
     Selection chosen = Selection.of(won, count);
-    FieldVector best = byStrings || deciding != result ? decisive.pick(chosen).vector() : null;
     int[] places = Offsets.first(count);
-    int kept = byStrings ? beatingKept(best, places) : count;
-    if (kept > 0 && best != null) {
-      deciding.put(changed, best, places, kept);
+    result.put(changed, columns.get(0).pick(chosen).vector(), places, count);
+    if (deciding != result) {
+      deciding.put(changed, decisive.pick(chosen).vector(), places, count);
     }
-    if (kept > 0 && (best == null || deciding != result)) {
-      int[] rowsKept = Arrays.stream(places, 0, kept).map(place -> won[place]).toArray();
-      FieldVector values = columns.get(0).pick(Selection.of(rowsKept, kept)).vector();
-      result.put(changed, values, Offsets.first(kept), kept);
-    }
-  }
-
-  /** Keeps the changed groups, and their places, whose best row beats the value that they have. */
-  private int beatingKept(FieldVector best, int[] places) {
-    int kept = 0;
-    for (int i = 0; i < places.length; i++) {
-      int group = changed[i];
-      if (!deciding.has(group) || deciding.beats(best, i, -1, group, choice == Choice.GREATEST)) {
-        changed[kept] = group;
-        places[kept++] = i;
-      }
-    }
-    return kept;
   }
 
   private void win(int group, int row) {
@@ -218,7 +199,7 @@ final class ChosenValues extends Aggregator {
     }
   }
 
-  /** Finds each group's best row of those that may beat its value, to judge by their first word. */
+  /** Finds each group's best row of those that beat its value. Mostly the first word decides. */
   private void findByStrings(IndexedValues decisive, int[] groups, int rows) {
     Values.Strings strings = (Values.Strings) decisive.values();
     byte[] bytes = strings.bytes;
@@ -230,16 +211,15 @@ final class ChosenValues extends Aggregator {
       if (group < 0 || key > least[group]) {
         continue;
       }
-      if (key == least[group] && winners[group] >= 0) {
-        int rival = decisive.place(winners[group]);
+      if (key == least[group] && !isEmpty(group)) {
+        int from = strings.from(at);
+        int to = strings.to(at);
+        int rival = winners[group] < 0 ? -1 : decisive.place(winners[group]);
         int order =
-            Arrays.compareUnsigned(
-                bytes,
-                strings.from(at),
-                strings.to(at),
-                bytes,
-                strings.from(rival),
-                strings.to(rival));
+            rival < 0
+                ? deciding.compare(bytes, from, to, group)
+                : Arrays.compareUnsigned(
+                    bytes, from, to, bytes, strings.from(rival), strings.to(rival));
         if (order == 0 || (order ^ flip) >= 0) {
           continue;
         }

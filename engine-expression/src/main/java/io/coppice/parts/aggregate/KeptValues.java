@@ -10,10 +10,12 @@ import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.format.SingleValue;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.Arrays;
+import java.util.Objects;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -85,6 +87,29 @@ final class KeptValues implements AutoCloseable {
             missing,
             missing);
     return greatest ? order > 0 : order < 0;
+  }
+
+  /** The order of {@code bytes[from, to)} beside the string that a group has. */
+  int compare(byte[] bytes, int from, int to, int group) {
+    long kept = ValueComparator.start(store, rowOf[group]);
+    int size = ValueComparator.size(store, rowOf[group]);
+    int common = Math.min(size, to - from);
+    Objects.checkFromToIndex(from, to, bytes.length);
+    int at = 0;
+    for (; at <= common - Long.BYTES; at += Long.BYTES) {
+      long one = Memory.getLong(bytes, from + at);
+      long other = Memory.getLong(kept + at);
+      if (one != other) {
+        return Long.compareUnsigned(Long.reverseBytes(one), Long.reverseBytes(other));
+      }
+    }
+    for (; at < common; at++) {
+      int order = Byte.compareUnsigned(bytes[from + at], Memory.getByte(kept + at));
+      if (order != 0) {
+        return order;
+      }
+    }
+    return Integer.compare(to - from, size);
   }
 
   /** Keeps the value of {@code rows[i]} for each of {@code count} different {@code groups[i]}. */
