@@ -18,6 +18,7 @@ import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Loops;
+import io.coppice.expression.vector.NumberTests;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
@@ -76,17 +77,27 @@ public final class TransformFunctions {
           for (int i = args.length - 1; i >= 0; i--) {
             Values given = args[i];
             DataType from = call.type(i);
-            Values zero = DefaultValues.of(from);
-            boolean[] taken = new boolean[rows];
-            Loops.each(
-                rows,
-                row -> taken[row] = Comparisons.compare(given, row, zero, 0, from.bare()) != 0);
             chosen =
                 Choices.choose(
-                    taken, Conversions.convert(given, from, type, call, rows), chosen, rows);
+                    notDefault(given, from, rows),
+                    Conversions.convert(given, from, type, call, rows),
+                    chosen,
+                    rows);
           }
           return chosen;
         });
+  }
+
+  private static boolean[] notDefault(Values given, DataType type, int rows) {
+    Values zero = DefaultValues.of(type);
+    if (given instanceof Values.Longs longs && !given.constant() && !type.holdsNull()) {
+      long value = ((Values.Longs) zero).get(0);
+      return NumberTests.flags(longs.buffer(), value, value, true);
+    }
+    DataType bare = type.bare();
+    boolean[] taken = new boolean[rows];
+    Loops.each(rows, row -> taken[row] = Comparisons.compare(given, row, zero, 0, bare) != 0);
+    return taken;
   }
 
   private static Values.Lists constantArray(Call call, int index) {

@@ -13,6 +13,8 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.floating.Arcs;
+import io.coppice.parts.floating.Circle;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -95,17 +97,18 @@ public final class GeoFunctions {
               row -> {
                 double from = Math.toRadians(degrees[1][row]);
                 double to = Math.toRadians(degrees[3][row]);
-                double north = Math.sin((to - from) / 2);
-                double east = Math.sin(Math.toRadians(degrees[2][row] - degrees[0][row]) / 2);
+                double north = Circle.sin((to - from) / 2);
+                double east = Circle.sin(Math.toRadians(degrees[2][row] - degrees[0][row]) / 2);
                 return 2
                     * perRadian
-                    * Math.asin(
+                    * Arcs.asin(
                         Math.sqrt(
                             Math.max(
                                 0,
                                 Math.min(
                                     1,
-                                    north * north + Math.cos(from) * Math.cos(to) * east * east))));
+                                    north * north
+                                        + Circle.cos(from) * Circle.cos(to) * east * east))));
               });
         });
   }

@@ -1,6 +1,7 @@
 package io.coppice.expression.function.text;
 
 import com.google.common.io.BaseEncoding;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -9,8 +10,10 @@ import io.coppice.expression.call.Function;
 import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.function.TextArguments;
 import io.coppice.expression.scalar.ByteScans;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.expression.vector.TextLoops;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.expression.Values.StringsBuilder;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -31,10 +34,6 @@ public final class RadixFunctions {
 
   private static final byte[] BASE32 = ByteScans.ascii("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567");
 
-  private static final ByteReplacements BITS_OF_HEX_DIGITS =
-      new ByteReplacements(
-          digit -> Integer.toBinaryString(16 | Character.digit(digit, 16) & 15).substring(1));
-
   private RadixFunctions() {}
 
   public static void register(Family family) {
@@ -46,7 +45,7 @@ public final class RadixFunctions {
           Resolved hex = call.resolveAs("hex");
           return new Resolved(
               PlainType.STRING,
-              (args, rows) -> TextLoops.strings(hex.kernel().run(args, rows), BITS_OF_HEX_DIGITS));
+              (args, rows) -> bitsOfDigits((Values.Strings) hex.kernel().run(args, rows)));
         });
     family.add(
         "unbin('1000001')",
@@ -209,5 +208,26 @@ public final class RadixFunctions {
     byte[] bytes = new byte[zeros + length];
     System.arraycopy(signed, signed.length - length, bytes, zeros, length);
     return bytes;
+  }
+
+  /** Four binary digits for each hexadecimal one. Those come in pairs. */
+  private static Values bitsOfDigits(Values.Strings hex) {
+    int end = hex.end();
+    byte[] digits = hex.bytes;
+    byte[] bits = RawBytes.scratch(4L * end);
+    for (int at = 0; at < end - 1; at += 2) {
+      int both = nibble(digits[at]) << 4 | nibble(digits[at + 1]);
+      Memory.putLong(
+          bits, 4 * at, (both * 0x8040201008040201L >>> 7 & ByteScans.ONES) | '0' * ByteScans.ONES);
+    }
+    int[] offsets = hex.offsets.clone();
+    for (int i = 0; i < offsets.length; i++) {
+      offsets[i] *= 4;
+    }
+    return new Values.Strings(bits, offsets, hex.constant(), null);
+  }
+
+  private static int nibble(byte digit) {
+    return (digit & 15) + 9 * (digit >> 6 & 1);
   }
 }

@@ -105,16 +105,10 @@ public final class IdentifierFunctions {
                   TextLoops.rows(
                       args[0],
                       (row, out) -> {
-                        for (int shift = 40; shift >= 0; shift -= 8) {
-                          out.putWord(
-                              Digits.hex(
-                                          (int) (((Values.Longs) args[0]).get(row) >>> shift)
-                                              & 0xFF,
-                                          'A')
-                                      & 0xFFFF
-                                  | ':' << 16,
-                              shift == 0 ? 2 : 3);
-                        }
+                        long bytes = Long.reverseBytes(((Values.Longs) args[0]).get(row) << 16);
+                        out.putWord(withColons((int) bytes), Long.BYTES);
+                        out.put(':');
+                        out.putWord(withColons((int) (bytes >>> 24)), Long.BYTES);
                       }));
         });
     family.add(
@@ -220,5 +214,14 @@ public final class IdentifierFunctions {
           out.putWord(mixed ? groups : Long.reverseBytes(high), Long.BYTES);
           out.putWord(Long.reverseBytes(ByteScans.word(bytes, from + Long.BYTES)), Long.BYTES);
         });
+  }
+
+  /** The digits of the three lowest bytes, with colons between. */
+  private static long withColons(int bytes) {
+    long digits = Digits.hex(bytes, 'A');
+    return (digits & 0xFFFF)
+        | (digits & 0xFFFF_0000L) << 8
+        | (digits & 0xFFFF_0000_0000L) << 16
+        | 0x0000_3A00_003A_0000L;
   }
 }

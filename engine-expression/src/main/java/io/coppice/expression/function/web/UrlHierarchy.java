@@ -7,15 +7,35 @@ import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.function.TextArguments;
 import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.vector.Slices;
-import io.coppice.expression.vector.StringMemo;
 import io.coppice.expression.vector.TextLoops;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 
-/** The levels of the hosts and paths of URLs. Guava has the list of public suffixes. Stateless. */
+/**
+ * The levels of the hosts and paths of URLs. Guava has the list of public suffixes. Thread-safe.
+ */
 public final class UrlHierarchy {
+  private static final int SLOT_BITS = 14;
+  private static final int MAX_KEPT_BYTES = 64;
+
+  /** The last two labels of recent hosts, by their hash. */
+  private static final AtomicReferenceArray<Labels> RECENT =
+      new AtomicReferenceArray<>(1 << SLOT_BITS);
+
+  private static final class Labels {
+    final byte[] bytes;
+    final boolean publicSuffix;
+
+    Labels(byte[] bytes) {
+      this.bytes = bytes;
+      this.publicSuffix = publicSuffix(bytes);
+    }
+  }
+
   private UrlHierarchy() {}
 
   public static void register(Family family) {
@@ -64,6 +84,23 @@ public final class UrlHierarchy {
             }));
   }
 
+  /** Guava takes far longer for a name than the rest of a row does. */
+  private static boolean isPublicSuffix(byte[] url, int from, int to) {
+    int hash = 0;
+    for (int at = from; at < to; at++) {
+      hash = 31 * hash + url[at];
+    }
+    int slot = hash * 0x9E3779B9 >>> -SLOT_BITS;
+    Labels known = RECENT.getPlain(slot);
+    if (known == null || !Arrays.equals(known.bytes, 0, known.bytes.length, url, from, to)) {
+      known = new Labels(Arrays.copyOfRange(url, from, to));
+      if (to - from <= MAX_KEPT_BYTES) {
+        RECENT.setRelease(slot, known);
+      }
+    }
+    return known.publicSuffix;
+  }
+
   private static boolean publicSuffix(byte[] labels) {
     String name = new String(labels, StandardCharsets.UTF_8);
     try {
@@ -80,30 +117,28 @@ public final class UrlHierarchy {
     call.requireSearchable(0);
     return new Resolved(
         PlainType.STRING,
-        (args, rows) -> {
-          StringMemo<Boolean> suffixes = new StringMemo<>(UrlHierarchy::publicSuffix);
-          return TextLoops.slices(
-              args[0],
-              (url, from, to) -> {
-                long host =
-                    withWww
-                        ? UrlFunctions.host(url, from, to)
-                        : UrlFunctions.domainWithoutWww(url, from, to);
-                int first = Slices.from(host);
-                int end = Slices.to(host);
-                int top = UrlFunctions.afterLast(url, first, end, '.');
-                if (top == first) {
-                  return host;
-                }
-                int start = UrlFunctions.afterLast(url, first, top - 1, '.');
-                int behind = top;
-                if (start > first && suffixes.get(url, start, end)) {
-                  behind = start;
-                  start = UrlFunctions.afterLast(url, first, start - 1, '.');
-                }
-                return Slices.of(start, withSuffix && start < behind - 1 ? end : behind - 1);
-              });
-        });
+        (args, rows) ->
+            TextLoops.slices(
+                args[0],
+                (url, from, to) -> {
+                  long host =
+                      withWww
+                          ? UrlFunctions.host(url, from, to)
+                          : UrlFunctions.domainWithoutWww(url, from, to);
+                  int first = Slices.from(host);
+                  int end = Slices.to(host);
+                  int top = UrlFunctions.afterLast(url, first, end, '.');
+                  if (top == first) {
+                    return host;
+                  }
+                  int start = UrlFunctions.afterLast(url, first, top - 1, '.');
+                  int behind = top;
+                  if (start > first && isPublicSuffix(url, start, end)) {
+                    behind = start;
+                    start = UrlFunctions.afterLast(url, first, start - 1, '.');
+                  }
+                  return Slices.of(start, withSuffix && start < behind - 1 ? end : behind - 1);
+                }));
   }
 
   private static boolean separator(byte c) {
