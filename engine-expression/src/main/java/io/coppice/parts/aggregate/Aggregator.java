@@ -111,7 +111,7 @@ public abstract class Aggregator implements AutoCloseable {
   }
 
   /**
-   * Forgets all states and keeps their memory; false when it can't, and nothing was done.
+   * Forgets all states and keeps their memory; false when it can't, and it must then be closed.
    *
    * <p>What it keeps spares the next states the way of growing.
    */

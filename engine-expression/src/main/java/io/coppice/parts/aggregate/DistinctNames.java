@@ -2,28 +2,25 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.set.ValueCounters;
+import io.coppice.parts.aggregate.values.ValueLongs;
 import io.coppice.parts.column.BinaryValues;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.dynamic.DocumentCursor;
 import io.coppice.parts.dynamic.ValueType;
 import io.coppice.parts.dynamic.ValueTypes;
 import io.coppice.parts.expression.Values;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.apache.arrow.vector.FieldVector;
 
@@ -32,17 +29,24 @@ import org.apache.arrow.vector.FieldVector;
  * the names that the values of a group have, sorted.
  */
 final class DistinctNames extends Aggregator {
-  /** A name with its entries in two maps. */
-  private static final int NAME_BYTES = 160;
+  private static final byte[] NO_TYPE = {};
+  private static final int RECENT_TYPES = 1 << 11;
 
   private final ValueType argument;
   private final boolean withTypes;
   private final ValueTypes types = new ValueTypes();
+  private final ValueLongs encoding = ValueLongs.of(PlainType.STRING);
 
-  /** For each group, its names, each with the names of its types if these are wanted. */
-  private final List<Map<ByteBuffer, Set<ValueType>>> groups = new ArrayList<>();
+  /**
+   * For each group its names. With types, an entry is a path, a type's name and the path's size.
+   */
+  private final ValueCounters names = new ValueCounters(encoding, 0);
 
-  private long heldBytes;
+  private final ByteWriter entry = new ByteWriter();
+
+  // Types of Dynamic values that groups are known to have, by a hash of both.
+  private final int[] recentGroups = new int[RECENT_TYPES];
+  private final ValueType[] recentTypes = new ValueType[RECENT_TYPES];
 
   DistinctNames(DataType argument, boolean withTypes) {
     super(type(withTypes));
@@ -51,89 +55,72 @@ final class DistinctNames extends Aggregator {
   }
 
   static DataType type(boolean withTypes) {
-    DataType names = new ArrayType(PlainType.STRING);
-    return withTypes ? new MapType(PlainType.STRING, names) : names;
+    DataType names = new DataType.ArrayType(PlainType.STRING);
+    return withTypes ? new DataType.MapType(PlainType.STRING, names) : names;
   }
 
   @Override
-  void grow(int count) {
-    while (groups.size() < count) {
-      groups.add(new HashMap<>());
-      heldBytes += NAME_BYTES;
-    }
+  void grow(int groups) {
+    names.grow(groups);
   }
 
   @Override
-  void take(List<BatchColumn> columns, int[] groupOf, int rows) {
+  boolean ignoresRepeats() {
+    return true;
+  }
+
+  @Override
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
     IndexedValues indexed = columns.get(0).indexedValues(argument.type());
     Values.Strings strings = (Values.Strings) indexed.values();
     DocumentCursor cursor = argument.type().isJson() ? new DocumentCursor(argument) : null;
-    ByteWriter value = new ByteWriter();
     for (int row = 0; row < rows; row++) {
-      if (groupOf[row] < 0) {
-        continue;
-      }
       int from = strings.from(indexed.place(row));
-      int size = strings.length(indexed.place(row));
-      value.clear();
-      byte[] bytes = value.bytes(strings.bytes, from, size).array();
-      if (cursor != null) {
-        cursor.reset(bytes, 0, size);
-        addPaths(groupOf[row], cursor);
-      } else if (size > 0) {
-        add(groupOf[row], ByteBuffer.wrap(types.at(bytes, 0, size).nameBytes()));
+      int to = strings.to(indexed.place(row));
+      if (groups[row] >= 0 && cursor != null) {
+        cursor.reset(strings.bytes, from, to);
+        addPaths(groups[row], cursor);
+      } else if (groups[row] >= 0 && from < to) {
+        addType(groups[row], types.at(strings.bytes, from, to), strings.bytes[from]);
       }
+    }
+  }
+
+  private void addType(int group, ValueType type, byte code) {
+    int slot = group * 37 + code & recentTypes.length - 1;
+    if (recentGroups[slot] != group || !type.equals(recentTypes[slot])) {
+      recentGroups[slot] = group;
+      recentTypes[slot] = type;
+      add(group, type.nameBytes(), 0, type.nameBytes().length, NO_TYPE);
     }
   }
 
   private void addPaths(int group, DocumentCursor path) {
     while (path.next()) {
-      Set<ValueType> seen =
-          add(
-              group,
-              ByteBuffer.wrap(path.pathBytes(), path.pathFrom(), path.pathTo() - path.pathFrom()));
-      if (withTypes) {
-        int typed = path.typedIndex();
-        heldBytes +=
-            seen.add(
-                    typed >= 0
-                        ? argument.child(typed)
-                        : types.at(path.valueBytes(), path.valueFrom(), path.valueTo()))
-                ? NAME_BYTES
-                : 0;
-      }
+      byte[] type = withTypes ? typeOf(path).nameBytes() : NO_TYPE;
+      add(group, path.pathBytes(), path.pathFrom(), path.pathTo(), type);
     }
   }
 
-  /** The types of a name, which is copied if it is new. */
-  private Set<ValueType> add(int group, ByteBuffer name) {
-    Set<ValueType> seen = groups.get(group).get(name);
-    if (seen == null) {
-      Heap.taking(NAME_BYTES + name.remaining());
-      heldBytes += NAME_BYTES + name.remaining();
-      seen = withTypes ? new HashSet<>() : Set.of();
-      groups.get(group).put(ByteBuffer.wrap(bytes(name)), seen);
-    }
-    return seen;
+  private ValueType typeOf(DocumentCursor path) {
+    return path.typedIndex() >= 0
+        ? argument.child(path.typedIndex())
+        : types.at(path.valueBytes(), path.valueFrom(), path.valueTo());
   }
 
-  private static byte[] bytes(ByteBuffer name) {
-    byte[] copy = new byte[name.remaining()];
-    name.duplicate().get(copy);
-    return copy;
+  private void add(int group, byte[] name, int from, int to, byte[] type) {
+    if (withTypes) {
+      entry.clear();
+      entry.bytes(name, from, to - from).bytes(type).u32(to - from);
+      names.enter(group, encoding.encode(entry.array(), 0, entry.size()), 0);
+    } else {
+      names.enter(group, encoding.encode(name, from, to), 0);
+    }
   }
 
   @Override
-  void absorb(Aggregator other, int[] groupOf) {
-    for (int i = 0; i < groupOf.length; i++) {
-      int group = groupOf[i];
-      if (group >= 0) {
-        ((DistinctNames) other)
-            .groups
-            .get(i)
-            .forEach((name, seen) -> seen.forEach(add(group, name)::add));
-      }
-    }
+  void absorb(Aggregator other, int[] groups) {
+    names.merge(((DistinctNames) other).names, groups);
   }
 
   @Override
@@ -151,15 +138,27 @@ final class DistinctNames extends Aggregator {
   /** A state is the result in RowBinary, in any order. */
   @Override
   void save(int group, ByteWriter out) {
-    Map<byte[], Set<ValueType>> sorted = new TreeMap<>(Arrays::compareUnsigned);
-    groups.get(group).forEach((name, seen) -> sorted.put(bytes(name), seen));
+    Cancellation.spend(names.size(group));
+    Map<byte[], List<byte[]>> sorted = new TreeMap<>(Arrays::compareUnsigned);
+    for (int at : names.entries(group)) {
+      entry.clear();
+      encoding.decode(names.array(group), at, entry);
+      int end = entry.size() - (withTypes ? Integer.BYTES : 0);
+      int size = withTypes ? Memory.getInt(entry.array(), end) : end;
+      List<byte[]> seen =
+          sorted.computeIfAbsent(Arrays.copyOf(entry.array(), size), name -> new ArrayList<>());
+      if (size < end) {
+        seen.add(Arrays.copyOfRange(entry.array(), size, end));
+      }
+    }
     out.varUInt(sorted.size());
     sorted.forEach(
         (name, seen) -> {
           out.string(name);
           if (withTypes) {
+            seen.sort(Arrays::compareUnsigned);
             out.varUInt(seen.size());
-            seen.stream().sorted().forEach(type -> out.string(type.nameBytes()));
+            seen.forEach(out::string);
           }
         });
   }
@@ -167,9 +166,11 @@ final class DistinctNames extends Aggregator {
   @Override
   void load(int group, ByteReader from) {
     for (int i = from.count("names", from.remaining()); i > 0; i--) {
-      Set<ValueType> seen = add(group, ByteBuffer.wrap(from.stringBytes(from.remaining())));
+      byte[] name = from.stringBytes(from.remaining());
+      add(group, name, 0, name.length, NO_TYPE);
       for (int k = withTypes ? from.count("types", from.remaining()) : 0; k > 0; k--) {
-        seen.add(ValueType.named(ByteText.of(from.stringBytes(from.remaining()))));
+        ValueType type = ValueType.named(ByteText.of(from.stringBytes(from.remaining())));
+        add(group, name, 0, name.length, type.nameBytes());
       }
     }
   }
@@ -180,7 +181,13 @@ final class DistinctNames extends Aggregator {
   }
 
   @Override
+  public boolean clear() {
+    Arrays.fill(recentTypes, null);
+    return names.clear();
+  }
+
+  @Override
   public long heapBytes() {
-    return heldBytes;
+    return names.heapBytes() + encoding.heapBytes();
   }
 }

@@ -1,74 +1,89 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.MemoryBytes;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import io.coppice.parts.aggregate.set.ValueCounters;
+import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.OrderedValues;
+import io.coppice.parts.aggregate.values.ValueLongs;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
+import org.apache.arrow.vector.FieldVector;
 
 /** {@code entropy}: Shannon's, in bits, of the values or their combinations. No stored states. */
-final class Entropy extends ObjectStates<Entropy.Counts> {
-  private final List<DataType> arguments;
-  private final ByteWriter key = new ByteWriter();
-  private final List<MemoryBytes> values = new ArrayList<>();
+final class Entropy extends Aggregator {
+  private final ValueLongs values;
+  private final ValueCounters counts;
 
-  static final class Counts {
-    private final Map<ByteBuffer, Long> byValue = new LinkedHashMap<>();
-  }
+  /** Null unless the only argument is a float, of which NaN does not count. */
+  private final OrderedValues numbers;
 
   Entropy(List<DataType> arguments) {
     super(PlainType.FLOAT64);
-    this.arguments = arguments;
+    this.values = ValueLongs.ofKeys(arguments);
+    this.counts = new ValueCounters(values, 1);
+    this.numbers =
+        arguments.size() == 1 && arguments.get(0).isFloat()
+            ? new OrderedValues(arguments.get(0))
+            : null;
   }
 
   @Override
-  Class<Counts> stateClass() {
-    return Counts.class;
+  void grow(int groups) {
+    counts.grow(groups);
   }
 
   @Override
-  Counts empty() {
-    return new Counts();
-  }
-
-  @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values.clear();
-    columns.forEach(column -> values.add(MemoryBytes.of(arguments.get(values.size()), column)));
-  }
-
-  @Override
-  void addRow(Counts state, int row) {
-    key.clear();
-    for (MemoryBytes value : values) {
-      value.write(row, key);
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    if (rows == 0) {
+      return;
     }
-    count(state, ByteBuffer.wrap(key.toByteArray()), 1);
+    values.read(columns, rows);
+    counts.countAll(
+        numbers == null ? groups : numbers.withoutNaN(columns.get(0), groups, rows),
+        values.words(),
+        null,
+        rows);
   }
 
-  private void count(Counts state, ByteBuffer value, long count) {
-    if (state.byValue.merge(value, count, Long::sum) == count) {
-      took(130L + value.limit());
+  @Override
+  void absorb(Aggregator other, int[] groups) {
+    counts.merge(((Entropy) other).counts, groups);
+  }
+
+  @Override
+  void write(FieldVector to, int groups) {
+    double[] results = Heap.doubles(groups);
+    Arrays.setAll(results, this::bits);
+    NumberVectors.write(results, groups, to);
+  }
+
+  private double bits(int group) {
+    Cancellation.spend(counts.size(group));
+    long[] array = counts.array(group);
+    int end = counts.end(group);
+    long total = 0;
+    for (int entry = counts.start(group); entry < end; entry = counts.next(array, entry)) {
+      total += array[entry];
     }
-  }
-
-  @Override
-  void addState(Counts state, Counts other) {
-    other.byValue.forEach((value, count) -> count(state, value, count));
-  }
-
-  @Override
-  void result(Counts state, ByteWriter to) {
-    double total = (double) state.byValue.values().stream().mapToLong(Long::longValue).sum();
     double bits = 0;
-    for (long count : state.byValue.values()) {
-      bits -= count / total * Math.log(count / total) / Math.log(2);
+    for (int entry = counts.start(group); entry < end; entry = counts.next(array, entry)) {
+      double share = (double) array[entry] / total;
+      bits -= share * Math.log(share) / Math.log(2);
     }
-    real(bits + 0.0, to);
+    return bits + 0.0;
+  }
+
+  @Override
+  public boolean clear() {
+    return counts.clear();
+  }
+
+  @Override
+  public long heapBytes() {
+    return counts.heapBytes() + values.heapBytes();
   }
 }

@@ -3,10 +3,8 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
@@ -35,9 +33,6 @@ final class EventPattern {
    * @param mayBeEmpty whether a gap matches at the end of the events
    */
   private record Element(long conditions, LongPredicate distance, boolean mayBeEmpty) {}
-
-  /** An element to try at an event, and the event from which time is measured. */
-  private record Try(int element, int event, int base) {}
 
   private final List<Element> elements = new ArrayList<>(List.of(new Element(0, null, true)));
 
@@ -79,70 +74,122 @@ final class EventPattern {
     };
   }
 
-  /** How many matches there are that do not overlap, up to a limit. */
-  long count(long[] times, long[] kinds, long most) {
-    long count = 0;
-    for (int from = 0; count < most && (from < times.length || most == 1); count++) {
-      int end = matchEnd(times, kinds, from);
-      if (end < 0) {
-        break;
-      }
-      from = Math.max(end, from + 1);
-    }
-    return count;
+  /** A measure of how many matches there are that do not overlap, up to a limit. */
+  Events.Measure counting(long most) {
+    return new Search(elements.toArray(Element[]::new), most);
   }
 
-  /** Where the first match from an event on ends, each gap being as short as it can; or -1. */
-  private int matchEnd(long[] times, long[] kinds, int from) {
-    Deque<Try> open = new ArrayDeque<>(List.of(new Try(0, from, from)));
-    // The pattern after a free gap does not depend on earlier events, so it is tried once.
-    int[] triedFrom = new int[elements.size()];
-    Arrays.fill(triedFrom, Integer.MAX_VALUE);
-    Cancellation.spend(TRIES_PER_REPORT);
-    long tries = -(long) times.length * elements.size();
-    while (!open.isEmpty()) {
-      Try at = open.pop();
-      if (at.element() == elements.size()) {
-        return at.event();
-      }
-      Element element = elements.get(at.element());
-      int next = at.element() + 1;
-      if (at.event() == times.length) {
-        if (element.mayBeEmpty()) {
-          open.push(new Try(next, at.event(), at.base()));
-        }
-      } else if (element.conditions() != 0) {
-        if ((kinds[at.event()] & element.conditions()) != 0) {
-          open.push(new Try(next, at.event() + 1, at.event()));
-        }
-      } else if (element.distance() == null) {
-        boolean first = at.base() >= 0;
-        if (first && at.event() >= triedFrom[at.element()]) {
-          continue;
-        }
-        triedFrom[at.element()] = Math.min(triedFrom[at.element()], at.event());
-        if (at.event() + 1 < times.length) {
-          open.push(new Try(at.element(), at.event() + 1, -1));
-        }
-        open.push(new Try(next, at.event(), at.event()));
-      } else {
-        boolean fits = element.distance().test(times[at.event()] - times[at.base()]);
-        // After an upper bound no later event can fit.
-        if (at.event() + 1 < times.length && (fits || !element.mayBeEmpty())) {
-          open.push(new Try(at.element(), at.event() + 1, at.base()));
-        }
-        if (fits) {
-          open.push(new Try(next, at.event(), at.event()));
-        }
-      }
-      if (tries % TRIES_PER_REPORT == 0) {
-        Cancellation.spend(TRIES_PER_REPORT);
-      }
-      if (++tries > MAX_TRIES + times.length) {
-        throw new EngineException(
-            ErrorCode.TOO_SLOW, "the pattern of events takes too many tries; simplify it");
-      }
+  /** A search that backtracks. Confined to one thread. */
+  private static final class Search implements Events.Measure {
+    private final Element[] elements;
+    private final long most;
+
+    /**
+     * The tries that wait, at most one for each element. A try is an element, an event, and the
+     * event from which time is measured.
+     */
+    private final int[] waiting;
+
+    private int waitingEnd;
+
+    /** The pattern after a free gap does not depend on earlier events, so it is tried once. */
+    private final int[] triedFrom;
+
+    private int unreported;
+
+    Search(Element[] elements, long most) {
+      this.elements = elements;
+      this.most = most;
+      this.waiting = new int[3 * elements.length];
+      this.triedFrom = new int[elements.length];
     }
-    return -1;
+
+    @Override
+    public long of(long[] times, long[] kinds, int size) {
+      if (!hasAllConditions(kinds, size)) {
+        return 0;
+      }
+      long count = 0;
+      for (int from = 0; count < most && (from < size || most == 1); count++) {
+        int end = matchEnd(times, kinds, size, from);
+        if (end < 0) {
+          break;
+        }
+        from = Math.max(end, from + 1);
+      }
+      return count;
+    }
+
+    /** A search for a condition that never holds could take too many tries. */
+    private boolean hasAllConditions(long[] kinds, int size) {
+      long held = 0;
+      for (int i = 0; i < size; i++) {
+        held |= kinds[i];
+      }
+      for (Element element : elements) {
+        if (element.conditions() != 0 && (element.conditions() & held) == 0) {
+          return false;
+        }
+      }
+      return true;
+    }
+
+    /** Where the first match from an event on ends, each gap being as short as it can; or -1. */
+    private int matchEnd(long[] times, long[] kinds, int size, int from) {
+      Arrays.fill(triedFrom, Integer.MAX_VALUE);
+      waitingEnd = 0;
+      long triesLeft = MAX_TRIES + (long) size * (elements.length + 1);
+      int index = 0;
+      int event = from;
+      int base = from;
+      while (index < elements.length) {
+        Element element = elements[index];
+        boolean passes;
+        if (event == size) {
+          passes = element.mayBeEmpty();
+        } else if (element.conditions() != 0) {
+          passes = (kinds[event] & element.conditions()) != 0;
+          base = event++;
+        } else if (element.distance() == null) {
+          passes = base < 0 || event < triedFrom[index];
+          triedFrom[index] = Math.min(triedFrom[index], event);
+          if (passes && event + 1 < size) {
+            postpone(index, event + 1, -1);
+          }
+          base = event;
+        } else {
+          passes = element.distance().test(times[event] - times[base]);
+          // After an upper bound no later event can fit.
+          if (event + 1 < size && (passes || !element.mayBeEmpty())) {
+            postpone(index, event + 1, base);
+          }
+          base = event;
+        }
+        if (passes) {
+          index++;
+        } else if (waitingEnd == 0) {
+          return -1;
+        } else {
+          base = waiting[--waitingEnd];
+          event = waiting[--waitingEnd];
+          index = waiting[--waitingEnd];
+        }
+        if (++unreported == TRIES_PER_REPORT) {
+          unreported = 0;
+          Cancellation.spend(TRIES_PER_REPORT);
+        }
+        if (--triesLeft < 0) {
+          throw new EngineException(
+              ErrorCode.TOO_SLOW, "the pattern of events takes too many tries; simplify it");
+        }
+      }
+      return event;
+    }
+
+    private void postpone(int index, int event, int base) {
+      waiting[waitingEnd++] = index;
+      waiting[waitingEnd++] = event;
+      waiting[waitingEnd++] = base;
+    }
   }
 }

@@ -2,28 +2,55 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.sort.RadixSort;
+import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.LongList;
+import io.coppice.parts.aggregate.values.ConditionSets;
+import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.IntStream;
+import org.apache.arrow.vector.FieldVector;
 
 /**
  * The timed events of {@code windowFunnel}, {@code sequenceMatch} and {@code sequenceCount}. A
  * state is a byte that says whether they are sorted, a count of eight bytes, and each event's time
  * and kind.
+ *
+ * <p>A group keeps the time of each row and the set of its conditions. They share a long, with the
+ * time in the upper half, unless times have 64 bits. A set becomes steps when the events are
+ * sorted.
  */
-final class Events extends ObjectStates<LongList> {
-  private final List<DataType> arguments;
+final class Events extends BlockAggregator {
+  private static final long SET_BITS = 0xFFFFFFFFL;
+
+  private final DataType timeType;
+  private final int conditionCount;
   private final Kind kind;
   private final Measure measure;
-  private long[] times;
-  private long[][] conditions;
+  private final boolean wide;
+  private final ConditionSets conditions;
+  private final LongArena rows = new LongArena();
+
+  private final long[] blockTimes = new long[KeyColumns.BLOCK];
+  private long[] blockSets;
+  private final int[] picked = new int[KeyColumns.BLOCK];
+
+  // The events of the group that was sorted last.
+  private long[] times = new long[0];
+  private long[] kinds = new long[0];
+
+  /** Null until events are sorted. */
+  private RadixSort sort;
+
+  private long[] keys = new long[0];
+  private int[] order = new int[0];
 
   /** The kinds of events. */
   enum Kind {
@@ -35,9 +62,9 @@ final class Events extends ObjectStates<LongList> {
     SET
   }
 
-  /** Gives the result for sorted events. */
+  /** Gives the result for sorted events. Confined to one thread. */
   interface Measure {
-    long of(long[] times, long[] kinds);
+    long of(long[] times, long[] kinds, int count);
   }
 
   /**
@@ -45,97 +72,194 @@ final class Events extends ObjectStates<LongList> {
    */
   Events(DataType result, List<DataType> arguments, Kind kind, Measure measure) {
     super(result);
-    this.arguments = arguments;
+    this.timeType = arguments.get(0);
+    this.conditionCount = arguments.size() - 1;
     this.kind = kind;
     this.measure = measure;
+    this.wide = timeType.widthBytes() > Integer.BYTES;
+    this.conditions = new ConditionSets(arguments.subList(1, arguments.size()));
   }
 
   @Override
-  Class<LongList> stateClass() {
-    return LongList.class;
-  }
-
-  /** The list has each event's time, and then its kind. */
-  @Override
-  LongList empty() {
-    return new LongList();
+  void grow(int groups) {
+    rows.grow(groups);
   }
 
   @Override
-  void read(List<BatchColumn> columns, int rows) {
-    times = wholes(columns.get(0), arguments.get(0), rows);
-    conditions = new long[columns.size() - 1][];
-    Arrays.setAll(conditions, i -> wholes(columns.get(i + 1), arguments.get(i + 1), rows));
+  void read(List<BatchColumn> arguments, int first, int size) {
+    arguments.get(0).numbers(timeType).read(first, blockTimes, size);
+    blockSets = conditions.read(arguments.subList(1, arguments.size()), first, size);
   }
 
-  private void append(LongList state, long time, long what) {
-    took((long) state.add(time) + state.add(what));
+  /** Lists the rows of [from, to) that are events, without a branch. Returns how many they are. */
+  private int pick(int from, int to) {
+    long always = kind == Kind.STEP_OR_NONE ? 1 : 0;
+    int count = 0;
+    for (int i = from; i < to; i++) {
+      picked[count] = i;
+      count += (int) Bits.nonZero(blockSets[i] | always);
+    }
+    return count;
   }
 
   @Override
-  void addRow(LongList state, int row) {
-    long set = 0;
-    for (int i = conditions.length - 1; i >= 0; i--) {
-      if (conditions[i][row] != 0) {
-        set |= 1L << i;
-        if (kind != Kind.SET) {
-          append(state, times[row], i + 1L);
-        }
+  void addRun(int group, int from, int to) {
+    int count = pick(from, to);
+    int at = rows.extend(group, wide ? 2 * count : count);
+    long[] array = rows.array(group);
+    for (int i = 0; i < count; i++) {
+      at = put(array, at, blockTimes[picked[i]], blockSets[picked[i]]);
+    }
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    for (int i = 0, count = pick(from, to); i < count; i++) {
+      int row = picked[i];
+      if (groups[first + row] >= 0) {
+        append(groups[first + row], blockTimes[row], blockSets[row]);
       }
     }
-    if (set != 0 ? kind == Kind.SET : kind == Kind.STEP_OR_NONE) {
-      append(state, times[row], set);
+  }
+
+  private void append(int group, long time, long set) {
+    int at = rows.extend(group, wide ? 2 : 1);
+    put(rows.array(group), at, time, set);
+  }
+
+  /** Writes a row, and returns the index after it. */
+  private int put(long[] array, int at, long time, long set) {
+    if (!wide) {
+      array[at] = time << 32 | set;
+      return at + 1;
+    }
+    array[at] = set;
+    array[at + 1] = time;
+    return at + 2;
+  }
+
+  @Override
+  void absorb(Aggregator other, int[] groups) {
+    LongArena theirs = ((Events) other).rows;
+    for (int i = 0; i < groups.length; i++) {
+      if (groups[i] >= 0) {
+        Cancellation.spend(theirs.size(i));
+        rows.addAll(groups[i], theirs, i);
+      }
+    }
+  }
+
+  /**
+   * Puts a group's events into {@link #times} and {@link #kinds}, and returns how many they are.
+   * Sets of one time stay as they came, and steps of one time ascend.
+   */
+  private int sortEvents(int group) {
+    int stride = wide ? 2 : 1;
+    int count = rows.size(group) / stride;
+    Cancellation.spend(1L + count);
+    if (keys.length < count) {
+      keys = Heap.longs(capacity(keys.length, count));
+      order = Heap.ints(keys.length);
+    }
+    long[] array = rows.array(group);
+    int start = rows.start(group);
+    long events = 0;
+    for (int i = 0, at = start; i < count; i++, at += stride) {
+      keys[i] = (wide ? array[at + 1] : array[at] >>> 32) ^ Long.MIN_VALUE;
+      order[i] = i;
+      events += Math.max(1, Integer.bitCount((int) array[at]));
+    }
+    int room = kind == Kind.SET ? count : Math.toIntExact(events);
+    if (times.length < room) {
+      times = Heap.longs(capacity(times.length, room));
+      kinds = Heap.longs(times.length);
+    }
+    sort = sort == null ? new RadixSort() : sort;
+    sort.sortAll(order, count, keys);
+    for (int i = 0; i < count; i++) {
+      int at = start + order[i] * stride;
+      times[i] = wide ? array[at + 1] : array[at] >>> 32;
+      kinds[i] = array[at] & SET_BITS;
+    }
+    if (kind != Kind.SET) {
+      toSteps(count, room);
+    }
+    return room;
+  }
+
+  /**
+   * Replaces sorted sets by their steps. It goes backward, as there may be more steps than sets.
+   */
+  private void toSteps(int setCount, int stepCount) {
+    int next = stepCount;
+    for (int i = setCount - 1; i >= 0; ) {
+      long time = times[i];
+      int end = next;
+      int first = i;
+      for (; i >= 0 && times[i] == time; i--) {
+        int set = (int) kinds[i];
+        do {
+          times[--next] = time;
+          kinds[next] = (long) Integer.SIZE - Integer.numberOfLeadingZeros(set);
+          set ^= Integer.highestOneBit(set);
+        } while (set != 0);
+      }
+      if (first - i > 1) {
+        Arrays.sort(kinds, next, end);
+      }
     }
   }
 
   @Override
-  void addState(LongList state, LongList other) {
-    for (int i = 0; i < other.size(); i += 2) {
-      append(state, other.get(i), other.get(i + 1));
+  void write(FieldVector to, int groups) {
+    long[] results = Heap.longs(groups);
+    for (int group = 0; group < groups; group++) {
+      int count = sortEvents(group);
+      results[group] = measure.of(times, kinds, count);
     }
-  }
-
-  /** The places of the events in the order of their times; steps of one time in their own. */
-  private int[] order(LongList state) {
-    Comparator<Integer> byTime = (a, b) -> Long.compareUnsigned(state.get(a), state.get(b));
-    return IntStream.range(0, state.size() / 2)
-        .mapToObj(i -> 2 * i)
-        .sorted(kind == Kind.SET ? byTime : byTime.thenComparingLong(i -> state.get(i + 1)))
-        .mapToInt(Integer::intValue)
-        .toArray();
+    NumberVectors.write(results, groups, to);
   }
 
   @Override
-  void result(LongList state, ByteWriter to) {
-    int[] order = order(state);
-    NumberVectors.write(
-        measure.of(
-            Arrays.stream(order).mapToLong(state::get).toArray(),
-            Arrays.stream(order).mapToLong(i -> state.get(i + 1)).toArray()),
-        type().widthBytes(),
-        to);
-  }
-
-  @Override
-  void saveState(LongList state, ByteWriter to) {
-    to.u8(1).u64(state.size() / 2);
-    for (int i : order(state)) {
-      NumberVectors.write(state.get(i), arguments.get(0).widthBytes(), to);
-      NumberVectors.write(state.get(i + 1), kind == Kind.SET ? 8 : 1, to);
+  void save(int group, ByteWriter to) {
+    int count = sortEvents(group);
+    to.u8(1).u64(count);
+    for (int i = 0; i < count; i++) {
+      NumberVectors.write(times[i], timeType.widthBytes(), to);
+      NumberVectors.write(kinds[i], kind == Kind.SET ? 8 : 1, to);
     }
   }
 
   @Override
-  void loadState(LongList state, ByteReader from) {
+  void load(int group, ByteReader from) {
     from.skip(1);
-    for (int left = count(from); left > 0; left--) {
-      long time = NumberVectors.read(from, arguments.get(0).widthBytes(), false);
-      long what = kind == Kind.SET ? from.u64() : from.u8();
-      if (kind != Kind.SET && what >= arguments.size()) {
-        throw EngineException.of(
-            ErrorCode.INCORRECT_DATA, "a state of windowFunnel has the step %d", what);
-      }
-      append(state, time, what);
+    for (int left = NumberVectors.count(from); left > 0; left--) {
+      long time = NumberVectors.read(from, timeType.widthBytes(), false);
+      append(group, time, kind == Kind.SET ? from.u64() & SET_BITS : setOfStep(from.u8()));
     }
+  }
+
+  private long setOfStep(int step) {
+    if (step > conditionCount) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA, "a state of windowFunnel has the step %d", step);
+    }
+    return 1L << step >>> 1;
+  }
+
+  @Override
+  public boolean clear() {
+    return rows.clear();
+  }
+
+  /** Sets of one time stay as they came. */
+  @Override
+  public boolean ordered() {
+    return kind == Kind.SET;
+  }
+
+  @Override
+  public long heapBytes() {
+    return rows.heapBytes() + 16L * times.length + 12L * keys.length;
   }
 }

@@ -2,23 +2,31 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.FieldVector;
 
 /** Functions whose state is a few floats. Those that have stored states write them as they are. */
-final class FloatFolds extends ObjectStates<double[]> {
+final class FloatFolds extends BlockAggregator {
   private final Fold fold;
   private final List<DataType> arguments;
-  private double[][] values;
+  private final long[] integers = new long[KeyColumns.BLOCK];
+  private final double[] values = new double[KeyColumns.BLOCK];
+  private final double[] weights;
+
+  /** The floats of each group, one group after another. */
+  private double[] sums = new double[0];
 
   /** The functions. */
   enum Fold {
-    /** The sum, and what rounding has added to it. */
-    KAHAN(2),
+    /** The sum, what rounding has added to it, and 1 if there was a value, which is not stored. */
+    KAHAN(3),
     /** The sum of products, and that of weights. */
     WEIGHTED(2),
     /** The count, and the sums of the first three powers. */
@@ -33,96 +41,206 @@ final class FloatFolds extends ObjectStates<double[]> {
     Fold(int size) {
       this.size = size;
     }
+
+    private int storedSize() {
+      return this == KAHAN ? 2 : size;
+    }
   }
 
   FloatFolds(Fold fold, List<DataType> arguments) {
     super(PlainType.FLOAT64);
     this.fold = fold;
     this.arguments = arguments;
+    this.weights = new double[fold == Fold.WEIGHTED ? KeyColumns.BLOCK : 0];
   }
 
   @Override
-  Class<double[]> stateClass() {
-    return double[].class;
+  void grow(int groups) {
+    int wanted = Math.multiplyExact(groups, fold.size);
+    if (wanted > sums.length) {
+      sums = Heap.copyOf(sums, capacity(sums.length, wanted));
+    }
   }
 
   @Override
-  double[] empty() {
-    return new double[fold.size];
+  void read(List<BatchColumn> columns, int first, int size) {
+    for (int i = 0; i < arguments.size(); i++) {
+      DataType type = arguments.get(i);
+      NumberVectors.asDoubles(
+          columns.get(i).numbers(type), type, first, size, integers, i == 0 ? values : weights);
+    }
   }
 
   @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values = new double[columns.size()][];
-    Arrays.setAll(values, i -> reals(columns.get(i), arguments.get(i), rows));
-  }
-
-  @Override
-  void addRow(double[] state, int row) {
-    double value = values[0][row];
+  void addRun(int group, int from, int to) {
+    int at = group * fold.size;
     switch (fold) {
-      case KAHAN -> compensated(state, value);
-      case WEIGHTED -> {
-        state[0] += value * values[1][row];
-        state[1] += values[1][row];
+      case KAHAN -> addCompensated(at, from, to);
+      case WEIGHTED -> addProducts(at, from, to);
+      case SKEW_POP, SKEW_SAMP, KURT_POP, KURT_SAMP -> addPowers(at, from, to);
+    }
+  }
+
+  private void addCompensated(int at, int from, int to) {
+    double sum = sums[at];
+    double excess = sums[at + 1];
+    for (int i = from; i < to; i++) {
+      double corrected = values[i] - excess;
+      double next = sum + corrected;
+      excess = Double.isFinite(next) ? next - sum - corrected : 0;
+      sum = next;
+    }
+    sums[at] = sum;
+    sums[at + 1] = excess;
+    sums[at + 2] = 1;
+  }
+
+  private void addProducts(int at, int from, int to) {
+    double products = sums[at];
+    double total = sums[at + 1];
+    for (int i = from; i < to; i++) {
+      products += values[i] * weights[i];
+      total += weights[i];
+    }
+    sums[at] = products;
+    sums[at + 1] = total;
+  }
+
+  private void addPowers(int at, int from, int to) {
+    double first = sums[at + 1];
+    double second = sums[at + 2];
+    double third = sums[at + 3];
+    double fourth = fold.size > 4 ? sums[at + 4] : 0;
+    for (int i = from; i < to; i++) {
+      double value = values[i];
+      first += value;
+      second += value * value;
+      third += value * value * value;
+      fourth += value * value * value * value;
+    }
+    sums[at] += to - from;
+    sums[at + 1] = first;
+    sums[at + 2] = second;
+    sums[at + 3] = third;
+    if (fold.size > 4) {
+      sums[at + 4] = fourth;
+    }
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    double[] all = sums;
+    int size = fold.size;
+    for (int i = from; i < to; i++) {
+      int at = groups[first + i] * size;
+      double value = values[i];
+      if (at < 0) {
+        continue;
       }
-      default -> {
-        double power = 1;
-        for (int i = 0; i < state.length; i++, power *= value) {
-          state[i] += power;
+      if (fold == Fold.KAHAN) {
+        compensate(at, value);
+      } else if (fold == Fold.WEIGHTED) {
+        all[at] += value * weights[i];
+        all[at + 1] += weights[i];
+      } else {
+        all[at]++;
+        all[at + 1] += value;
+        all[at + 2] += value * value;
+        all[at + 3] += value * value * value;
+        if (size > 4) {
+          all[at + 4] += value * value * value * value;
         }
       }
     }
   }
 
-  private static void compensated(double[] state, double value) {
-    double corrected = value - state[1];
-    double sum = state[0] + corrected;
-    state[1] = Double.isFinite(sum) ? sum - state[0] - corrected : 0;
-    state[0] = sum;
+  private void compensate(int at, double value) {
+    double corrected = value - sums[at + 1];
+    double sum = sums[at] + corrected;
+    sums[at + 1] = Double.isFinite(sum) ? sum - sums[at] - corrected : 0;
+    sums[at] = sum;
+    sums[at + 2] = 1;
   }
 
   @Override
-  void addState(double[] state, double[] other) {
-    if (fold == Fold.KAHAN) {
-      compensated(state, other[0]);
-      compensated(state, -other[1]);
-    } else {
-      Arrays.setAll(state, i -> state[i] + other[i]);
+  void absorb(Aggregator other, int[] groups) {
+    for (int i = 0; i < groups.length; i++) {
+      if (groups[i] >= 0) {
+        addState(groups[i] * fold.size, ((FloatFolds) other).sums, i * fold.size);
+      }
+    }
+  }
+
+  private void addState(int at, double[] other, int from) {
+    if (fold != Fold.KAHAN) {
+      for (int i = 0; i < fold.size; i++) {
+        sums[at + i] += other[from + i];
+      }
+    } else if (other[from + 2] != 0) {
+      compensate(at, other[from]);
+      compensate(at, -other[from + 1]);
     }
   }
 
   @Override
-  void result(double[] state, ByteWriter to) {
-    real(
-        switch (fold) {
-          case KAHAN -> state[0];
-          case WEIGHTED -> state[0] / state[1];
-          default -> shape(state);
-        },
-        to);
+  void write(FieldVector to, int groups) {
+    double[] results = Heap.doubles(groups);
+    Arrays.setAll(results, group -> result(group * fold.size));
+    NumberVectors.write(results, groups, to);
+  }
+
+  private double result(int at) {
+    return switch (fold) {
+      case KAHAN -> sums[at];
+      case WEIGHTED -> sums[at] / sums[at + 1];
+      case SKEW_POP, SKEW_SAMP, KURT_POP, KURT_SAMP -> shape(at);
+    };
   }
 
   /** The third or fourth central moment over that power of the standard deviation. */
-  private double shape(double[] sums) {
-    double count = sums[0];
-    double mean = sums[1] / count;
+  private double shape(int at) {
+    double count = sums[at];
+    double first = sums[at + 1];
+    double second = sums[at + 2];
+    double third = sums[at + 3];
+    double mean = first / count;
     boolean sample = fold == Fold.SKEW_SAMP || fold == Fold.KURT_SAMP;
-    double variance = (sums[2] - sums[1] * mean) / (sample ? count - 1 : count);
+    double variance = (second - first * mean) / (sample ? count - 1 : count);
     double moment =
-        sums.length == 4
-            ? sums[3] - (3 * sums[2] - 2 * sums[1] * mean) * mean
-            : sums[4] - (4 * sums[3] - (6 * sums[2] - 3 * sums[1] * mean) * mean) * mean;
-    return variance > 0 ? moment / count / Math.pow(variance, (sums.length - 1) / 2.0) : Double.NaN;
+        fold.size == 4
+            ? third - (3 * second - 2 * first * mean) * mean
+            : sums[at + 4] - (4 * third - (6 * second - 3 * first * mean) * mean) * mean;
+    return variance > 0 ? moment / count / Math.pow(variance, (fold.size - 1) / 2.0) : Double.NaN;
   }
 
   @Override
-  void saveState(double[] state, ByteWriter to) {
-    Arrays.stream(state).forEach(value -> real(value, to));
+  void save(int group, ByteWriter to) {
+    for (int i = 0; i < fold.storedSize(); i++) {
+      NumberVectors.write(sums[group * fold.size + i], Double.BYTES, to);
+    }
   }
 
   @Override
-  void loadState(double[] state, ByteReader from) {
-    Arrays.setAll(state, i -> NumberVectors.readFloat(from, Double.BYTES));
+  void load(int group, ByteReader from) {
+    double[] read = new double[fold.size];
+    Arrays.setAll(
+        read, i -> i < fold.storedSize() ? NumberVectors.readFloat(from, Double.BYTES) : 1);
+    int at = group * fold.size;
+    if (fold == Fold.KAHAN && sums[at + 2] == 0) {
+      System.arraycopy(read, 0, sums, at, read.length);
+    } else {
+      addState(at, read, 0);
+    }
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(sums, 0);
+    return true;
+  }
+
+  @Override
+  public long heapBytes() {
+    return 8L * sums.length;
   }
 }

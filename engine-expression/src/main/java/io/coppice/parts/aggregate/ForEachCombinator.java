@@ -84,7 +84,8 @@ final class ForEachCombinator extends Combinator {
       takeElements(ArrayArguments.of(columns, arguments, rows), groups, rows);
     } else if (rows > 0) {
       int last = columns.size() - 1;
-      long[] keys = ObjectStates.wholes(columns.get(last), intervals.key(), rows);
+      long[] keys = Heap.longs(rows);
+      columns.get(last).numbers(intervals.key()).read(0, keys, rows);
       boolean unsigned = intervals.key() == PlainType.UINT64;
       int[] inner = Heap.ints(rows);
       for (int row = 0; row < rows; row++) {
@@ -154,7 +155,7 @@ final class ForEachCombinator extends Combinator {
 
   @Override
   void load(int group, ByteReader from) {
-    int size = intervals == null ? ObjectStates.count(from) : intervals.count();
+    int size = intervals == null ? NumberVectors.count(from) : intervals.count();
     int[] own = widen(group, size);
     of.grow(innerCount);
     for (int i = 0; i < size; i++) {

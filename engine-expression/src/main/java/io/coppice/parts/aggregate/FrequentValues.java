@@ -3,94 +3,66 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.hash.IntHash;
-import io.coppice.expression.vector.ArrowValues;
+import io.coppice.base.sort.RadixSort;
 import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.Offsets;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.ArrayElement;
-import io.coppice.parts.aggregate.values.MemoryBytes;
+import io.coppice.parts.aggregate.set.ValueCounters;
+import io.coppice.parts.aggregate.values.LongArena;
+import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.ValueLongs;
 import io.coppice.parts.column.Vectors;
-import io.coppice.parts.state.StateLayout;
-import io.coppice.parts.table.ArrowMapping;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code topK} and its kin, by filtered space-saving. Counts are exact while a group has up to
- * {@value #FEWEST_KEPT} different values. Beyond that the rarer half is dropped from time to time,
- * and a table by hash remembers how often a dropped value may have been seen.
+ * {@value #MIN_KEPT} different values. Beyond that the rarer half is dropped from time to time, and
+ * a table by hash remembers how often a dropped value may have been seen.
  *
  * <p>A state is a count, each value with its count and error, and that table. ClickHouse finds its
  * places by a hash of its own, so a stored state has zeros there, and those of others are not used.
  */
-final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
-  private static final int FEWEST_KEPT = 1024;
-  private static final int COUNTER_BYTES = 130;
-  private static final int RECENT_COUNTERS = 4096;
+final class FrequentValues extends Aggregator {
+  private static final int MIN_KEPT = 1024;
 
-  /** Equal counts stay in the order in which their values came. */
-  private static final Comparator<Map.Entry<ByteBuffer, Counter>> FREQUENT_FIRST =
-      Comparator.<Map.Entry<ByteBuffer, Counter>>comparingLong(one -> -one.getValue().count)
-          .thenComparingLong(one -> one.getValue().error);
+  // The parts of an entry.
+  private static final int COUNT = 0;
+  private static final int ERROR = 1;
+  private static final int VALUE = 2;
 
   private final List<DataType> arguments;
   private final int wanted;
   private final int capacity;
   private final boolean withCounts;
-  private final ArrayElement element;
-  private final BufferAllocator allocator;
-  private final ByteWriter key = new ByteWriter();
-  private MemoryBytes values;
+  private final ValueLongs values;
+  private final ValueCounters counters;
 
-  /** The codes of the present batch; null unless its rows repeat their values. */
-  private IndexedValues repeated;
+  /** For each group the table of dropped values; empty until a value is dropped. */
+  private final LongArena dropped = new LongArena();
 
-  /** Counters that rows of this batch have had, by a hash of their state and code. */
-  private Recent[] recent;
+  private long[] weights = new long[0];
 
-  private long[] weights;
-
-  private static final class Counter {
-    long count;
-    long error;
-    boolean dropped;
-  }
-
-  private record Recent(Counters state, int code, Counter counter) {}
-
-  static final class Counters {
-    private final Map<ByteBuffer, Counter> byValue = new LinkedHashMap<>();
-
-    /** Null until a value is dropped. */
-    private long[] dropped;
-  }
+  /** Null until entries are sorted. */
+  private RadixSort sort;
 
   /**
    * @param arguments the values, and perhaps their weights
    * @param capacity how many values a stored state has at most
    */
-  FrequentValues(
-      List<DataType> arguments,
-      int wanted,
-      int capacity,
-      boolean withCounts,
-      BufferAllocator allocator) {
+  FrequentValues(List<DataType> arguments, int wanted, int capacity, boolean withCounts) {
     super(type(arguments.get(0), withCounts));
     this.arguments = arguments;
     this.wanted = wanted;
     this.capacity = capacity;
     this.withCounts = withCounts;
-    this.element = ArrayElement.of(arguments.get(0));
-    this.allocator = allocator;
+    this.values = ValueLongs.of(arguments.get(0));
+    this.counters = new ValueCounters(values, VALUE);
   }
 
   static DataType type(DataType value, boolean withCounts) {
@@ -105,158 +77,180 @@ final class FrequentValues extends ObjectStates<FrequentValues.Counters> {
   }
 
   @Override
-  Class<Counters> stateClass() {
-    return Counters.class;
+  void grow(int groups) {
+    counters.grow(groups);
+    dropped.grow(groups);
   }
 
   @Override
-  Counters empty() {
-    return new Counters();
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    values.read(columns, rows);
+    boolean weighted = arguments.size() > 1;
+    if (weighted && rows > 0) {
+      weights = weights.length < rows ? Heap.longs(rows) : weights;
+      columns.get(1).numbers(arguments.get(1)).read(0, weights, rows);
+    }
+    long[] words = values.words();
+    long[] given = weighted ? weights : null;
+    for (int row = 0; (row = counters.countKnown(groups, words, given, row, rows)) < rows; row++) {
+      count(groups[row], words, values.start(row), weighted ? weights[row] : 1, 0);
+    }
+  }
+
+  private void count(int group, long[] value, int at, long count, long error) {
+    int entry = counters.find(group, value, at);
+    if (entry < 0) {
+      entry = add(group, value, at);
+    }
+    long[] array = counters.array(group);
+    array[entry + COUNT] += count;
+    array[entry + ERROR] += error;
+  }
+
+  private int add(int group, long[] value, int at) {
+    if (counters.size(group) >= Math.max(MIN_KEPT, 2L * capacity)) {
+      dropRare(group);
+    }
+    int entry = counters.add(group, value, at);
+    if (dropped.size(group) > 0) {
+      long error = dropped.array(group)[droppedPlace(group, value, at)];
+      counters.array(group)[entry + COUNT] = error;
+      counters.array(group)[entry + ERROR] = error;
+    }
+    return entry;
+  }
+
+  /** The index of a value in the array of the dropped ones. The estimates depend on this hash. */
+  private int droppedPlace(int group, long[] value, int at) {
+    int hash = 1;
+    for (int i = values.sizeBytes(value, at) - 1; i >= 0; i--) {
+      hash = 31 * hash + values.byteAt(value, at, i);
+    }
+    return dropped.start(group) + ((int) IntHash.murmurFinalizer(hash) & dropped.size(group) - 1);
+  }
+
+  private void dropRare(int group) {
+    int[] entries = counters.entries(group);
+    int[] order = frequentFirst(group, entries);
+    if (dropped.size(group) == 0) {
+      dropped.reset(group, 4 * Integer.highestOneBit(entries.length));
+    }
+    long[] array = counters.array(group);
+    long[] table = dropped.array(group);
+    for (int i = order.length / 2; i < order.length; i++) {
+      int entry = entries[order[i]];
+      int place = droppedPlace(group, array, entry + VALUE);
+      table[place] = Math.max(table[place], array[entry + COUNT]);
+      entries[order[i]] = -1;
+    }
+    int kept = 0;
+    for (int entry : entries) {
+      entries[kept] = entry;
+      kept += ~entry >>> 31;
+    }
+    counters.retain(group, Arrays.copyOf(entries, kept));
+  }
+
+  /** The places of entries by falling count, then by rising error, then as their values came. */
+  private int[] frequentFirst(int group, int[] entries) {
+    Cancellation.spend(entries.length);
+    sort = sort == null ? new RadixSort() : sort;
+    long[] array = counters.array(group);
+    int[] order = Offsets.first(entries.length);
+    long[] keys = Heap.longs(entries.length);
+    Arrays.setAll(keys, i -> array[entries[i] + ERROR]);
+    sort.sortAll(order, entries.length, keys);
+    Arrays.setAll(keys, i -> -array[entries[i] + COUNT]);
+    sort.sortAll(order, entries.length, keys);
+    return order;
+  }
+
+  /** The most frequent entries of a group. */
+  private int[] top(int group, int most) {
+    int[] entries = counters.entries(group);
+    int[] order = frequentFirst(group, entries);
+    int[] top = Heap.ints(Math.min(most, entries.length));
+    Arrays.setAll(top, i -> entries[order[i]]);
+    return top;
   }
 
   @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values = element.members(columns.get(0));
-    IndexedValues indexed = columns.get(0).indexedValues(arguments.get(0));
-    repeated = indexed.repeatIn(rows) ? indexed : null;
-    recent =
-        repeated == null
-            ? null
-            : new Recent[Math.min(RECENT_COUNTERS, Integer.highestOneBit(rows))];
-    weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
-  }
-
-  @Override
-  void addRow(Counters state, int row) {
-    long weight = weights == null ? 1 : weights[row];
-    if (recent == null) {
-      counter(state, row).count += weight;
-      return;
-    }
-    int code = repeated.place(row);
-    int slot = System.identityHashCode(state) + code & recent.length - 1;
-    Recent known = recent[slot];
-    if (known == null
-        || known.code != code
-        || !known.state.equals(state)
-        || known.counter.dropped) {
-      known = new Recent(state, code, counter(state, row));
-      recent[slot] = known;
-    }
-    known.counter.count += weight;
-  }
-
-  private Counter counter(Counters state, int row) {
-    key.clear();
-    values.write(row, key);
-    return counter(state, ByteBuffer.wrap(key.array(), 0, key.size()));
-  }
-
-  private static int place(ByteBuffer value, long[] table) {
-    return (int) IntHash.murmurFinalizer(value.hashCode()) & table.length - 1;
-  }
-
-  private void count(Counters state, ByteBuffer value, long count, long error) {
-    Counter counter = counter(state, value);
-    counter.count += count;
-    counter.error += error;
-  }
-
-  private Counter counter(Counters state, ByteBuffer value) {
-    Counter counter = state.byValue.get(value);
-    if (counter == null) {
-      if (state.byValue.size() >= Math.max(FEWEST_KEPT, 2L * capacity)) {
-        dropRare(state);
-      }
-      counter = new Counter();
-      counter.error = state.dropped == null ? 0 : state.dropped[place(value, state.dropped)];
-      counter.count = counter.error;
-      state.byValue.put(ByteBuffer.wrap(Arrays.copyOf(value.array(), value.limit())), counter);
-      took(COUNTER_BYTES + (long) value.limit());
-    }
-    return counter;
-  }
-
-  private void dropRare(Counters state) {
-    List<Map.Entry<ByteBuffer, Counter>> all = first(state, Integer.MAX_VALUE);
-    if (state.dropped == null) {
-      state.dropped = Heap.longs(4 * Integer.highestOneBit(all.size()));
-      took(8L * state.dropped.length);
-    }
-    for (Map.Entry<ByteBuffer, Counter> rare : all.subList(all.size() / 2, all.size())) {
-      int place = place(rare.getKey(), state.dropped);
-      state.dropped[place] = Math.max(state.dropped[place], rare.getValue().count);
-      took(-COUNTER_BYTES - (long) rare.getKey().limit());
-      rare.getValue().dropped = true;
-      state.byValue.remove(rare.getKey());
-    }
-  }
-
-  private static List<Map.Entry<ByteBuffer, Counter>> first(Counters state, int most) {
-    return state.byValue.entrySet().stream().sorted(FREQUENT_FIRST).limit(most).toList();
-  }
-
-  @Override
-  void addState(Counters state, Counters other) {
-    other.byValue.forEach((value, counter) -> count(state, value, counter.count, counter.error));
-  }
-
-  @Override
-  void result(Counters state, ByteWriter to) {
-    List<Map.Entry<ByteBuffer, Counter>> top = first(state, wanted);
-    to.u64(top.size());
-    if (top.isEmpty()) {
-      return;
-    }
-    DataType type = arguments.get(0);
-    try (FieldVector items = ArrowMapping.field("item", type).createVector(allocator)) {
-      for (int i = 0; i < top.size(); i++) {
-        key.clear();
-        member(top.get(i).getKey(), key);
-        element.readMember(new ByteReader(key.array(), 0, key.size(), "a value", 0), items, i);
-      }
-      Vectors.finish(items, top.size());
-      MemoryBytes bytes = MemoryBytes.of(type, ArrowValues.read(items, type));
-      for (int i = 0; i < top.size(); i++) {
-        bytes.write(i, to);
-        if (withCounts) {
-          to.u64(top.get(i).getValue().count).u64(top.get(i).getValue().error);
-        }
+  void absorb(Aggregator other, int[] groups) {
+    ValueCounters theirs = ((FrequentValues) other).counters;
+    for (int i = 0; i < groups.length; i++) {
+      if (groups[i] >= 0) {
+        addAll(groups[i], theirs, i);
       }
     }
   }
 
-  private void member(ByteBuffer value, ByteWriter to) {
-    if (!StateLayout.keptPlain(arguments.get(0))) {
-      to.varUInt(value.limit());
+  private void addAll(int group, ValueCounters other, int otherGroup) {
+    Cancellation.spend(other.size(otherGroup));
+    long[] array = other.array(otherGroup);
+    int end = other.end(otherGroup);
+    for (int entry = other.start(otherGroup); entry < end; entry = other.next(array, entry)) {
+      count(group, array, entry + VALUE, array[entry + COUNT], array[entry + ERROR]);
     }
-    to.bytes(value.array(), 0, value.limit());
   }
 
   @Override
-  void saveState(Counters state, ByteWriter to) {
-    List<Map.Entry<ByteBuffer, Counter>> kept = first(state, capacity);
-    to.varUInt(kept.size());
-    for (Map.Entry<ByteBuffer, Counter> one : kept) {
-      member(one.getKey(), to);
-      to.varUInt(one.getValue().count).varUInt(one.getValue().error);
+  void write(FieldVector to, int groups) {
+    FieldVector elements =
+        NumberVectors.beginArrays(to, groups, g -> Math.min(wanted, counters.size(g)));
+    int total = Vectors.endBefore(to, groups);
+    LongArena items = LongArena.ofOne();
+    long[] counts = Heap.longs(total);
+    long[] errors = Heap.longs(total);
+    for (int group = 0, filled = 0; group < groups; group++) {
+      long[] array = counters.array(group);
+      for (int entry : top(group, wanted)) {
+        values.copy(array, entry + VALUE, items, 0);
+        counts[filled] = array[entry + COUNT];
+        errors[filled++] = array[entry + ERROR];
+      }
     }
-    int places = kept.isEmpty() ? 0 : 2 * Integer.highestOneBit(6 * capacity);
+    if (withCounts) {
+      Vectors.reserve(elements, total);
+      List<FieldVector> fields = elements.getChildrenFromFields();
+      values.write(items, fields.get(0));
+      NumberVectors.write(counts, total, fields.get(1));
+      NumberVectors.write(errors, total, fields.get(2));
+    } else {
+      values.write(items, elements);
+    }
+    Vectors.finish(to, groups);
+  }
+
+  @Override
+  void save(int group, ByteWriter to) {
+    int[] kept = top(group, capacity);
+    long[] array = counters.array(group);
+    to.varUInt(kept.length);
+    for (int entry : kept) {
+      values.save(array, entry + VALUE, to);
+      to.varUInt(array[entry + COUNT]).varUInt(array[entry + ERROR]);
+    }
+    int places = kept.length == 0 ? 0 : 2 * Integer.highestOneBit(6 * capacity);
     to.varUInt(places).zeros(places);
   }
 
   @Override
-  void loadState(Counters state, ByteReader from) {
-    DataType type = arguments.get(0);
+  void load(int group, ByteReader from) {
     for (int left = from.count("values of a state", from.remaining()); left > 0; left--) {
-      byte[] value =
-          StateLayout.keptPlain(type)
-              ? from.bytes(type.widthBytes())
-              : from.stringBytes(from.remaining());
-      count(state, ByteBuffer.wrap(value), from.varUInt(), from.varUInt());
+      count(group, values.load(from), 0, from.varUInt(), from.varUInt());
     }
     for (int left = from.count("places of a state", from.remaining()); left > 0; left--) {
       from.varUInt();
     }
+  }
+
+  @Override
+  public boolean clear() {
+    return counters.clear() && dropped.clear();
+  }
+
+  @Override
+  public long heapBytes() {
+    return counters.heapBytes() + dropped.heapBytes() + values.heapBytes();
   }
 }

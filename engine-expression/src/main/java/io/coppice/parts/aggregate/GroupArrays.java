@@ -3,7 +3,6 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.Selection;
@@ -18,7 +17,6 @@ import io.coppice.parts.table.ArrowMapping;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /** {@code groupArray}: the values of a group in the order of the rows, at most so many. */
 final class GroupArrays extends Aggregator {
@@ -82,13 +80,17 @@ final class GroupArrays extends Aggregator {
 
   @Override
   void absorb(Aggregator other, int[] groups) {
-    GroupArrays theirs = (GroupArrays) other;
-    Vectors.finish(theirs.store, theirs.used);
-    int[] mapped = Heap.ints(theirs.used);
-    for (int row = 0; row < theirs.used; row++) {
-      mapped[row] = groups[theirs.groupOf[row]];
+    ((GroupArrays) other).addTo(this, groups);
+  }
+
+  /** Gives all values to a function as rows, in the groups that theirs are mapped to. */
+  void addTo(Aggregator other, int[] groups) {
+    Vectors.finish(store, used);
+    int[] mapped = Heap.ints(used);
+    for (int row = 0; row < used; row++) {
+      mapped[row] = groups[groupOf[row]];
     }
-    takeVectors(List.of(theirs.store), mapped, theirs.used);
+    other.takeVectors(List.of(store), mapped, used);
   }
 
   @Override
@@ -139,13 +141,8 @@ final class GroupArrays extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
     arrange(groups);
-    long offsets = Vectors.offsets(to);
-    for (int group = 0; group <= groups; group++) {
-      Memory.putInt(offsets + group * 4L, ends[group]);
-    }
-    Gather.append(store, order, 0, used, ((ListVector) to).getDataVector(), 0);
+    Gather.append(store, order, 0, used, NumberVectors.beginArrays(to, groups, g -> counts[g]), 0);
     Vectors.finish(to, groups);
   }
 

@@ -1,22 +1,25 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.IndexedValues;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.expression.Values;
-import java.util.ArrayList;
+import io.coppice.parts.aggregate.values.LongArena;
+import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.ValueLongs;
+import io.coppice.parts.column.Vectors;
+import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.FieldVector;
 
 /** {@code groupConcat} of strings. It has no stored states. */
-final class GroupConcat extends ObjectStates<GroupConcat.Text> {
+final class GroupConcat extends Aggregator {
   private final byte[] delimiter;
   private final long most;
-  private IndexedValues values;
-
-  static final class Text {
-    private final List<byte[]> pieces = new ArrayList<>();
-  }
+  private final ValueLongs values = ValueLongs.of(PlainType.STRING);
+  private final LongArena pieces = new LongArena();
+  private int[] counts = new int[0];
 
   GroupConcat(byte[] delimiter, long most) {
     super(PlainType.STRING);
@@ -25,43 +28,68 @@ final class GroupConcat extends ObjectStates<GroupConcat.Text> {
   }
 
   @Override
-  Class<Text> stateClass() {
-    return Text.class;
-  }
-
-  @Override
-  Text empty() {
-    return new Text();
-  }
-
-  @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values = columns.get(0).indexedValues(PlainType.STRING);
-  }
-
-  @Override
-  void addRow(Text state, int row) {
-    append(state, ((Values.Strings) values.values()).get(values.place(row)));
-  }
-
-  private void append(Text state, byte[] piece) {
-    if (state.pieces.size() < most) {
-      state.pieces.add(piece);
-      took(32L + piece.length);
+  void grow(int groups) {
+    pieces.grow(groups);
+    if (groups > counts.length) {
+      counts = Heap.copyOf(counts, capacity(counts.length, groups));
     }
   }
 
   @Override
-  void addState(Text state, Text other) {
-    other.pieces.forEach(piece -> append(state, piece));
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    values.read(columns, rows);
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0) {
+        append(groups[row], values.words(), values.start(row));
+      }
+    }
+  }
+
+  private void append(int group, long[] piece, int at) {
+    if (counts[group] < most) {
+      counts[group]++;
+      values.copy(piece, at, pieces, group);
+    }
   }
 
   @Override
-  void result(Text state, ByteWriter to) {
-    ByteWriter all = new ByteWriter();
-    for (int i = 0; i < state.pieces.size(); i++) {
-      (i == 0 ? all : all.bytes(delimiter)).bytes(state.pieces.get(i));
+  void absorb(Aggregator other, int[] groups) {
+    LongArena theirs = ((GroupConcat) other).pieces;
+    for (int i = 0; i < groups.length; i++) {
+      if (groups[i] >= 0) {
+        Cancellation.spend(theirs.size(i));
+        long[] array = theirs.array(i);
+        for (int at = theirs.start(i); at < theirs.end(i); at += values.length(array, at)) {
+          append(groups[i], array, at);
+        }
+      }
     }
-    text(all.array(), 0, all.size(), to);
+  }
+
+  @Override
+  void write(FieldVector to, int groups) {
+    NumberVectors.begin(to, groups);
+    ByteWriter text = new ByteWriter();
+    for (int group = 0; group < groups; group++) {
+      text.clear();
+      long[] array = pieces.array(group);
+      for (int at = pieces.start(group); at < pieces.end(group); at += values.length(array, at)) {
+        values.decode(array, at, at == pieces.start(group) ? text : text.bytes(delimiter));
+      }
+      Cancellation.spend(text.size() / Long.BYTES);
+      Vectors.putBytes(text.array(), 0, text.size(), to, group);
+    }
+    Vectors.finish(to, groups);
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(counts, 0);
+    return pieces.clear();
+  }
+
+  @Override
+  public long heapBytes() {
+    return pieces.heapBytes() + 4L * counts.length + values.heapBytes();
   }
 }

@@ -2,84 +2,119 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.FieldVector;
 
 /**
  * The stored states of {@code avgWeighted} with integer weights. ClickHouse keeps the sum of
  * products and that of weights as integers with the weight's sign, so values lose their fractions.
  */
-final class IntegerWeights extends ObjectStates<long[]> {
+final class IntegerWeights extends BlockAggregator {
   private final DataType value;
   private final DataType weight;
   private final boolean signed;
-  private long[] values;
-  private long[] weights;
+  private final long[] values = new long[KeyColumns.BLOCK];
+  private final long[] weights = new long[KeyColumns.BLOCK];
+  private final double[] floats;
+  private long[] productSums = new long[0];
+  private long[] weightSums = new long[0];
 
   IntegerWeights(DataType value, DataType weight) {
     super(PlainType.FLOAT64);
     this.value = value;
     this.weight = weight;
     this.signed = TypePredicates.signed(weight);
+    this.floats = new double[value.isFloat() ? KeyColumns.BLOCK : 0];
   }
 
   @Override
-  Class<long[]> stateClass() {
-    return long[].class;
-  }
-
-  @Override
-  long[] empty() {
-    return new long[2];
-  }
-
-  @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values =
-        value.isFloat()
-            ? Arrays.stream(reals(columns.get(0), value, rows)).mapToLong(v -> (long) v).toArray()
-            : wholes(columns.get(0), value, rows);
-    weights = wholes(columns.get(1), weight, rows);
-  }
-
-  @Override
-  void addRow(long[] state, int row) {
-    state[0] += values[row] * weights[row];
-    state[1] += weights[row];
-  }
-
-  @Override
-  void addState(long[] state, long[] other) {
-    state[0] += other[0];
-    state[1] += other[1];
-  }
-
-  @Override
-  void result(long[] state, ByteWriter to) {
-    real(number(state[0]) / number(state[1]), to);
-  }
-
-  private double number(long sum) {
-    return signed || sum >= 0 ? (double) sum : 2.0 * (sum >>> 1 | sum & 1);
-  }
-
-  @Override
-  void saveState(long[] state, ByteWriter to) {
-    to.u64(state[0]);
-    if (signed) {
-      to.u64(state[1]);
-    } else {
-      to.varUInt(state[1]);
+  void grow(int groups) {
+    if (groups > productSums.length) {
+      productSums = Heap.copyOf(productSums, capacity(productSums.length, groups));
+      weightSums = Heap.copyOf(weightSums, productSums.length);
     }
   }
 
   @Override
-  void loadState(long[] state, ByteReader from) {
-    state[0] = from.u64();
-    state[1] = signed ? from.u64() : from.varUInt();
+  void read(List<BatchColumn> arguments, int first, int size) {
+    if (value.isFloat()) {
+      arguments.get(0).numbers(value).read(first, floats, size);
+      for (int i = 0; i < size; i++) {
+        values[i] = (long) floats[i];
+      }
+    } else {
+      arguments.get(0).numbers(value).read(first, values, size);
+    }
+    arguments.get(1).numbers(weight).read(first, weights, size);
+  }
+
+  private void add(int group, long products, long weightSum) {
+    productSums[group] += products;
+    weightSums[group] += weightSum;
+  }
+
+  @Override
+  void addRun(int group, int from, int to) {
+    for (int i = from; i < to; i++) {
+      add(group, values[i] * weights[i], weights[i]);
+    }
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (groups[first + i] >= 0) {
+        add(groups[first + i], values[i] * weights[i], weights[i]);
+      }
+    }
+  }
+
+  @Override
+  void absorb(Aggregator other, int[] groups) {
+    IntegerWeights theirs = (IntegerWeights) other;
+    for (int i = 0; i < groups.length; i++) {
+      if (groups[i] >= 0) {
+        add(groups[i], theirs.productSums[i], theirs.weightSums[i]);
+      }
+    }
+  }
+
+  @Override
+  void write(FieldVector to, int groups) {
+    double[] results = Heap.doubles(groups);
+    Arrays.setAll(results, group -> number(productSums[group]) / number(weightSums[group]));
+    NumberVectors.write(results, groups, to);
+  }
+
+  private double number(long sum) {
+    return signed ? (double) sum : NumberVectors.unsigned(sum);
+  }
+
+  @Override
+  void save(int group, ByteWriter to) {
+    to.u64(productSums[group]);
+    if (signed) {
+      to.u64(weightSums[group]);
+    } else {
+      to.varUInt(weightSums[group]);
+    }
+  }
+
+  @Override
+  void load(int group, ByteReader from) {
+    add(group, from.u64(), signed ? from.u64() : from.varUInt());
+  }
+
+  @Override
+  public long heapBytes() {
+    return 16L * productSums.length;
   }
 }

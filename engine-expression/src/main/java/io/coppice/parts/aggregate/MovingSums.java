@@ -2,19 +2,24 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Memory;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.LongList;
-import java.util.Arrays;
+import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.LongArena;
+import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.column.Vectors;
 import java.util.List;
-import java.util.stream.IntStream;
+import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code groupArrayMovingSum} and {@code groupArrayMovingAvg}. A state is a count, and the sum up
  * to each row in eight bytes.
  */
-final class MovingSums extends ObjectStates<LongList> {
+final class MovingSums extends BlockAggregator {
   private final DataType argument;
   private final long window;
   private final boolean average;
@@ -22,7 +27,9 @@ final class MovingSums extends ObjectStates<LongList> {
   /** Whether the sums are the bits of floats. */
   private final boolean floats;
 
-  private long[] values;
+  private final LongArena sums = new LongArena();
+  private final long[] values = new long[KeyColumns.BLOCK];
+  private final double[] doubles;
 
   MovingSums(DataType argument, long window, boolean average) {
     super(type(argument, average));
@@ -30,6 +37,7 @@ final class MovingSums extends ObjectStates<LongList> {
     this.window = window;
     this.average = average;
     this.floats = average || argument.isFloat();
+    this.doubles = new double[floats ? KeyColumns.BLOCK : 0];
   }
 
   static DataType type(DataType argument, boolean average) {
@@ -37,68 +45,122 @@ final class MovingSums extends ObjectStates<LongList> {
   }
 
   @Override
-  Class<LongList> stateClass() {
-    return LongList.class;
+  void grow(int groups) {
+    sums.grow(groups);
   }
 
   @Override
-  LongList empty() {
-    return new LongList();
+  void read(List<BatchColumn> arguments, int first, int size) {
+    NumberBuffer numbers = arguments.get(0).numbers(argument);
+    if (!floats) {
+      numbers.read(first, values, size);
+      return;
+    }
+    NumberVectors.asDoubles(numbers, argument, first, size, values, doubles);
+    for (int i = 0; i < size; i++) {
+      values[i] = Double.doubleToRawLongBits(doubles[i]);
+    }
   }
 
-  @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values =
-        floats
-            ? Arrays.stream(reals(columns.get(0), argument, rows))
-                .mapToLong(Double::doubleToRawLongBits)
-                .toArray()
-            : wholes(columns.get(0), argument, rows);
-  }
-
-  private long plus(long a, long b, int sign) {
+  private long plus(long a, long b) {
     return floats
-        ? Double.doubleToRawLongBits(Double.longBitsToDouble(a) + sign * Double.longBitsToDouble(b))
-        : a + sign * b;
+        ? Double.doubleToRawLongBits(Double.longBitsToDouble(a) + Double.longBitsToDouble(b))
+        : a + b;
   }
 
-  private static long last(LongList state) {
-    return state.size() == 0 ? 0 : state.get(state.size() - 1);
+  private long minus(long a, long b) {
+    return floats
+        ? Double.doubleToRawLongBits(Double.longBitsToDouble(a) - Double.longBitsToDouble(b))
+        : a - b;
+  }
+
+  private long last(int group) {
+    return sums.size(group) == 0 ? 0 : sums.array(group)[sums.end(group) - 1];
   }
 
   @Override
-  void addRow(LongList state, int row) {
-    took(state.add(plus(last(state), values[row], 1)));
-  }
-
-  @Override
-  void addState(LongList state, LongList other) {
-    long before = last(state);
-    for (int i = 0; i < other.size(); i++) {
-      took(state.add(plus(before, other.get(i), 1)));
+  void addRun(int group, int from, int to) {
+    long sum = last(group);
+    int at = sums.extend(group, to - from);
+    long[] array = sums.array(group);
+    for (int i = from; i < to; i++) {
+      sum = plus(sum, values[i]);
+      array[at++] = sum;
     }
   }
 
   @Override
-  void result(LongList state, ByteWriter to) {
-    to.u64(state.size());
-    long width = window == Long.MAX_VALUE ? state.size() : window;
-    for (int i = 0; i < state.size(); i++) {
-      long sum = i < width ? state.get(i) : plus(state.get(i), state.get((int) (i - width)), -1);
-      to.u64(average ? Double.doubleToRawLongBits(Double.longBitsToDouble(sum) / width) : sum);
+  void addEach(int[] groups, int first, int from, int to) {
+    for (int i = from; i < to; i++) {
+      int group = groups[first + i];
+      if (group >= 0) {
+        sums.add(group, plus(last(group), values[i]));
+      }
     }
   }
 
   @Override
-  void saveState(LongList state, ByteWriter to) {
-    to.varUInt(state.size());
-    IntStream.range(0, state.size()).forEach(i -> to.u64(state.get(i)));
+  void absorb(Aggregator other, int[] groups) {
+    LongArena theirs = ((MovingSums) other).sums;
+    for (int i = 0; i < groups.length; i++) {
+      if (groups[i] >= 0) {
+        Cancellation.spend(theirs.size(i));
+        long before = last(groups[i]);
+        int at = sums.extend(groups[i], theirs.size(i));
+        long[] array = sums.array(groups[i]);
+        long[] later = theirs.array(i);
+        for (int from = theirs.start(i), end = theirs.end(i); from < end; from++) {
+          array[at++] = plus(before, later[from]);
+        }
+      }
+    }
   }
 
   @Override
-  void loadState(LongList state, ByteReader from) {
+  void write(FieldVector to, int groups) {
+    FieldVector elements = NumberVectors.beginArrays(to, groups, sums::size);
+    NumberVectors.begin(elements, Vectors.endBefore(to, groups));
+    long address = Vectors.data(elements);
+    for (int group = 0; group < groups; group++) {
+      long[] array = sums.array(group);
+      int start = sums.start(group);
+      int size = sums.size(group);
+      long width = window == Long.MAX_VALUE ? size : window;
+      for (int i = 0; i < size; i++, address += Long.BYTES) {
+        int at = start + i;
+        long sum = i < width ? array[at] : minus(array[at], array[(int) (at - width)]);
+        Memory.putLong(
+            address,
+            average ? Double.doubleToRawLongBits(Double.longBitsToDouble(sum) / width) : sum);
+      }
+    }
+    Vectors.finish(to, groups);
+  }
+
+  @Override
+  void save(int group, ByteWriter to) {
+    to.varUInt(sums.size(group));
+    for (int at = sums.start(group); at < sums.end(group); at++) {
+      to.u64(sums.array(group)[at]);
+    }
+  }
+
+  @Override
+  void load(int group, ByteReader from) {
+    boolean first = sums.size(group) == 0;
+    long before = last(group);
     for (int left = from.count("sums of a state", from.remaining()); left > 0; left--) {
-      took(state.add(from.u64()));
+      sums.add(group, first ? from.u64() : plus(before, from.u64()));
     }
+  }
+
+  @Override
+  public boolean clear() {
+    return sums.clear();
+  }
+
+  @Override
+  public long heapBytes() {
+    return sums.heapBytes();
   }
 }

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
+import io.coppice.parts.aggregate.QuantileLevels.Choice;
 import io.coppice.parts.aggregate.quantile.LogarithmicBins;
 import io.coppice.parts.aggregate.quantile.RoundedCounts;
 import io.coppice.parts.aggregate.quantile.Sketch;
@@ -32,7 +33,6 @@ final class QuantileFunctions {
       throw BaseFunctions.wrongCount(name, types, weighted ? "two" : "one");
     }
     DataType type = types.get(0);
-    boolean exact = method.equals("Exact");
     boolean sketched = !method.startsWith("Exact") && !method.isEmpty();
     if (!OrderedValues.takes(type) || (sketched && (type.isDecimal() || type.isDateTime64()))) {
       throw BaseFunctions.wide(type) && !sketched
@@ -48,24 +48,29 @@ final class QuantileFunctions {
     boolean several = name.startsWith("quantiles");
     if (method.startsWith("Timing")) {
       QuantileLevels levels =
-          new QuantileLevels(type, PlainType.FLOAT32, levels(name, numbers), false, several);
+          new QuantileLevels(
+              type, PlainType.FLOAT32, levels(name, numbers), Choice.BETWEEN, several);
       return new Resolved(name, levels.type(), allocator -> new Timings(types, levels));
     }
-    if (!sketched && !exact && !method.isEmpty()) {
-      String how = method.substring("Exact".length());
-      boolean chosen = !how.equals("Inclusive");
-      if (!chosen && !TypePredicates.integer(type) && !type.isFloat()) {
+    if (!sketched) {
+      Choice choice =
+          switch (method) {
+            case "" -> Choice.BETWEEN;
+            case "ExactInclusive" -> Choice.INCLUSIVE;
+            case "ExactLow" -> Choice.LOW;
+            default -> Choice.HIGH;
+          };
+      if (choice == Choice.INCLUSIVE && !TypePredicates.integer(type) && !type.isFloat()) {
         throw BaseFunctions.illegal(name, type);
       }
-      QuantileLevels levels = QuantileLevels.of(type, levels(name, numbers), chosen, several);
-      return new Resolved(name, levels.type(), allocator -> new WeightedValues(types, how, levels));
-    }
-    if (!sketched) {
-      QuantileLevels levels = QuantileLevels.of(type, levels(name, numbers), exact, several);
+      QuantileLevels levels = QuantileLevels.of(type, levels(name, numbers), choice, several);
       return new Resolved(
           name,
           levels.type(),
-          allocator -> states && !exact ? new Reservoirs(levels) : new Quantiles(levels));
+          allocator ->
+              weighted
+                  ? new WeightedValues(types.get(1), levels)
+                  : states && method.isEmpty() ? new Reservoirs(levels) : new Quantiles(levels));
     }
     boolean digest = method.startsWith("TDigest");
     Supplier<Sketch> empty = digest ? TDigest::new : RoundedCounts::new;
@@ -76,7 +81,8 @@ final class QuantileFunctions {
     }
     boolean number = TypePredicates.integer(type) || type.isFloat();
     DataType result = !number ? type : digest ? PlainType.FLOAT32 : PlainType.FLOAT64;
-    QuantileLevels levels = new QuantileLevels(type, result, levels(name, numbers), false, several);
+    QuantileLevels levels =
+        new QuantileLevels(type, result, levels(name, numbers), Choice.BETWEEN, several);
     Supplier<Sketch> sketches = empty;
     return new Resolved(name, levels.type(), allocator -> new Sketches(levels, weight, sketches));
   }

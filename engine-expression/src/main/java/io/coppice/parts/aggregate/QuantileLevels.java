@@ -1,7 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
@@ -14,7 +14,6 @@ import io.coppice.parts.column.Vectors;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * The levels of a quantile function, and the form of its result.
@@ -22,19 +21,35 @@ import org.apache.arrow.vector.complex.ListVector;
  * @param argument type of the values
  * @param element type of one quantile
  * @param levels from 0 to 1
- * @param exact whether a value itself is the result, not one between two
+ * @param choice how a quantile follows from the sorted values
  * @param several whether the results of all levels are wanted as an array
  */
 record QuantileLevels(
-    DataType argument, DataType element, List<Double> levels, boolean exact, boolean several) {
+    DataType argument, DataType element, List<Double> levels, Choice choice, boolean several) {
+  /** How a quantile follows from the sorted values. */
+  enum Choice {
+    /** The weighted mean of two neighbours. */
+    BETWEEN,
+    /** A point between two neighbours, rounded as by {@code quantileExactInclusive}. */
+    INCLUSIVE,
+    /** A value itself; the higher of two medians. */
+    HIGH,
+    /** A value itself; the lower of two medians. */
+    LOW;
+
+    boolean exact() {
+      return this == HIGH || this == LOW;
+    }
+  }
+
   QuantileLevels {
     levels = List.copyOf(levels);
   }
 
-  static QuantileLevels of(DataType argument, List<Double> levels, boolean exact, boolean several) {
+  static QuantileLevels of(DataType argument, List<Double> levels, Choice choice, boolean several) {
     boolean number = TypePredicates.integer(argument) || argument.isFloat();
-    DataType element = exact || !number ? argument : PlainType.FLOAT64;
-    return new QuantileLevels(argument, element, levels, exact, several);
+    DataType element = choice.exact() || !number ? argument : PlainType.FLOAT64;
+    return new QuantileLevels(argument, element, levels, choice, several);
   }
 
   /** The type of the results. */
@@ -59,17 +74,23 @@ record QuantileLevels(
           RankSelection selection = new RankSelection();
           for (int group = stripe; group < groups; group += stripes) {
             long size = selection.among(valuesOf.apply(group));
+            Cancellation.spend(size);
             for (int i = 0; i < count; i++) {
               int place = group * count + i;
               double level = levels.get(i);
               if (size == 0) {
-                fractions[place] = exact && several ? 0 : Double.NaN; // as 26.7 has it
-              } else if (exact) {
-                long value = selection.at(level < 1 ? (long) (level * size) : size - 1);
+                fractions[place] = ofNothing();
+              } else if (choice.exact()) {
+                boolean lower = choice == Choice.LOW && level == 0.5 && size % 2 == 0;
+                long value =
+                    selection.at(Math.min(size - 1, (long) (level * size) - (lower ? 1 : 0)));
                 whole[place] = values.plain(value);
                 fractions[place] = values.number(value);
               } else {
-                fractions[place] = between(values, selection, size, level);
+                fractions[place] =
+                    choice == Choice.BETWEEN
+                        ? between(values, selection, size, level)
+                        : inclusive(values, selection, size, level);
                 whole[place] = (long) fractions[place];
               }
             }
@@ -78,31 +99,29 @@ record QuantileLevels(
     write(to, groups, whole, fractions);
   }
 
+  /** The quantile of no floats, as 26.7 has it. */
+  double ofNothing() {
+    return choice != Choice.BETWEEN && several ? 0 : Double.NaN;
+  }
+
   /** Fills an empty vector with quantiles that are found: all levels of a group, then the next. */
   void write(FieldVector to, int groups, long[] whole, double[] fractions) {
     int count = levels.size();
-    FieldVector results = to;
-    if (several) {
-      NumberVectors.begin(to, groups);
-      long offsets = Vectors.offsets(to);
-      for (int group = 0; group <= groups; group++) {
-        Memory.putInt(offsets + group * 4L, group * count);
-      }
-      results = ((ListVector) to).getDataVector();
-    }
+    FieldVector results = several ? NumberVectors.beginArrays(to, groups, group -> count) : to;
     if (element.isFloat()) {
       NumberVectors.write(fractions, groups * count, results);
-    } else if (element.isDecimal()) { // 16 bytes in vectors
-      NumberVectors.begin(results, groups * count);
-      for (int i = 0; i < groups * count; i++) {
-        Memory.putLong(Vectors.data(results) + i * 16L, whole[i]);
-        Memory.putLong(Vectors.data(results) + i * 16L + 8, whole[i] >> 63);
-      }
-      Vectors.finish(results, groups * count);
     } else {
       NumberVectors.write(whole, groups * count, results);
     }
     Vectors.finish(to, groups);
+  }
+
+  private static double inclusive(
+      OrderedValues values, RankSelection selection, long size, double level) {
+    double rank = level * (size - 1) + 1;
+    long whole = (long) rank;
+    double low = values.number(selection.at(whole - 1));
+    return whole == size ? low : low + (rank - whole) * (values.number(selection.at(whole)) - low);
   }
 
   private static double between(

@@ -11,10 +11,10 @@ import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * {@code quantile}, {@code quantiles}, {@code quantileExact} and {@code quantilesExact} of numbers
- * and times. All values are kept: where ClickHouse's {@code quantile} has more than 8192 it chooses
- * some of them at random, so that its result is near this one, not equal to it. States are those of
- * the exact functions: how many values, and the values as they came.
+ * {@code quantile} and the exact quantiles without weights, of numbers and times. All values are
+ * kept: where ClickHouse's {@code quantile} has more than 8192 it chooses some of them at random,
+ * so that its result is near this one, not equal to it. States are those of the exact functions:
+ * how many values, and the values as they came.
  */
 final class Quantiles extends BlockAggregator {
   private static final int FIRST_VALUES = 2;

@@ -2,65 +2,107 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.ConditionSets;
+import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.FieldVector;
 
 /** {@code retention}. A state has four bytes, with a bit for each condition that has held. */
-final class Retention extends ObjectStates<int[]> {
-  private final List<DataType> arguments;
-  private long[][] conditions;
+final class Retention extends BlockAggregator {
+  private final int conditionCount;
+  private final ConditionSets conditions;
+  private long[] sets;
+  private int[] held = new int[0];
 
   Retention(List<DataType> arguments) {
     super(new DataType.ArrayType(PlainType.UINT8));
-    this.arguments = arguments;
+    this.conditionCount = arguments.size();
+    this.conditions = new ConditionSets(arguments);
   }
 
   @Override
-  Class<int[]> stateClass() {
-    return int[].class;
-  }
-
-  @Override
-  int[] empty() {
-    return new int[1];
-  }
-
-  @Override
-  void read(List<BatchColumn> columns, int rows) {
-    conditions = new long[columns.size()][];
-    Arrays.setAll(conditions, i -> wholes(columns.get(i), arguments.get(i), rows));
-  }
-
-  @Override
-  void addRow(int[] state, int row) {
-    for (int i = 0; i < conditions.length; i++) {
-      state[0] |= conditions[i][row] != 0 ? 1 << i : 0;
+  void grow(int groups) {
+    if (groups > held.length) {
+      held = Heap.copyOf(held, capacity(held.length, groups));
     }
   }
 
   @Override
-  void addState(int[] state, int[] other) {
-    state[0] |= other[0];
+  void read(List<BatchColumn> arguments, int first, int size) {
+    sets = conditions.read(arguments, first, size);
   }
 
   @Override
-  void result(int[] state, ByteWriter to) {
-    to.u64(arguments.size());
-    for (int i = 0; i < arguments.size(); i++) {
-      to.u8(state[0] & state[0] >>> i & 1);
+  void addRun(int group, int from, int to) {
+    long any = 0;
+    for (int i = from; i < to; i++) {
+      any |= sets[i];
+    }
+    held[group] |= (int) any;
+  }
+
+  @Override
+  void addEach(int[] groups, int first, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (groups[first + i] >= 0) {
+        held[groups[first + i]] |= (int) sets[i];
+      }
     }
   }
 
   @Override
-  void saveState(int[] state, ByteWriter to) {
-    to.u32(state[0]);
+  void absorb(Aggregator other, int[] groups) {
+    int[] theirs = ((Retention) other).held;
+    for (int i = 0; i < groups.length; i++) {
+      if (groups[i] >= 0) {
+        held[groups[i]] |= theirs[i];
+      }
+    }
   }
 
   @Override
-  void loadState(int[] state, ByteReader from) {
-    state[0] = from.u32();
+  void write(FieldVector to, int groups) {
+    FieldVector flags = NumberVectors.beginArrays(to, groups, group -> conditionCount);
+    NumberVectors.begin(flags, groups * conditionCount);
+    long address = Vectors.data(flags);
+    for (int group = 0; group < groups; group++) {
+      for (int i = 0; i < conditionCount; i++) {
+        Memory.putByte(address++, (byte) (held[group] & held[group] >>> i & 1));
+      }
+    }
+    Vectors.finish(to, groups);
+  }
+
+  @Override
+  void save(int group, ByteWriter to) {
+    to.u32(held[group]);
+  }
+
+  @Override
+  void load(int group, ByteReader from) {
+    held[group] |= from.u32();
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(held, 0);
+    return true;
+  }
+
+  @Override
+  public boolean ordered() {
+    return false;
+  }
+
+  @Override
+  public long heapBytes() {
+    return 4L * held.length;
   }
 }

@@ -16,6 +16,7 @@ import io.coppice.parts.aggregate.values.TypePredicates;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /** Declares the aggregate functions of frequencies, distributions, sequences and events. */
 final class SeriesFunctions {
@@ -56,7 +57,7 @@ final class SeriesFunctions {
         "singleValueOrNull(small)",
         "The only value, or NULL if there are several or none.",
         "singleValueOrNull(intDiv(number, 9)) => 0",
-        call -> kept(call, ValueLists.Keep.SINGLE, 2));
+        call -> kept(call, ValueLists.Keep.SINGLE, 1));
     add(
         "entropy(small)",
         "Shannon's entropy, in bits.",
@@ -204,7 +205,7 @@ final class SeriesFunctions {
     return new Resolved(
         name,
         FrequentValues.type(types.get(0), counts),
-        allocator -> new FrequentValues(types, (int) wanted, (int) capacity, counts, allocator));
+        allocator -> new FrequentValues(types, (int) wanted, (int) capacity, counts));
   }
 
   private static Resolved kept(Call call, ValueLists.Keep keep, long most) {
@@ -341,18 +342,20 @@ final class SeriesFunctions {
         || !FUNNEL_OPTIONS.containsAll(options)) {
       throw badParameters(call, "a time, and any of " + new TreeSet<>(FUNNEL_OPTIONS));
     }
-    Funnel funnel =
-        new Funnel(
-            window.longValue(),
-            steps,
-            options.contains("strict_deduplication"),
-            options.contains("strict_order"),
-            options.contains("strict_increase"));
-    Events.Kind kind = funnel.noOthers() ? Events.Kind.STEP_OR_NONE : Events.Kind.STEP;
+    boolean noOthers = options.contains("strict_order");
+    Supplier<Funnel> funnel =
+        () ->
+            new Funnel(
+                window.longValue(),
+                steps,
+                options.contains("strict_deduplication"),
+                noOthers,
+                options.contains("strict_increase"));
+    Events.Kind kind = noOthers ? Events.Kind.STEP_OR_NONE : Events.Kind.STEP;
     return new Resolved(
         call.name(),
         PlainType.UINT8,
-        allocator -> new Events(PlainType.UINT8, call.types(), kind, funnel));
+        allocator -> new Events(PlainType.UINT8, call.types(), kind, funnel.get()));
   }
 
   private static Resolved retention(Call call) {
@@ -371,9 +374,10 @@ final class SeriesFunctions {
     EventPattern pattern = new EventPattern(text, conditions);
     boolean counts = call.name().endsWith("Count");
     DataType type = counts ? PlainType.UINT64 : PlainType.UINT8;
-    Events.Measure measure =
-        (times, kinds) -> pattern.count(times, kinds, counts ? Long.MAX_VALUE : 1);
+    long most = counts ? Long.MAX_VALUE : 1;
     return new Resolved(
-        call.name(), type, allocator -> new Events(type, call.types(), Events.Kind.SET, measure));
+        call.name(),
+        type,
+        allocator -> new Events(type, call.types(), Events.Kind.SET, pattern.counting(most)));
   }
 }

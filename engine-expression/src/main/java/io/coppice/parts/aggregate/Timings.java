@@ -2,14 +2,22 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.LongList;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.quantile.LongSegment;
+import io.coppice.parts.aggregate.quantile.RankSelection;
+import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code quantileTiming}: integers from 0 to 30,000. A few are kept as they are. Many are counted,
@@ -18,7 +26,7 @@ import java.util.List;
  * <p>A state is a byte for its form. Forms 1 and 2 have a count of two or eight bytes, and values
  * of two. Form 3 has the total, and then all counters, or the places and counts of those above 0.
  */
-final class Timings extends ObjectStates<Timings.Counts> {
+final class Timings extends BlockAggregator {
   private static final int EXACT = 1024;
   private static final int MAX_VALUE = 30_000;
   private static final int STEP = 16;
@@ -28,115 +36,201 @@ final class Timings extends ObjectStates<Timings.Counts> {
 
   private final List<DataType> arguments;
   private final QuantileLevels levels;
-  private double[] values;
-  private long[] weights;
 
-  static final class Counts {
-    private LongList kept = new LongList();
+  /**
+   * For each group its values, or its counters. A further counter takes the values from {@link
+   * #MAX_VALUE} on.
+   */
+  private final LongArena lists = new LongArena();
 
-    /** Null while values are kept. */
-    private long[] counters;
+  private boolean[] counted = new boolean[0];
 
-    private long total;
-  }
+  /** For each group that is counted, the sum of its weights. */
+  private long[] totals = new long[0];
+
+  /** The values of the block; -1 for those that do not count. */
+  private final long[] values = new long[KeyColumns.BLOCK];
+
+  private final double[] doubles;
+  private final long[] weights = new long[KeyColumns.BLOCK];
+  private final int[] picked = new int[KeyColumns.BLOCK];
 
   Timings(List<DataType> arguments, QuantileLevels levels) {
     super(levels.type());
     this.arguments = arguments;
     this.levels = levels;
+    this.doubles = new double[arguments.get(0).isFloat() ? KeyColumns.BLOCK : 0];
+    Arrays.fill(weights, 1);
   }
 
   @Override
-  Class<Counts> stateClass() {
-    return Counts.class;
+  void grow(int groups) {
+    lists.grow(groups);
+    if (groups > totals.length) {
+      totals = Heap.copyOf(totals, capacity(totals.length, groups));
+      counted = Heap.copyOf(counted, totals.length);
+    }
   }
 
   @Override
-  Counts empty() {
-    return new Counts();
+  void read(List<BatchColumn> columns, int first, int size) {
+    DataType type = arguments.get(0);
+    if (type.isFloat()) {
+      columns.get(0).numbers(type).read(first, doubles, size);
+      for (int i = 0; i < size; i++) {
+        long missing = Bits.lessFloat(doubles[i], 0) | Bits.nan(doubles[i]);
+        values[i] = Bits.min(MAX_VALUE, (long) doubles[i]) | -missing;
+      }
+    } else {
+      columns.get(0).numbers(type).read(first, values, size);
+      long ofNegative = type == PlainType.UINT64 ? MAX_VALUE : -1;
+      for (int i = 0; i < size; i++) {
+        values[i] = Bits.select(values[i] >>> 63, ofNegative, Bits.min(MAX_VALUE, values[i]));
+      }
+    }
+    if (arguments.size() > 1) {
+      columns.get(1).numbers(arguments.get(1)).read(first, weights, size);
+    }
+  }
+
+  /** Lists the rows of [from, to) that count, without a branch. Returns how many they are. */
+  private int pick(int from, int to) {
+    int count = 0;
+    for (int i = from; i < to; i++) {
+      picked[count] = i;
+      count += (int) (~values[i] >>> 63);
+    }
+    return count;
   }
 
   @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values = reals(columns.get(0), arguments.get(0), rows);
-    weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
+  void addRun(int group, int from, int to) {
+    int count = pick(from, to);
+    int i = 0;
+    for (; i < count && !counted[group]; i++) {
+      addRow(group, picked[i]);
+    }
+    long[] array = lists.array(group);
+    int start = lists.start(group);
+    long total = 0;
+    for (; i < count; i++) {
+      array[start + counter(values[picked[i]])] += weights[picked[i]];
+      total += weights[picked[i]];
+    }
+    totals[group] += total;
   }
 
   @Override
-  void addRow(Counts state, int row) {
-    if (!(values[row] >= 0)) {
+  void addEach(int[] groups, int first, int from, int to) {
+    for (int i = 0, count = pick(from, to); i < count; i++) {
+      if (groups[first + picked[i]] >= 0) {
+        addRow(groups[first + picked[i]], picked[i]);
+      }
+    }
+  }
+
+  private void addRow(int group, int row) {
+    long weight = weights[row];
+    if (arguments.size() > 1
+        && !counted[group]
+        && (Long.compareUnsigned(weight, FEW) >= 0 || lists.size(group) + weight > FEW)) {
+      toCounters(group);
+    }
+    insert(group, values[row], weight);
+  }
+
+  private static int counter(long value) {
+    return (int) Bits.select(Bits.less(value, EXACT), value, EXACT + (value - EXACT) / STEP);
+  }
+
+  private void insert(int group, long value, long weight) {
+    if (counted[group]) {
+      totals[group] += weight;
+      lists.array(group)[lists.start(group) + Math.min(COUNTERS, counter(value))] += weight;
       return;
     }
-    long value = (long) Math.min(MAX_VALUE, values[row]);
-    long weight = weights == null ? 1 : weights[row];
-    if (weights != null && (Long.compareUnsigned(weight, FEW) >= 0 || state.total + weight > FEW)) {
-      count(state);
+    for (long i = 0; i < weight; i++) {
+      lists.add(group, value);
     }
-    insert(state, value, weight);
-  }
-
-  private void insert(Counts state, long value, long weight) {
-    state.total += weight;
-    if (state.counters == null) {
-      for (long i = 0; i < weight; i++) {
-        took(state.kept.add(value));
-      }
-      if (state.total > MAX_KEPT) {
-        count(state);
-      }
-    } else if (value < MAX_VALUE) {
-      state.counters[(int) (value < EXACT ? value : EXACT + (value - EXACT) / STEP)] += weight;
+    if (lists.size(group) > MAX_KEPT) {
+      toCounters(group);
     }
   }
 
-  /** Turns the kept values into counts. */
-  private void count(Counts state) {
-    if (state.counters == null) {
-      took(8L * COUNTERS);
-      state.counters = new long[COUNTERS];
-      state.total = 0;
-      for (int i = 0; i < state.kept.size(); i++) {
-        insert(state, state.kept.get(i), 1);
+  private void toCounters(int group) {
+    if (!counted[group]) {
+      long[] kept = Arrays.copyOfRange(lists.array(group), lists.start(group), lists.end(group));
+      lists.reset(group, COUNTERS + 1);
+      counted[group] = true;
+      for (long value : kept) {
+        insert(group, value, 1);
       }
-      state.kept = new LongList();
     }
   }
 
   @Override
-  void addState(Counts state, Counts other) {
-    for (int i = 0; i < other.kept.size(); i++) {
-      insert(state, other.kept.get(i), 1);
-    }
-    if (other.counters != null) {
-      count(state);
-      state.total += other.total;
-      Arrays.setAll(state.counters, i -> state.counters[i] + other.counters[i]);
+  void absorb(Aggregator other, int[] groups) {
+    Timings theirs = (Timings) other;
+    for (int i = 0; i < groups.length; i++) {
+      int group = groups[i];
+      if (group < 0) {
+        continue;
+      }
+      Cancellation.spend(theirs.lists.size(i));
+      long[] from = theirs.lists.array(i);
+      int first = theirs.lists.start(i);
+      if (theirs.counted[i]) {
+        toCounters(group);
+        totals[group] += theirs.totals[i];
+        long[] array = lists.array(group);
+        for (int place = 0, start = lists.start(group); place < COUNTERS; place++) {
+          array[start + place] += from[first + place];
+        }
+      } else if (!counted[group] && lists.size(group) + theirs.lists.size(i) <= MAX_KEPT) {
+        lists.addAll(group, theirs.lists, i);
+      } else {
+        for (int at = first; at < theirs.lists.end(i); at++) {
+          insert(group, from[at], 1);
+        }
+      }
     }
   }
 
   @Override
-  void result(Counts state, ByteWriter to) {
-    if (levels.several()) {
-      to.u64(levels.levels().size());
+  void write(FieldVector to, int groups) {
+    int count = levels.levels().size();
+    double[] results = Heap.doubles(Math.multiplyExact(groups, count));
+    RankSelection selection = new RankSelection();
+    long[] kept = new long[0];
+    for (int group = 0; group < groups; group++) {
+      int size = lists.size(group);
+      Cancellation.spend((long) size * count);
+      if (!counted[group]) {
+        kept = kept.length < size ? Heap.longs(capacity(kept.length, size)) : kept;
+        System.arraycopy(lists.array(group), lists.start(group), kept, 0, size);
+        selection.among(new LongSegment(kept, size, null));
+      }
+      for (int i = 0; i < count; i++) {
+        double level = levels.levels().get(i);
+        results[group * count + i] =
+            (counted[group] ? totals[group] : size) == 0
+                ? Double.NaN
+                : counted[group]
+                    ? fromCounters(group, level)
+                    : (double) selection.at((long) Math.min(size - 1, level * size));
+      }
     }
-    long[] sorted = state.kept.sorted();
-    for (double level : levels.levels()) {
-      double value =
-          state.total == 0
-              ? Double.NaN
-              : state.counters != null
-                  ? counted(state, level)
-                  : sorted[(int) Math.min(sorted.length - 1, level * sorted.length)];
-      NumberVectors.write(value, Float.BYTES, to);
-    }
+    levels.write(to, groups, null, results);
   }
 
-  private static int counted(Counts state, double level) {
-    double wanted = Math.ceil(unsigned(state.total) * level);
+  private int fromCounters(int group, double level) {
+    double wanted = Math.ceil(unsigned(totals[group]) * level);
+    long[] array = lists.array(group);
+    int start = lists.start(group);
     long seen = 0;
     for (int i = 0; i < COUNTERS; i++) {
-      seen += state.counters[i];
-      if (state.counters[i] != 0 && unsigned(seen) >= wanted) {
+      seen += array[start + i];
+      if (unsigned(seen) >= wanted && array[start + i] != 0) {
         return i < EXACT ? i : EXACT + (i - EXACT) * STEP + jitter(i - EXACT);
       }
     }
@@ -157,20 +251,23 @@ final class Timings extends ObjectStates<Timings.Counts> {
   }
 
   @Override
-  void saveState(Counts state, ByteWriter to) {
-    if (state.counters == null) {
-      to.u8(state.total <= FEW ? 1 : 2);
-      NumberVectors.write(state.total, state.total <= FEW ? 2 : 8, to);
-      for (int i = 0; i < state.kept.size(); i++) {
-        to.u16((int) state.kept.get(i));
+  void save(int group, ByteWriter to) {
+    long[] array = lists.array(group);
+    int start = lists.start(group);
+    if (!counted[group]) {
+      int size = lists.size(group);
+      to.u8(size <= FEW ? 1 : 2);
+      NumberVectors.write(size, size <= FEW ? 2 : 8, to);
+      for (int i = 0; i < size; i++) {
+        to.u16((int) array[start + i]);
       }
       return;
     }
-    to.u8(3).u64(state.total);
-    boolean dense = state.total * 2 > COUNTERS;
+    to.u8(3).u64(totals[group]);
+    boolean dense = totals[group] * 2 > COUNTERS;
     for (int i = 0; i < COUNTERS; i++) {
-      if (dense || state.counters[i] != 0) {
-        (dense ? to : to.u16(i)).u64(state.counters[i]);
+      if (dense || array[start + i] != 0) {
+        (dense ? to : to.u16(i)).u64(array[start + i]);
       }
     }
     if (!dense) {
@@ -179,25 +276,42 @@ final class Timings extends ObjectStates<Timings.Counts> {
   }
 
   @Override
-  void loadState(Counts state, ByteReader from) {
+  void load(int group, ByteReader from) {
     int form = from.u8();
     if (form != 3) {
-      for (int left = form == 1 ? from.u16() : count(from); left > 0; left--) {
-        insert(state, from.u16(), 1);
+      for (int left = form == 1 ? from.u16() : NumberVectors.count(from); left > 0; left--) {
+        insert(group, from.u16(), 1);
       }
       return;
     }
-    count(state);
-    state.total = from.u64();
-    if (state.total * 2 > COUNTERS) {
-      Arrays.setAll(state.counters, i -> from.u64());
+    toCounters(group);
+    long[] array = lists.array(group);
+    int start = lists.start(group);
+    long total = from.u64();
+    totals[group] += total;
+    if (total * 2 > COUNTERS) {
+      for (int place = 0; place < COUNTERS; place++) {
+        array[start + place] += from.u64();
+      }
       return;
     }
     for (int place = from.u16(); place != MAX_VALUE; place = from.u16()) {
       if (place >= COUNTERS) {
         throw new EngineException(ErrorCode.INCORRECT_DATA, "a state of quantileTiming is damaged");
       }
-      state.counters[place] = from.u64();
+      array[start + place] += from.u64();
     }
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(counted, false);
+    Arrays.fill(totals, 0);
+    return lists.clear();
+  }
+
+  @Override
+  public long heapBytes() {
+    return lists.heapBytes() + 9L * totals.length;
   }
 }

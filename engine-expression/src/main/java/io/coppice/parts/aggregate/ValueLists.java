@@ -1,31 +1,32 @@
 package io.coppice.parts.aggregate;
 
-import io.coppice.base.bytes.ByteWriter;
-import io.coppice.expression.vector.ArrowValues;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.MemoryBytes;
+import io.coppice.parts.aggregate.values.LongArena;
+import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Defaults;
+import io.coppice.parts.aggregate.values.ValueLongs;
 import io.coppice.parts.column.Vectors;
-import io.coppice.parts.table.ArrowMapping;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.BitVectorHelper;
 import org.apache.arrow.vector.FieldVector;
 
-/** Functions that keep some values of a group, each in its bytes, and have no stored states. */
-final class ValueLists extends ObjectStates<ValueLists.Kept> {
-  private static final int VALUE_BYTES = 32;
+/** Functions that keep some values of a group, and have no stored states. */
+final class ValueLists extends Aggregator {
+  /** A shorter list is not worth cutting. */
+  private static final int MIN_CUT = 32;
 
   private final Keep keep;
-  private final DataType argument;
   private final long most;
-  private final ByteWriter bytes = new ByteWriter();
-  private MemoryBytes values;
+  private final ValueLongs values;
+  private final LongArena lists = new LongArena();
+
+  /** For each group the number of values in its list, of different values up to 2, or of votes. */
+  private long[] counts = new long[0];
 
   /** Which values are kept, and what the result is. */
   enum Keep {
@@ -37,17 +38,12 @@ final class ValueLists extends ObjectStates<ValueLists.Kept> {
     MAJORITY
   }
 
-  static final class Kept {
-    private final Deque<byte[]> values = new ArrayDeque<>(1);
-    private long votes;
-  }
-
+  /** The result of {@link Keep#LAST} has at most so many values. */
   ValueLists(Keep keep, DataType argument, long most) {
     super(type(keep, argument));
-    TypePredicates.requireSerializable(argument);
     this.keep = keep;
-    this.argument = argument;
     this.most = most;
+    this.values = ValueLongs.of(argument);
   }
 
   static DataType type(Keep keep, DataType argument) {
@@ -59,67 +55,170 @@ final class ValueLists extends ObjectStates<ValueLists.Kept> {
   }
 
   @Override
-  Class<Kept> stateClass() {
-    return Kept.class;
-  }
-
-  @Override
-  Kept empty() {
-    return new Kept();
-  }
-
-  @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values = MemoryBytes.of(argument, columns.get(0));
-  }
-
-  @Override
-  void addRow(Kept state, int row) {
-    bytes.clear();
-    values.write(row, bytes);
-    offer(state, bytes.toByteArray(), 1);
-  }
-
-  private void offer(Kept state, byte[] value, long votes) {
-    boolean same = Arrays.equals(state.values.peekFirst(), value);
-    boolean keeps =
-        switch (keep) {
-          case LAST -> true;
-          case SINGLE -> !same && state.values.size() < 2;
-          case MAJORITY -> !same && (state.values.isEmpty() || votes > state.votes);
-        };
-    state.votes = same ? state.votes + votes : Math.abs(state.votes - votes);
-    if (keeps) {
-      state.values.add(value);
-      took(VALUE_BYTES + (long) value.length);
-    }
-    if (state.values.size() > most) {
-      took(-VALUE_BYTES - (long) state.values.remove().length);
+  void grow(int groups) {
+    lists.grow(groups);
+    if (groups > counts.length) {
+      counts = Heap.copyOf(counts, capacity(counts.length, groups));
     }
   }
 
   @Override
-  void addState(Kept state, Kept other) {
-    other.values.forEach(value -> offer(state, value, other.votes));
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    values.read(columns, rows);
+    switch (keep) {
+      case LAST -> appendAll(groups, rows);
+      case SINGLE -> compareAll(groups, rows);
+      case MAJORITY -> voteAll(groups, rows);
+    }
   }
 
-  @Override
-  void result(Kept state, ByteWriter to) {
-    boolean one = state.values.size() == 1;
-    if (keep == Keep.LAST) {
-      to.u64(state.values.size());
-      state.values.forEach(to::bytes);
-    } else if (type().nullable() && !one) {
-      to.u8(1);
-    } else if (one) {
-      (type().nullable() ? to.u8(0) : to).bytes(state.values.element());
-    } else {
-      try (BufferAllocator allocator = new RootAllocator();
-          FieldVector empty = ArrowMapping.field("default", argument).createVector(allocator)) {
-        Defaults.of(argument).appendMissing(empty, 0, 1);
-        Vectors.finish(empty, 1);
-        MemoryBytes.of(argument, ArrowValues.read(empty, argument)).write(0, to);
+  private void appendAll(int[] groups, int rows) {
+    long[] words = values.words();
+    for (int row = groups == ALL_OF_ONE ? (int) Math.max(0, rows - most) : 0; row < rows; row++) {
+      if (groups[row] >= 0) {
+        append(groups[row], words, values.start(row));
       }
     }
+  }
+
+  private void compareAll(int[] groups, int rows) {
+    long[] words = values.words();
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0 && counts[groups[row]] < 2) {
+        compare(groups[row], words, values.start(row));
+      }
+    }
+  }
+
+  private void voteAll(int[] groups, int rows) {
+    long[] words = values.words();
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0) {
+        vote(groups[row], words, values.start(row), 1);
+      }
+    }
+  }
+
+  private void append(int group, long[] value, int at) {
+    values.copy(value, at, lists, group);
+    if (++counts[group] / 2 >= most && lists.size(group) >= MIN_CUT) {
+      int first = firstOfLast(group);
+      int size = lists.end(group) - first;
+      System.arraycopy(lists.array(group), first, lists.array(group), lists.start(group), size);
+      lists.truncate(group, size);
+      counts[group] = most;
+    }
+  }
+
+  /** Where the last values of a group begin. */
+  private int firstOfLast(int group) {
+    long[] array = lists.array(group);
+    int at = lists.start(group);
+    for (long older = counts[group] - most; older > 0; older--) {
+      at += values.length(array, at);
+    }
+    return at;
+  }
+
+  private void compare(int group, long[] value, int at) {
+    if (counts[group] == 0) {
+      values.copy(value, at, lists, group);
+      counts[group] = 1;
+    } else if (!values.equalAsNumbers(lists.array(group), lists.start(group), value, at)) {
+      counts[group] = 2;
+    }
+  }
+
+  private void vote(int group, long[] value, int at, long votes) {
+    long[] array = lists.array(group);
+    int start = lists.start(group);
+    int size = lists.size(group);
+    long before = counts[group];
+    if (size == 1 && values.length(value, at) == 1) { // numbers, without a branch on their values
+      long same = Bits.equal(array[start], value[at]);
+      array[start] = Bits.select(Bits.less(before, votes), value[at], array[start]);
+      counts[group] = Bits.select(same, before + votes, Bits.abs(before - votes));
+    } else if (size > 0 && values.equal(array, start, value, at)) {
+      counts[group] = before + votes;
+    } else {
+      counts[group] = Math.abs(before - votes);
+      if (size == 0 || votes > before) {
+        lists.truncate(group, 0);
+        values.copy(value, at, lists, group);
+      }
+    }
+  }
+
+  @Override
+  void absorb(Aggregator other, int[] groups) {
+    ValueLists theirs = (ValueLists) other;
+    for (int i = 0; i < groups.length; i++) {
+      int group = groups[i];
+      if (group < 0 || theirs.lists.size(i) == 0) {
+        continue;
+      }
+      Cancellation.spend(theirs.lists.size(i));
+      long[] array = theirs.lists.array(i);
+      switch (keep) {
+        case LAST -> {
+          for (int at = theirs.firstOfLast(i);
+              at < theirs.lists.end(i);
+              at += values.length(array, at)) {
+            append(group, array, at);
+          }
+        }
+        case SINGLE -> {
+          compare(group, array, theirs.lists.start(i));
+          counts[group] = Math.max(counts[group], theirs.counts[i]);
+        }
+        case MAJORITY -> vote(group, array, theirs.lists.start(i), theirs.counts[i]);
+      }
+    }
+  }
+
+  @Override
+  void write(FieldVector to, int groups) {
+    LongArena results = LongArena.ofOne();
+    if (keep == Keep.LAST) {
+      for (int group = 0; group < groups; group++) {
+        int first = firstOfLast(group);
+        results.addAll(0, lists.array(group), first, lists.end(group) - first);
+      }
+      values.write(
+          results, NumberVectors.beginArrays(to, groups, g -> (int) Math.min(most, counts[g])));
+      Vectors.finish(to, groups);
+      return;
+    }
+    long[] missing = null;
+    for (int group = 0; group < groups; group++) {
+      if (hasResult(group)) {
+        results.addAll(0, lists, group);
+      } else {
+        missing = missing == null ? values.encodeDefault(to.getAllocator()) : missing;
+        values.copy(missing, 0, results, 0);
+      }
+    }
+    NumberVectors.begin(to, groups);
+    values.write(results, to);
+    for (int group = 0; type().nullable() && group < groups; group++) {
+      if (!hasResult(group)) {
+        BitVectorHelper.unsetBit(to.getValidityBuffer(), group);
+      }
+    }
+  }
+
+  private boolean hasResult(int group) {
+    return keep == Keep.SINGLE ? counts[group] == 1 : lists.size(group) > 0;
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(counts, 0);
+    return lists.clear();
+  }
+
+  @Override
+  public long heapBytes() {
+    return lists.heapBytes() + 8L * counts.length + values.heapBytes();
   }
 }

@@ -2,145 +2,144 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.sort.RadixSort;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.set.ValueCounters;
 import io.coppice.parts.aggregate.values.OrderedValues;
+import io.coppice.parts.aggregate.values.ValueLongs;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import org.apache.arrow.vector.FieldVector;
 
 /**
- * The exact quantiles that weigh their values, or that choose or interpolate in a way of their own.
- * A state of {@code quantileExactWeighted} is a count, and each value with a weight of eight bytes.
- * The others have a count and the values.
+ * {@code quantileExactWeighted}: the distinct values of a group and the sums of their weights. A
+ * state is a count, and each value with a weight of eight bytes.
  */
-final class WeightedValues extends ObjectStates<WeightedValues.Weights> {
-  private static final int ENTRY_BYTES = 90;
-
-  private final List<DataType> arguments;
-  private final String method;
+final class WeightedValues extends Aggregator {
+  private final DataType weight;
   private final QuantileLevels levels;
   private final OrderedValues values;
-  private long[] weights;
+  private final ValueCounters weights =
+      new ValueCounters(ValueLongs.ofKeys(List.of(PlainType.INT64)), 1);
+  private long[] incoming = new long[0];
 
-  static final class Weights {
-    private final NavigableMap<Long, Long> byValue = new TreeMap<>();
-    private long total;
-  }
+  /** Null until the states are written. */
+  private RadixSort sort;
 
-  /**
-   * @param method what follows {@code quantileExact} in the function's name
-   */
-  WeightedValues(List<DataType> arguments, String method, QuantileLevels levels) {
+  WeightedValues(DataType weight, QuantileLevels levels) {
     super(levels.type());
-    this.arguments = arguments;
-    this.method = method;
+    this.weight = weight;
     this.levels = levels;
-    this.values = new OrderedValues(arguments.get(0));
+    this.values = new OrderedValues(levels.argument());
   }
 
   @Override
-  Class<Weights> stateClass() {
-    return Weights.class;
+  void grow(int groups) {
+    weights.grow(groups);
   }
 
   @Override
-  Weights empty() {
-    return new Weights();
-  }
-
-  @Override
-  void read(List<BatchColumn> columns, int rows) {
-    values.read(columns.get(0), rows);
-    weights = columns.size() > 1 ? wholes(columns.get(1), arguments.get(1), rows) : null;
-  }
-
-  @Override
-  void addRow(Weights state, int row) {
-    if (!values.isNaN(row)) {
-      weigh(state, values.get(row), weights == null ? 1 : weights[row]);
+  void take(List<BatchColumn> columns, int[] groups, int rows) {
+    if (rows == 0) {
+      return;
     }
-  }
-
-  private void weigh(Weights state, long value, long weight) {
-    int before = state.byValue.size();
-    state.byValue.merge(value, weight, Long::sum);
-    state.total += weight;
-    took((long) (state.byValue.size() - before) * ENTRY_BYTES);
+    if (incoming.length < rows) {
+      incoming = Heap.longs(rows);
+    }
+    columns.get(1).numbers(weight).read(0, incoming, rows);
+    int[] counting = values.withoutNaN(columns.get(0), groups, rows);
+    weights.countAll(counting, values.all(), incoming, rows);
   }
 
   @Override
-  void addState(Weights state, Weights other) {
-    other.byValue.forEach((value, weight) -> weigh(state, value, weight));
+  void absorb(Aggregator other, int[] groups) {
+    weights.merge(((WeightedValues) other).weights, groups);
   }
 
-  /** The first value up to which the weights come to a sum, or else the last. */
-  private static long reaching(Weights state, double sum) {
-    long seen = 0;
-    for (Map.Entry<Long, Long> entry : state.byValue.entrySet()) {
-      seen += entry.getValue();
-      if (seen >= sum) {
-        return entry.getKey();
+  /** The indexes of a group's values in its array, ascending by value. Each follows its weight. */
+  private int[] sorted(int group) {
+    Cancellation.spend(weights.size(group));
+    int[] order = weights.entries(group);
+    for (int i = 0; i < order.length; i++) {
+      order[i]++;
+    }
+    sort = sort == null ? new RadixSort() : sort;
+    sort.sortAll(order, order.length, weights.array(group));
+    return order;
+  }
+
+  @Override
+  void write(FieldVector to, int groups) {
+    int count = levels.levels().size();
+    long[] whole = Heap.longs(Math.multiplyExact(groups, count));
+    double[] fractions = Heap.doubles(whole.length);
+    for (int group = 0; group < groups; group++) {
+      long[] array = weights.array(group);
+      int[] order = sorted(group);
+      long[] sums = Heap.longs(order.length);
+      long total = 0;
+      for (int i = 0; i < order.length; i++) {
+        total += array[order[i] - 1];
+        sums[i] = total;
       }
-    }
-    return state.byValue.lastKey();
-  }
-
-  @Override
-  void result(Weights state, ByteWriter to) {
-    if (levels.several()) {
-      to.u64(levels.levels().size());
-    }
-    int width = levels.element().widthBytes();
-    long size = state.total;
-    for (double level : levels.levels()) {
-      if (state.byValue.isEmpty()) {
-        if (!levels.element().isFloat() || levels.several()) {
-          to.zeros(width);
+      for (int i = 0; i < count; i++) {
+        int place = group * count + i;
+        if (order.length == 0) {
+          fractions[place] = levels.ofNothing();
         } else {
-          NumberVectors.write(Double.NaN, width, to);
+          long value = array[order[reaching(sums, Math.ceil(total * levels.levels().get(i)))]];
+          whole[place] = values.plain(value);
+          fractions[place] = values.number(value);
         }
-      } else if (!levels.exact()) {
-        real(between(state, level * (size - 1) + 1), to);
-      } else if (method.equals("Weighted")) {
-        values.save(reaching(state, Math.ceil(size * level)), to);
-      } else {
-        boolean lower = method.equals("Low") && level == 0.5 && size % 2 == 0;
-        values.save(reaching(state, Math.floor(size * level) + (lower ? 0 : 1)), to);
       }
     }
+    levels.write(to, groups, whole, fractions);
   }
 
-  /** The value at a rank from 1, which may lie between two. */
-  private double between(Weights state, double rank) {
-    double whole = Math.floor(rank);
-    double low = values.number(reaching(state, whole));
-    return whole < 1 || whole >= state.total
-        ? low
-        : low + (rank - whole) * (values.number(reaching(state, whole + 1)) - low);
-  }
-
-  @Override
-  void saveState(Weights state, ByteWriter to) {
-    boolean weighted = arguments.size() > 1;
-    to.varUInt(weighted ? state.byValue.size() : state.total);
-    state.byValue.forEach(
-        (value, weight) -> {
-          for (long left = weighted ? 1 : weight; left > 0; left--) {
-            values.save(value, to);
-          }
-          if (weighted) {
-            to.u64(weight);
-          }
-        });
-  }
-
-  @Override
-  void loadState(Weights state, ByteReader from) {
-    for (int left = from.count("values of a state", from.remaining()); left > 0; left--) {
-      weigh(state, values.load(from), arguments.size() > 1 ? from.u64() : 1);
+  /** The first place up to which the weights come to a sum, or else the last. */
+  private static int reaching(long[] sums, double wanted) {
+    int place = 0;
+    while (place < sums.length - 1 && sums[place] < wanted) {
+      place++;
     }
+    Cancellation.spend(place);
+    return place;
+  }
+
+  @Override
+  void save(int group, ByteWriter to) {
+    long[] array = weights.array(group);
+    to.varUInt(weights.size(group));
+    for (int at : sorted(group)) {
+      values.save(array[at], to);
+      to.u64(array[at - 1]);
+    }
+  }
+
+  @Override
+  void load(int group, ByteReader from) {
+    long[] value = new long[1];
+    for (int left = from.count("values of a state", from.remaining()); left > 0; left--) {
+      value[0] = values.load(from);
+      weights.count(group, value, 0, from.u64());
+    }
+  }
+
+  @Override
+  public boolean clear() {
+    return weights.clear();
+  }
+
+  @Override
+  public boolean ordered() {
+    return false;
+  }
+
+  @Override
+  public long heapBytes() {
+    return weights.heapBytes();
   }
 }

@@ -1,6 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.sort.RadixSort;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.TypeOperators.Representation;

@@ -27,7 +27,9 @@ class AggregateRunsPeerTest {
           "any(s), anyLast(s), any(d), anyLast(z), argMin(id, {i}), argMax(s, {-u}), argMax(id, {-day}), argMin(id, {s}), argMax([id], {-d}), argMax(id, {-w}), argMin(id, {f}), argMax(id, {-(i, s)}), argMin(toString(z), z)",
           "count(z), sum(z), min(z), avgIf(f, c), sumIf(d, c), maxIf(z, c), countIf(c), anyLastIf(id, toBool(c)), argMaxIf(id, {-i}, z > 0), uniqExactIf(i, c), sumCount(z)",
           "quantileExact(0.3)(i), quantileExactIf(f, c), round(varPop(i), 3), round(covarSamp(i, f), 3), uniq(u), uniqIf(s, c), uniqCombined(i), uniqHLL12(u), uniqUpTo(3)(z), groupBitmap(id), arraySort(groupUniqArray(z))",
-          "sumMap([i % 3, 7], [ifNull(z, 0), 1]), maxMap([s], [id]), sumMap(map(s, i)), quantileBFloat16(f), quantileBFloat16Weighted(0.9)(i, id % 3), round(quantileDD(0.01, 0.7)(i), 6)");
+          "sumMap([i % 3, 7], [ifNull(z, 0), 1]), maxMap([s], [id]), sumMap(map(s, i)), quantileBFloat16(f), quantileBFloat16Weighted(0.9)(i, id % 3), round(quantileDD(0.01, 0.7)(i), 6)",
+          "quantilesExactLow(0, 0.5, 1)(g), quantileExactHigh(d), round(quantileExactInclusive(0.3)(f), 6), quantilesExactWeighted(0, 0.4, 1)(g, c), quantileExactWeighted(u, id), quantilesTiming(0.1, 0.9)(g * 300), quantileTimingWeighted(u % 33000, c), sumKahan(f), round(avgWeighted(i, id / 2), 6), round(kurtPop(f), 6), round(entropy(g), 6)",
+          "windowFunnel(9)(day, c = 0, i > 50, s = '7'), windowFunnel(50, 'strict_increase')(u % 9999, c = 1, i > 0, i > 90), sequenceCount('(?1)(?t>2)(?2).(?1)')(toUInt64(50000 - id), c = 1, i > 0), retention(i = 7, c = 2, z = 1), groupArraySorted(3)(d), groupArraySorted(4)(s), cityHash64(groupArrayMovingSum(5)(i)), singleValueOrNull(name), singleValueOrNull(f * 0), singleValueOrNull(g * nan)");
 
   private final Random random = new Random(Seeds.seed());
   private final Engine engine =

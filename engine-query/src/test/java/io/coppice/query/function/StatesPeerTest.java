@@ -107,6 +107,8 @@ class StatesPeerTest {
           "quantiles(0.1, 0.9)(a)",
           "quantileExact(0.3)(a)",
           "quantilesExact(0.1, 0.9)(a)",
+          "quantileExactLow(a)",
+          "quantilesExactHigh(0.1, 0.5)(a)",
           "quantileTDigest(a)",
           "quantilesTDigestWeighted(0.1, 0.9)(a, number % 5)",
           "quantilesDD(0.01, 0.1, 0.5, 0.99)(a)",

@@ -51,6 +51,11 @@ public final class ArrayElement {
     return new ArrayElement(type, !StateLayout.keptPlain(type));
   }
 
+  /** Whether an element begins with its size. */
+  boolean sized() {
+    return sized;
+  }
+
   /** Writes the rows of a column as elements. */
   public MemoryBytes elements(BatchColumn column) {
     MemoryBytes values =
@@ -114,7 +119,7 @@ public final class ArrayElement {
   }
 
   /** The inverse of {@link MemoryBytes}, to a vector that has been filled up to that row. */
-  public static void take(DataType given, ByteReader from, FieldVector vector, int row) {
+  private static void take(DataType given, ByteReader from, FieldVector vector, int row) {
     DataType type = given.storage();
     Vectors.reserve(vector, row + 1);
     if (type instanceof DataType.LowCardinalityType low) {

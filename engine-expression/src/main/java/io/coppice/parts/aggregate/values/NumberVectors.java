@@ -7,13 +7,16 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.RawBytes;
+import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Values;
+import java.util.function.IntUnaryOperator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BitVector;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.complex.ListVector;
 
 /** Numbers of up to eight bytes between arrays and columns, results or states. Stateless. */
 public final class NumberVectors {
@@ -149,6 +152,27 @@ public final class NumberVectors {
     if (count > 0) {
       to.getValidityBuffer().setOne(0, (count + 7L) / 8);
     }
+  }
+
+  /** Makes an empty vector arrays of the given sizes. Returns the vector for their elements. */
+  public static FieldVector beginArrays(FieldVector to, int count, IntUnaryOperator sizeOf) {
+    begin(to, count);
+    long offsets = Vectors.offsets(to);
+    Memory.putInt(offsets, 0);
+    for (int row = 0, end = 0; row < count; row++) {
+      end = ValueSizes.elementCount((long) end + sizeOf.applyAsInt(row));
+      Memory.putInt(offsets + (row + 1) * 4L, end);
+    }
+    return ((ListVector) to).getDataVector();
+  }
+
+  /** A count of eight bytes, of elements that take one byte at least. */
+  public static int count(ByteReader from) {
+    long count = from.u64();
+    if (count < 0 || count > from.remaining()) {
+      from.skip(Long.MAX_VALUE);
+    }
+    return (int) count;
   }
 
   /** An unsigned number as the nearest float. */

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import java.util.Arrays;
 
 /**
  * Numbers and times of up to 64 bits as longs that are in the order of the values. Confined to one
@@ -92,6 +93,17 @@ public final class OrderedValues {
       }
     }
     return false;
+  }
+
+  /** Reads rows, and returns their groups with -1 for those that are no number. */
+  public int[] withoutNaN(BatchColumn column, int[] groups, int rows) {
+    read(column, rows);
+    if (!anyNaN(rows)) {
+      return groups;
+    }
+    int[] others = Heap.ints(rows);
+    Arrays.setAll(others, row -> isNaN(row) ? -1 : groups[row]);
+    return others;
   }
 
   public long get(int row) {

@@ -1,5 +1,6 @@
-package io.coppice.parts.write;
+package io.coppice.base.sort;
 
+import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
 import java.util.BitSet;
 
@@ -7,7 +8,7 @@ import java.util.BitSet;
  * A stable sort of row numbers by signed 64-bit values. It looks only at the bits in which the
  * values differ, and leaves rows that are in order already. Confined to one thread.
  */
-final class RadixSort {
+public final class RadixSort {
   /*
    * A word holds up to 32 bits of a value above its row number, so each pass moves one array. Wider
    * values are sorted by their high bits, and only the rows that are equal in those by the rest.
@@ -26,8 +27,18 @@ final class RadixSort {
   /** The bits of {@link #words} that are equal where neighbouring values are. */
   private long valueBits;
 
+  /** Sorts the first row numbers, which may be none, and announces the memory that it takes. */
+  public void sortAll(int[] order, int count, long[] values) {
+    if (count > words.length) {
+      Heap.taking(16L * count);
+    }
+    if (count > 1) {
+      sort(order, 0, count, values);
+    }
+  }
+
   /** Sorts the row numbers in {@code order[from, to)}, of which there is at least one. */
-  void sort(int[] order, int from, int to, long[] values) {
+  public void sort(int[] order, int from, int to, long[] values) {
     size = to - from;
     if (words.length < size) {
       words = new long[size];
@@ -191,7 +202,7 @@ final class RadixSort {
   }
 
   /** The places in the range last sorted whose value equals that of the next. */
-  BitSet ties() {
+  public BitSet ties() {
     long[] ties = new long[(size + 63) / 64];
     for (int i = 0; i < size - 1; i++) {
       long difference = (words[i] ^ words[i + 1]) & valueBits;

@@ -1,4 +1,4 @@
-package io.coppice.parts.write;
+package io.coppice.base.sort;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
