@@ -231,6 +231,52 @@ class ColumnsCacheTest {
   }
 
   @Test
+  void aValueThatAPolicyHidesFailsNoFunctionOfItsDictionary() throws IOException {
+    sql("ALTER TABLE t UPDATE s = 'hidden', w = 400000000 WHERE k < 100 SETTINGS mutations_sync = 1");
+    String query = "SELECT sum(toUInt8(s)), sum(length(range(w))) FROM t";
+    String answer = heat(query + " WHERE k >= 100");
+    sql("CREATE USER ann IDENTIFIED BY 'secret'");
+    sql("GRANT SELECT ON t TO ann");
+    sql("CREATE ROW POLICY most ON t USING s != 'hidden' TO ann");
+    session = Session.of(engine, "ann", "secret");
+    assertThat(heat(query)).isEqualTo(answer);
+    assertThat(heat(query + " WHERE toUInt8(s) < 200 AND length(range(w)) < 9")).isEqualTo(answer);
+  }
+
+  @Test
+  void aRestoredTableHasItsOwnValuesUnderTheNamesOfCachedParts() throws IOException {
+    engine
+        .backups()
+        .configure(
+            BackupConfig.DEFAULT.withDestinations(Destinations.NONE.withAllowedPath(directory)));
+    String saved = heat(SUM);
+    sql("BACKUP TABLE t TO File('%s/b')".formatted(directory));
+    sql("TRUNCATE TABLE t");
+    sql("INSERT INTO t (k, v) SELECT number, 1 FROM numbers(" + ROWS + ")");
+    assertThat(heat(SUM)).isEqualTo(String.valueOf(ROWS));
+    sql("DROP TABLE t SYNC");
+    sql("RESTORE TABLE t FROM File('%s/b')".formatted(directory));
+    assertThat(heat(SUM)).isEqualTo(saved);
+  }
+
+  @Test
+  void aStatementThatFailsWhileItFillsTheCacheLeavesWholeSegments() throws IOException {
+    String query = "SELECT sum(v), sum(cityHash64(s, w)), max(k) FROM t";
+    String answer = sql(query + OFF);
+    for (long limitBytes : new long[] {cache.limitBytes(), 100_000}) {
+      cache.setLimitBytes(limitBytes);
+      sql("SYSTEM DROP UNCOMPRESSED CACHE");
+      for (int read = 0; read < 2; read++) {
+        fails(
+            ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO,
+            () -> sql(query + " WHERE NOT throwIf(k = " + ROWS / 2 + ")"));
+      }
+      assertThat(cache.sizeBytes()).isPositive();
+      assertThat(heat(query)).isEqualTo(answer);
+    }
+  }
+
+  @Test
   void mergesMutationsChecksAndBackupsReadTheDisk() throws IOException {
     engine
         .backups()
