@@ -59,3 +59,8 @@ SELECT groupArray(if(number > 0, rowNumberInBlock() + intDiv(0, number), 9)) FRO
 -- expect:
 -- 0	0
 -- [9,1,2]
+
+-- case huge_result_within_bounds: a number between those of the rows asks for no memory
+SELECT sum(length(range(if(n = 1, 400000000, n)))) FROM (SELECT number % 2 * 2 AS n FROM numbers(8000) LIMIT 8000);
+-- expect:
+-- 8000

@@ -101,7 +101,7 @@ final class DictionaryEvaluation {
 
   /** Whether any batch may give it codes. */
   boolean isPossible() {
-    return call.boundedCost() && (onlyColumn != null || labels || ofTimes || inner != null);
+    return onlyColumn != null || labels || ofTimes || inner != null;
   }
 
   /**
@@ -142,16 +142,23 @@ final class DictionaryEvaluation {
     return call.variableArgument().orElseThrow().values(batch);
   }
 
-  private static CodedValues ofCodes(
+  private CodedValues ofCodes(
       CodedValues values, DictionaryResults.Entry known, UnaryOperator<Values> function) {
     if (!known.pays(values)) {
       return null;
     }
-    Values all = known.result(Values.class, () -> function.apply(own(values.dictionary())));
+    Values all =
+        call.boundedCost()
+            ? known.result(Values.class, () -> function.apply(own(values.dictionary())))
+            : null;
     if (all != null) {
       return new CodedValues(all, values.codes());
     }
     // The value at fault often is the empty string, which every LowCardinality dictionary has.
+    return ofUsedValues(values, function);
+  }
+
+  private static CodedValues ofUsedValues(CodedValues values, UnaryOperator<Values> function) {
     CodedValues used = values.withoutUnusedValues();
     try {
       return new CodedValues(function.apply(used.dictionary()), used.codes());
@@ -176,6 +183,9 @@ final class DictionaryEvaluation {
       return null;
     }
     CodedValues range = known.asRange(numbers);
+    if (range != null && !call.boundedCost()) {
+      return ofUsedValues(range, this::ofColumn);
+    }
     Values all =
         range == null ? null : known.result(Values.class, () -> ofColumn(own(range.dictionary())));
     return all == null ? null : new CodedValues(all, range.codes());

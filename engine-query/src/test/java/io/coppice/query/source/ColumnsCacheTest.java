@@ -232,7 +232,8 @@ class ColumnsCacheTest {
 
   @Test
   void aValueThatAPolicyHidesFailsNoFunctionOfItsDictionary() throws IOException {
-    sql("ALTER TABLE t UPDATE s = 'hidden', w = 400000000 WHERE k < 100 SETTINGS mutations_sync = 1");
+    sql(
+        "ALTER TABLE t UPDATE s = 'hidden', w = 400000000 WHERE k < 100 SETTINGS mutations_sync = 1");
     String query = "SELECT sum(toUInt8(s)), sum(length(range(w))) FROM t";
     String answer = heat(query + " WHERE k >= 100");
     sql("CREATE USER ann IDENTIFIED BY 'secret'");
