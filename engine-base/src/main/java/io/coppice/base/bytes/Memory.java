@@ -1,5 +1,6 @@
 package io.coppice.base.bytes;
 
+import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.nio.Buffer;
 import java.nio.ByteBuffer;
@@ -17,6 +18,7 @@ public final class Memory {
   private static final Unsafe UNSAFE = unsafe();
   private static final long BUFFER_ADDRESS = bufferAddressOffset();
   private static final long FILLED_BYTES = 256;
+  private static final long MAX_WORDS_BYTES = 64;
   private static final long BYTES = Unsafe.ARRAY_BYTE_BASE_OFFSET;
 
   static {
@@ -264,6 +266,45 @@ public final class Memory {
   public static void putLong(boolean[] flags, int index, long value) {
     Objects.checkIndex(index, flags.length - 7);
     UNSAFE.putLong(flags, Unsafe.ARRAY_BOOLEAN_BASE_OFFSET + (long) index, value);
+  }
+
+  /**
+   * Copies ranges of an array of primitives into another of its class, one behind another. Range
+   * {@code i} begins at {@code starts[i]}, and goes to {@code [offsets[i], offsets[i + 1])}. Bounds
+   * are checked. Elements behind the last range may change, since short ranges are copied as words.
+   */
+  public static void copyRanges(Object from, int[] starts, Object to, int[] offsets, int count) {
+    Class<?> type = from.getClass();
+    if (type != to.getClass() || !type.isArray() || !type.getComponentType().isPrimitive()) {
+      throw new IllegalArgumentException("ranges are copied between arrays of one primitive type");
+    }
+    long base = UNSAFE.arrayBaseOffset(type);
+    long width = UNSAFE.arrayIndexScale(type);
+    int most = (int) (MAX_WORDS_BYTES / width);
+    int lastStart = Array.getLength(from) - most;
+    int lastOffset = Array.getLength(to) - most;
+    for (int i = 0; i < count; i++) {
+      int start = starts[i];
+      int at = offsets[i];
+      int length = offsets[i + 1] - at;
+      if ((start | at | length | most - length | lastStart - start | lastOffset - at) < 0) {
+        System.arraycopy(from, start, to, at, length);
+        continue;
+      }
+      long source = base + start * width;
+      long target = base + at * width;
+      copyFourWords(from, source, to, target);
+      if (length * width > MAX_WORDS_BYTES / 2) {
+        copyFourWords(from, source + MAX_WORDS_BYTES / 2, to, target + MAX_WORDS_BYTES / 2);
+      }
+    }
+  }
+
+  private static void copyFourWords(Object from, long source, Object to, long target) {
+    UNSAFE.putLong(to, target, UNSAFE.getLong(from, source));
+    UNSAFE.putLong(to, target + 8, UNSAFE.getLong(from, source + 8));
+    UNSAFE.putLong(to, target + 16, UNSAFE.getLong(from, source + 16));
+    UNSAFE.putLong(to, target + 24, UNSAFE.getLong(from, source + 24));
   }
 
   public static void fill(long address, long sizeBytes, byte value) {

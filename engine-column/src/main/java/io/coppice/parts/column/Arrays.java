@@ -138,20 +138,30 @@ final class Arrays extends Encoding {
       source.read(chunk, 0, n * 8);
       Vectors.reserve(list, at + done + n);
       long offsets = Vectors.offsets(list) + (at + done + 1) * 4L;
-      for (int i = 0; i < n; i++) {
-        long size = Memory.getLong(chunk, i * 8);
-        if (cumulative) {
-          size -= end - begin;
-        }
-        if (size < 0 || size > Vectors.MOST_BYTES - end) {
-          throw tooLarge(source, size, end);
-        }
-        end += size;
-        Memory.putInt(offsets + i * 4L, (int) end);
-      }
+      end =
+          cumulative || !Vectors.addSizes(chunk, n, end, offsets)
+              ? addChecked(source, n, begin, end, offsets)
+              : Memory.getInt(offsets + (n - 1) * 4L);
       done += n;
     }
     element.read(sources, (int) end - begin, list.getDataVector(), begin);
+  }
+
+  /** Writes the offsets of the sizes in the chunk, and returns the last. */
+  private long addChecked(Source source, int count, int begin, long start, long offsets) {
+    long end = start;
+    for (int i = 0; i < count; i++) {
+      long size = Memory.getLong(chunk, i * 8);
+      if (cumulative) {
+        size -= end - begin;
+      }
+      if (size < 0 || size > Vectors.MOST_BYTES - end) {
+        throw tooLarge(source, size, end);
+      }
+      end += size;
+      Memory.putInt(offsets + i * 4L, (int) end);
+    }
+    return end;
   }
 
   private EngineException tooLarge(Source source, long size, long end) {

@@ -92,14 +92,13 @@ final class Strings extends Encoding {
       sizeSource.read(chunk, 0, n * 8);
       Vectors.reserve(vector, at + done + n);
       long offsets = Vectors.offsets(vector) + (at + done + 1) * 4L;
-      for (int i = 0; i < n; i++) {
-        long size = Memory.getLong(chunk, i * 8);
-        if (size < 0 || size > Vectors.MOST_BYTES - end) {
-          sizeSource.checkedCount(size, Vectors.MOST_BYTES - end, "bytes of a string");
+      if (!Vectors.addSizes(chunk, n, end, offsets)) {
+        for (int i = 0; i < n; i++) {
+          long size = Memory.getLong(chunk, i * 8);
+          end += sizeSource.checkedCount(size, Vectors.MOST_BYTES - end, "bytes of a string");
         }
-        end += size;
-        Memory.putInt(offsets + i * 4L, (int) end);
       }
+      end = Memory.getInt(offsets + (n - 1) * 4L);
       done += n;
     }
     Source source = sources.at(bytes);

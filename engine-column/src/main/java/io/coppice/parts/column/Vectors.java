@@ -33,6 +33,9 @@ public final class Vectors {
   /** Most bytes that one variable-width vector can hold: its offsets are 32 bit. */
   public static final long MOST_BYTES = Integer.MAX_VALUE - 8L;
 
+  /** Arrow makes the first buffers of a vector for so many rows at most, and fills them slowly. */
+  private static final int MAX_FIRST_ROWS = 64;
+
   private Vectors() {}
 
   /** Makes room for {@code rows} rows, keeping those that are there. */
@@ -49,12 +52,12 @@ public final class Vectors {
     }
     if (vector instanceof ListVector list) {
       if (list.getOffsetBuffer().capacity() == 0) {
-        list.setInitialCapacity(Math.max(rows, 1), 1);
+        list.setInitialCapacity(Math.min(Math.max(rows, 1), MAX_FIRST_ROWS), 1);
         list.allocateNew();
       }
-      while (list.getOffsetBuffer().capacity() < (rows + 1L) * 4
+      if (list.getOffsetBuffer().capacity() < (rows + 1L) * 4
           || list.getValidityBuffer().capacity() < (rows + 7L) / 8) {
-        list.reAlloc();
+        growList(list, rows);
       }
       return;
     }
@@ -63,7 +66,8 @@ public final class Vectors {
       return;
     }
     if (vector instanceof BaseVariableWidthVector variable && variable.getValueCapacity() == 0) {
-      variable.allocateNew(Math.max(rows, 8) * 8L, Math.max(rows, 8));
+      int first = variable.getField().isNullable() ? rows : Math.min(rows, MAX_FIRST_ROWS);
+      variable.allocateNew(Math.max(rows, 8) * 8L, Math.max(first, 8));
     }
     if (vector instanceof BaseVariableWidthVector variable
         && variable.getValueCapacity() < rows
@@ -161,12 +165,47 @@ public final class Vectors {
   static void reserveOwn(FieldVector vector, int rows) {
     StructVector struct = (StructVector) vector;
     if (struct.getValidityBuffer().capacity() == 0) {
-      struct.setInitialCapacity(Math.max(rows, 8));
+      struct.setInitialCapacity(Math.min(Math.max(rows, 8), MAX_FIRST_ROWS));
       struct.allocateNew();
     }
-    while (struct.getValidityBuffer().capacity() < (rows + 7L) / 8) {
-      struct.reAlloc();
+    if (struct.getValidityBuffer().capacity() < (rows + 7L) / 8) {
+      try (ArrowBuf validity = grownValidity(struct, rows)) {
+        struct.loadFieldBuffers(keepingBuffers(struct), List.of(validity));
+      }
     }
+  }
+
+  /** Unlike Arrow's reallocation, it leaves the elements alone and the new offsets unwritten. */
+  private static void growList(ListVector list, int rows) {
+    int lastSet = list.getLastSet();
+    try (ArrowBuf validity = grownValidity(list, rows);
+        ArrowBuf offsets = grown(list, list.getOffsetBuffer(), (rows + 1L) * 4)) {
+      list.loadFieldBuffers(keepingBuffers(list), List.of(validity, offsets));
+      list.setLastSet(lastSet);
+    }
+  }
+
+  /** Neither all rows nor none are said to be NULL, so Arrow takes a validity buffer as it is. */
+  private static ArrowFieldNode keepingBuffers(FieldVector vector) {
+    return new ArrowFieldNode(vector.getValueCount(), -1);
+  }
+
+  private static ArrowBuf grownValidity(FieldVector vector, int rows) {
+    long before = vector.getValidityBuffer().capacity();
+    ArrowBuf validity = grown(vector, vector.getValidityBuffer(), (rows + 7L) / 8);
+    Memory.fill(validity.memoryAddress() + before, validity.capacity() - before, (byte) 0);
+    return validity;
+  }
+
+  /** A copy of a vector's buffer with room for so many bytes. The caller closes it. */
+  private static ArrowBuf grown(FieldVector vector, ArrowBuf buffer, long sizeBytes) {
+    long before = buffer.capacity();
+    ArrowBuf larger =
+        vector
+            .getAllocator()
+            .buffer(sizeBytes <= before ? before : Math.max(sizeBytes, 2 * before));
+    Memory.copy(buffer.memoryAddress(), larger.memoryAddress(), before);
+    return larger;
   }
 
   /** Makes room for {@code sizeBytes} bytes of values in all. */
@@ -190,6 +229,23 @@ public final class Vectors {
       Memory.putInt(offsets(vector), 0);
     }
     return Memory.getInt(offsets(vector) + row * 4L);
+  }
+
+  /**
+   * Writes the offsets of so many sizes of 64 bits, which follow the offset {@code start}. False if
+   * they do not fit into a vector; the offsets mean nothing then.
+   */
+  static boolean addSizes(byte[] sizes, int count, long start, long offsets) {
+    Objects.checkFromIndexSize(0, count * 8L, sizes.length);
+    long end = start;
+    long bits = 0;
+    for (int i = 0; i < count; i++) {
+      long size = Memory.getLong(sizes, i * 8);
+      bits |= size;
+      end += size;
+      Memory.putInt(offsets + i * 4L, (int) end);
+    }
+    return bits >>> 31 == 0 && end <= MOST_BYTES;
   }
 
   /** Puts {@code bytes[from, to)} at a row of a vector of strings being filled. */

@@ -2,7 +2,8 @@ package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.parts.expression.Values;
-import java.util.Arrays;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
 
 /** Makes arrays, one after the other, of places in a column of elements. Confined to one thread. */
 public final class ArraysBuilder {
@@ -10,27 +11,28 @@ public final class ArraysBuilder {
   private int[] places;
   private int size;
 
-  /** Chooses the elements of one array. */
-  public interface Chooser {
-    void choose(int row, ArraysBuilder out);
-  }
-
   private ArraysBuilder(int rows, int expected) {
     offsets = new int[rows + 1];
     Heap.taking(4L * expected);
     places = ScratchArrays.ints(expected);
   }
 
-  /** Builds an array for each row, of the elements that a function chooses. */
-  public static Values.Lists of(Values elements, int rows, Chooser chooser) {
+  /**
+   * Builds an array for each row.
+   *
+   * @param chooser gives the action that adds the places of a row to the builder, and then {@link
+   *     #end}s its array. The JIT inlines that action into a loop of its own.
+   */
+  public static Values.Lists of(
+      Values elements, int rows, Function<ArraysBuilder, IntConsumer> chooser) {
     ArraysBuilder out = new ArraysBuilder(rows, Math.max(rows, elements.size()));
-    Loops.each(
-        rows,
-        row -> {
-          chooser.choose(row, out);
-          out.offsets[row + 1] = out.size;
-        });
+    Loops.each(rows, chooser.apply(out));
     return new Values.Lists(out.offsets, elements.pick(out.places, out.size), false, null);
+  }
+
+  /** Ends the array of a row. */
+  public void end(int row) {
+    offsets[row + 1] = size;
   }
 
   private void reserve(long more) {
@@ -54,16 +56,20 @@ public final class ArraysBuilder {
 
   /** Adds the places from one to before another. */
   public void range(int from, int to) {
-    reserve((long) to - from);
-    for (int place = from; place < to; place++) {
-      places[size++] = place;
-    }
+    sequence(from, 1, (long) to - from);
   }
 
   /** Adds one place so many times, which is not negative. */
   public void repeat(int place, long times) {
-    reserve(times);
-    Arrays.fill(places, size, size + (int) times, place);
-    size += (int) times;
+    sequence(place, 0, times);
+  }
+
+  /** Writes eight places at a time, as {@link Offsets} does. */
+  private void sequence(int first, int step, long count) {
+    reserve(count + 8);
+    for (int done = 0; done < count; done += 8) {
+      Offsets.eight(places, size + done, first + done * step, step);
+    }
+    size += (int) count;
   }
 }

@@ -94,12 +94,45 @@ public final class Choices {
       }
       return out.build(nulls);
     }
-    int[] rows = new int[count];
+    int[] rows = ScratchArrays.ints(count);
+    int[] missing = ScratchArrays.ints(count + 1);
+    int missed = 0;
     for (int i = 0; i < count; i++) {
       rows[i] = at[i] & ~(at[i] >> 31);
+      missing[missed] = i;
+      missed += at[i] >>> 31;
     }
-    boolean[] missing = Loops.rows(count, false, PlainType.BOOL, i -> at[i] >>> 31).buffer().flags;
-    return choose(missing, filler, values.pick(rows, count), count);
+    Values picked = values.pick(rows, count);
+    if (missed == 0) {
+      return picked;
+    }
+    if (picked instanceof Values.Longs numbers && filler instanceof Values.Longs number) {
+      return filled(numbers, missing, missed, number);
+    }
+    boolean[] flags = new boolean[count];
+    for (int k = 0; k < missed; k++) {
+      flags[missing[k]] = true;
+    }
+    return choose(flags, filler, picked, count);
+  }
+
+  /** Integers with a constant in some rows. They keep their width if it can hold the constant. */
+  private static Values filled(Values.Longs numbers, int[] rows, int count, Values.Longs filler) {
+    int size = numbers.size();
+    NumberBuffer out = NumberBuffer.forAll(size, numbers.buffer(), filler.buffer());
+    NumberWidths.copy(numbers.buffer(), out, 0, size);
+    long value = filler.get(0);
+    for (int k = 0; k < count; k++) {
+      out.set(rows[k], value);
+    }
+    if (numbers.nulls() == null && !filler.isNull(0)) {
+      return new Values.Longs(out, null);
+    }
+    boolean[] nulls = numbers.nulls() == null ? new boolean[size] : numbers.nulls().clone();
+    for (int k = 0; k < count; k++) {
+      nulls[rows[k]] = filler.isNull(0);
+    }
+    return new Values.Longs(out, nulls);
   }
 
   /** Replaces each NULL by a constant. */

@@ -40,16 +40,11 @@ public final class Concatenation {
 
   private static Values withoutNulls(Values sample, Values[] columns, int[] starts, int total) {
     if (sample instanceof Values.Longs) {
-      return integers(columns, starts, total);
+      return new Values.Longs(numbers(columns, starts, Values.Longs.constant(0).buffer()), null);
     }
     if (sample instanceof Values.Doubles) {
-      double[] all = Heap.doubles(total);
-      for (int c = 0; c < columns.length; c++) {
-        if (columns[c] instanceof Values.Doubles doubles) {
-          System.arraycopy(doubles.values(), 0, all, starts[c], doubles.size());
-        }
-      }
-      return new Values.Doubles(all, false, null);
+      return new Values.Doubles(
+          numbers(columns, starts, Values.Doubles.constant(0).buffer()), null);
     }
     if (sample instanceof Values.Bigs) {
       return bigs(columns, starts, total);
@@ -73,27 +68,20 @@ public final class Concatenation {
         : Values.Nothings.of(total, false);
   }
 
-  /** They keep their width if all have the same. */
-  private static Values integers(Values[] columns, int[] starts, int total) {
+  private static NumberBuffer numbers(Values[] columns, int[] starts, NumberBuffer zero) {
     NumberBuffer[] buffers = new NumberBuffer[columns.length];
-    int layout = -1;
     for (int c = 0; c < columns.length; c++) {
       buffers[c] =
-          (columns[c] instanceof Values.Longs longs ? longs : Values.Longs.constant(0)).buffer();
-      int own = buffers[c].base == 0 ? buffers[c].flatLayout() : NumberBuffer.INT64;
-      layout = layout < 0 || layout == own ? own : NumberBuffer.INT64;
+          columns[c] instanceof Values.Longs longs
+              ? longs.buffer()
+              : columns[c] instanceof Values.Doubles doubles ? doubles.buffer() : zero;
     }
-    Heap.taking(8L * total);
-    NumberBuffer all = NumberBuffer.forResults(layout, total);
-    long[] chunk = new long[Math.min(total, 512)];
+    Heap.taking(8L * starts[columns.length]);
+    NumberBuffer all = NumberBuffer.forAll(starts[columns.length], buffers);
     for (int c = 0; c < columns.length; c++) {
-      for (int at = 0; at < columns[c].size(); at += chunk.length) {
-        int count = Math.min(chunk.length, columns[c].size() - at);
-        NumberWidths.read(buffers[c], at, chunk, count);
-        NumberWidths.write(chunk, all, starts[c] + at, count);
-      }
+      NumberWidths.copy(buffers[c], all, starts[c], columns[c].size());
     }
-    return new Values.Longs(all, null);
+    return all;
   }
 
   private static Values rows(Values values, int count) {

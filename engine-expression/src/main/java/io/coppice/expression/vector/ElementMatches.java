@@ -74,6 +74,15 @@ public final class ElementMatches {
         before, lists.elements.pick(places(), before[lists.size()]), false, null);
   }
 
+  /** The arrays in pieces, of which one begins at each match. Each first element must match. */
+  public Values.Lists split() {
+    int pieces = before[lists.size()];
+    int[] offsets = Heap.copyOf(places(), pieces + 1);
+    offsets[pieces] = flags.length;
+    return new Values.Lists(
+        before, new Values.Lists(offsets, lists.elements, false, null), false, null);
+  }
+
   /** Where among all elements the first or last match of each array is, or -1. */
   public int[] found(boolean first) {
     int[] places = places();

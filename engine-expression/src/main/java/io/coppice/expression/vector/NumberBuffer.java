@@ -127,6 +127,60 @@ public final class NumberBuffer {
     return some;
   }
 
+  /**
+   * As {@link #forResults}, for numbers of several buffers that are all integers or all floats. It
+   * has the layout and the base of the largest, if those can hold the others.
+   */
+  static NumberBuffer forAll(int size, NumberBuffer... sources) {
+    NumberBuffer largest = sources[0];
+    for (NumberBuffer source : sources) {
+      largest = source.size > largest.size ? source : largest;
+    }
+    boolean floats = floats(largest.flatLayout());
+    boolean fits = true;
+    boolean bounded = true;
+    Bounds all = largest.knownBounds();
+    for (NumberBuffer source : sources) {
+      if (source.size > 0) {
+        all = all.union(source.knownBounds());
+        bounded &= source.bounds != null;
+        fits &= !floats || source.layout == largest.layout;
+      }
+    }
+    if (!fits || !largest.capacity().contains(all)) {
+      return forResults(floats ? FLOAT64 : INT64, size);
+    }
+    NumberBuffer buffer = largest.forSome(size);
+    buffer.bounds = bounded ? all : null;
+    return buffer;
+  }
+
+  /** The array of the numbers. */
+  Object array() {
+    return switch (flatLayout()) {
+      case INT8, UINT8 -> bytes;
+      case INT16, UINT16 -> shorts;
+      case INT32, UINT32 -> ints;
+      case FLOAT32 -> floats;
+      case FLOAT64 -> doubles;
+      case FLAGS -> flags;
+      default -> longs;
+    };
+  }
+
+  /**
+   * The integers in 64 bits each, in their own array or in one that {@link ScratchArrays} may lend.
+   * Not to be changed.
+   */
+  public long[] asLongs() {
+    return longs != null ? longs : Loops.copy(this, forResults(INT64, size)).longs;
+  }
+
+  /** As {@link #asLongs}, for floats. */
+  public double[] asDoubles() {
+    return doubles != null ? doubles : Loops.copy(this, forResults(FLOAT64, size)).doubles;
+  }
+
   /** A copy of the integers in a new array of the narrowest layout. */
   NumberBuffer narrowed() {
     Bounds exact = NumberFolds.bounds(this);
@@ -155,16 +209,19 @@ public final class NumberBuffer {
   /** The bounds of integers that are known without reading them: at least those of the layout. */
   public Bounds knownBounds() {
     Bounds known = bounds;
-    if (known != null) {
-      return known;
-    }
+    return known != null ? known : layout == LONG_CONSTANT ? bounds() : capacity();
+  }
+
+  /**
+   * The integers that the layout can hold with the base. Empty if the base lets them wrap round.
+   */
+  private Bounds capacity() {
     return switch (layout) {
       case INT8 -> new Bounds(Byte.MIN_VALUE, Byte.MAX_VALUE);
       case INT16 -> new Bounds(Short.MIN_VALUE, Short.MAX_VALUE);
       case INT32 -> new Bounds(Integer.MIN_VALUE, Integer.MAX_VALUE);
-      case UINT8, UINT16, UINT32 -> new Bounds(0, mask());
+      case UINT8, UINT16, UINT32 -> new Bounds(base, base + mask());
       case FLAGS -> new Bounds(0, 1);
-      case LONG_CONSTANT -> bounds();
       default -> Bounds.ALL;
     };
   }
@@ -185,6 +242,17 @@ public final class NumberBuffer {
       case FLAGS -> flags[row] ? 1 : 0;
       default -> longs[layout == LONG_CONSTANT ? 0 : row];
     };
+  }
+
+  /** Changes a row to an integer that the layout can hold. */
+  void set(int row, long value) {
+    switch (layout) {
+      case INT8, UINT8 -> bytes[row] = (byte) (value - base);
+      case INT16, UINT16 -> shorts[row] = (short) (value - base);
+      case INT32, UINT32 -> ints[row] = (int) (value - base);
+      case FLAGS -> flags[row] = value != 0;
+      default -> longs[row] = value;
+    }
   }
 
   /** Puts the integers of rows [first, first + count) at the start of an array. */

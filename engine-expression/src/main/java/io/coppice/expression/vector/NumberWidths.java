@@ -23,7 +23,30 @@ import java.util.Objects;
  * Stateless.
  */
 final class NumberWidths {
+  private static final int CHUNK_ROWS = 512;
+
   private NumberWidths() {}
+
+  /** Puts the first numbers of a buffer at row {@code at} of another, which can hold them. */
+  static void copy(NumberBuffer from, NumberBuffer to, int at, int count) {
+    if (from.layout == to.layout && from.base == to.base) {
+      System.arraycopy(from.array(), 0, to.array(), at, count);
+      return;
+    }
+    boolean floats = NumberBuffer.floats(to.layout);
+    long[] longs = floats ? null : new long[Math.min(count, CHUNK_ROWS)];
+    double[] doubles = floats ? new double[Math.min(count, CHUNK_ROWS)] : null;
+    for (int first = 0; first < count; first += CHUNK_ROWS) {
+      int size = Math.min(CHUNK_ROWS, count - first);
+      if (floats) {
+        read(from, first, doubles, size, null);
+        write(doubles, to, at + first, size);
+      } else {
+        read(from, first, longs, size);
+        write(longs, to, at + first, size);
+      }
+    }
+  }
 
   private static void check(NumberBuffer buffer, int at, int count) {
     if (!buffer.constant()) {

@@ -24,14 +24,12 @@ public final class Offsets {
     return sequences(null, 0, offsets);
   }
 
-  /** For each array, the numbers from its start on. */
-  public static int[] ranges(int[] starts, int[] offsets) {
-    return sequences(starts, 1, offsets);
-  }
-
   /** For each array, the numbers from its start on by a step. Without starts, each is its row. */
   public static int[] sequences(int[] starts, int step, int[] offsets) {
-    int rows = offsets.length - 1;
+    return sequences(starts, step, offsets, offsets.length - 1);
+  }
+
+  static int[] sequences(int[] starts, int step, int[] offsets, int rows) {
     Heap.taking(4L * offsets[rows]);
     int[] out = ScratchArrays.ints(offsets[rows] + 8);
     for (int i = 0; i < rows; i++) {
@@ -44,7 +42,7 @@ public final class Offsets {
     return out;
   }
 
-  private static void eight(int[] out, int at, int value, int step) {
+  static void eight(int[] out, int at, int value, int step) {
     out[at + 7] = value + 7 * step;
     out[at] = value;
     out[at + 1] = value + step;

@@ -4,12 +4,11 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.DataType.TupleType;
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.expression.Values;
 import java.math.BigInteger;
+import java.util.List;
 import java.util.Objects;
 import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -21,41 +20,44 @@ import org.apache.arrow.vector.complex.StructVector;
 
 /** Writes {@link Values} into Arrow vectors. Stateless. */
 public final class ResultVectors {
+  private static final int CHUNK_ROWS = 1024;
+
   private ResultVectors() {}
 
   /** Fills {@code vector}, empty and of the kind that {@code type} maps to, with {@code rows}. */
   public static void write(Values values, DataType type, FieldVector vector, int rows) {
-    DataType inner = type.bare();
-    if (vector instanceof NullVector nothing) {
-      nothing.setValueCount(rows);
-    } else if (vector instanceof ListVector list) {
-      writeList((Values.Lists) values, inner, list, rows);
-    } else if (vector instanceof StructVector struct) {
-      writeStruct((Values.Tuples) values, (TupleType) inner, struct, rows);
-    } else if (vector instanceof BaseVariableWidthVector strings) {
-      writeStrings((Values.Strings) values, strings, rows);
-    } else {
-      writeFixed(values, inner, (BaseFixedWidthVector) vector, rows);
+    if (vector instanceof BaseFixedWidthVector fixed) {
+      writeFixed(values, type.bare(), fixed, rows);
+      return;
+    }
+    append(values, type, vector, 0, rows);
+    Vectors.finish(vector, rows);
+    if (values.nulls() != null && !(vector instanceof NullVector || vector instanceof ListVector)) {
+      validity(NullFlags.of(values, rows), vector, rows); // also where the field has no NULLs
     }
   }
 
   /** Puts so many rows at row {@code at} of a vector that is being filled. */
   static void append(Values values, DataType type, FieldVector vector, int at, int rows) {
-    if (rows == 0) {
+    if (rows == 0 || vector instanceof NullVector) {
       return;
     }
-    if (vector instanceof BaseFixedWidthVector fixed) {
-      Vectors.reserve(vector, at + rows);
-      writeData(values, type.bare(), fixed, at, rows);
-    } else if (vector instanceof BaseVariableWidthVector strings && !values.constant()) {
-      Vectors.reserve(vector, at + rows);
+    Vectors.reserve(vector, at + rows);
+    if (vector instanceof ListVector list) {
+      Values.Lists lists = ((Values.Lists) values).packed(rows);
+      int end = appendOffsets(lists.offsets, vector, at, rows);
+      DataType element = LeafTypes.element(type.bare());
+      append(lists.elements, element, list.getDataVector(), end, lists.offsets[rows]);
+    } else if (vector instanceof StructVector struct) {
+      List<DataType> types = type.bare().children();
+      for (int i = 0; i < types.size(); i++) {
+        FieldVector child = (FieldVector) struct.getChildByOrdinal(i);
+        append(((Values.Tuples) values).elements.get(i), types.get(i), child, at, rows);
+      }
+    } else if (vector instanceof BaseVariableWidthVector strings) {
       appendStrings((Values.Strings) values, strings, at, rows);
     } else {
-      try (FieldVector all = Vectors.emptyLike(vector, vector.getAllocator())) {
-        write(values, type, all, rows);
-        Gather.appendRange(all, 0, rows, vector, at);
-      }
-      return;
+      writeData(values, type.bare(), (BaseFixedWidthVector) vector, at, rows);
     }
     if (vector.getField().isNullable()) {
       boolean[] nulls = NullFlags.of(values, rows);
@@ -68,17 +70,62 @@ public final class ResultVectors {
     NullFlags.appendBits(nulls, bits, at, rows, true);
   }
 
+  /** The values under NULL are written too, as in ClickHouse's parts. */
   private static void appendStrings(
       Values.Strings values, BaseVariableWidthVector vector, int at, int rows) {
-    int[] offsets = values.offsets;
-    int first = offsets[0];
-    int end = Vectors.endBefore(vector, at);
-    Vectors.reserveBytes(vector, (long) end + offsets[rows] - first, vector.getName());
-    vector.getDataBuffer().setBytes(end, values.bytes, first, offsets[rows] - first);
-    long address = ArrowValues.address(vector.getOffsetBuffer(), 4L * (at + rows + 1)) + 4L * at;
-    for (int i = 1; i <= rows; i++) {
-      Memory.putInt(address + 4L * i, offsets[i] - first + end);
+    if (values.constant()) {
+      appendConstant(values, vector, at, rows);
+      return;
     }
+    int first = values.offsets[0];
+    int sizeBytes = values.offsets[rows] - first;
+    Vectors.reserveBytes(
+        vector, (long) Vectors.endBefore(vector, at) + sizeBytes, vector.getName());
+    int end = appendOffsets(values.offsets, vector, at, rows);
+    vector.getDataBuffer().setBytes(end, values.bytes, first, sizeBytes);
+  }
+
+  private static void appendConstant(
+      Values.Strings value, BaseVariableWidthVector vector, int at, int rows) {
+    int length = value.length(0);
+    int start = Vectors.endBefore(vector, at);
+    long end = start + (long) length * rows;
+    Vectors.reserveBytes(vector, end, vector.getName());
+    long offsets = ArrowValues.address(vector.getOffsetBuffer(), 4L * (at + rows + 1)) + 4L * at;
+    for (int i = 1; i <= rows; i++) {
+      Memory.putInt(offsets + 4L * i, start + length * i);
+    }
+    writeFixedStrings(
+        value, ArrowValues.address(vector.getDataBuffer(), end) + start, length, rows);
+  }
+
+  /** Writes offsets, moved to where the rows before {@code at} end. Returns that place. */
+  private static int appendOffsets(int[] offsets, FieldVector vector, int at, int rows) {
+    long address = ArrowValues.address(vector.getOffsetBuffer(), 4L * (at + rows + 1)) + 4L * at;
+    int end = Vectors.endBefore(vector, at);
+    int shift = end - offsets[0];
+    if ((long) offsets[rows] + shift > Vectors.MOST_BYTES) {
+      throw EngineException.of(
+          ErrorCode.TOO_LARGE_STRING_SIZE,
+          "column %s: more than %d elements in one block; use smaller blocks",
+          vector.getName(),
+          Vectors.MOST_BYTES);
+    }
+    if (shift == 0) {
+      Memory.copy(offsets, address, rows + 1);
+      return end;
+    }
+    // The JIT adds in wide registers only on the heap, and only at one index.
+    int[] moved = new int[Math.min(rows, CHUNK_ROWS)];
+    for (int first = 0; first < rows; first += moved.length) {
+      int count = Math.min(moved.length, rows - first);
+      System.arraycopy(offsets, first + 1, moved, 0, count);
+      for (int i = 0; i < count; i++) {
+        moved[i] += shift;
+      }
+      Memory.copy(moved, address + 4L * (first + 1), count);
+    }
+    return end;
   }
 
   private static void validity(boolean[] nulls, FieldVector vector, int rows) {
@@ -197,70 +244,5 @@ public final class ResultVectors {
         Memory.fill(at + length, stride - length, (byte) 0);
       }
     }
-  }
-
-  private static void writeStrings(
-      Values.Strings values, BaseVariableWidthVector vector, int rows) {
-    // The values under NULL are written too, as in ClickHouse's parts.
-    int first = values.offsets[0];
-    long total = values.constant() ? (long) values.length(0) * rows : values.offsets[rows] - first;
-    if (total > Integer.MAX_VALUE) {
-      throw EngineException.of(
-          ErrorCode.TOO_LARGE_STRING_SIZE,
-          "strings of one batch exceed 2 GiB; use smaller batches");
-    }
-    vector.allocateNew(total, rows);
-    if (values.constant()) {
-      long offsets = ArrowValues.address(vector.getOffsetBuffer(), 4L * (rows + 1));
-      int length = values.length(0);
-      for (int i = 1; i <= rows; i++) {
-        Memory.putInt(offsets + 4L * i, length * i);
-      }
-      writeFixedStrings(values, ArrowValues.address(vector.getDataBuffer(), total), length, rows);
-    } else {
-      writeOffsets(values.offsets, vector, rows);
-      vector.getDataBuffer().setBytes(0, values.bytes, first, total);
-    }
-    vector.setLastSet(rows - 1);
-    vector.setValueCount(rows);
-    validity(NullFlags.of(values, rows), vector, rows);
-  }
-
-  /** Offsets from 0 on. */
-  private static void writeOffsets(int[] offsets, FieldVector vector, int rows) {
-    long address = ArrowValues.address(vector.getOffsetBuffer(), 4L * (rows + 1));
-    int first = offsets[0];
-    if (first == 0) {
-      Memory.copy(offsets, address, rows + 1);
-    }
-    for (int i = 0; first != 0 && i <= rows; i++) {
-      Memory.putInt(address + 4L * i, offsets[i] - first);
-    }
-  }
-
-  private static void writeList(Values.Lists values, DataType type, ListVector vector, int rows) {
-    Values.Lists full = values.packed(rows);
-    vector.setInitialTotalCapacity(Math.max(rows, 1), 1);
-    vector.allocateNew();
-    writeOffsets(full.offsets, vector, rows);
-    validity(null, vector, rows);
-    write(full.elements, LeafTypes.element(type), vector.getDataVector(), full.offsets[rows]);
-    vector.setLastSet(rows - 1);
-    vector.setValueCount(rows);
-  }
-
-  private static void writeStruct(
-      Values.Tuples values, TupleType type, StructVector vector, int rows) {
-    vector.setInitialCapacity(1);
-    vector.allocateNew();
-    while (vector.getValidityBuffer().capacity() < (rows + 7L) / 8) {
-      vector.reAlloc();
-    }
-    for (int i = 0; i < type.elements().size(); i++) {
-      FieldVector child = (FieldVector) vector.getChildByOrdinal(i);
-      write(values.elements.get(i), type.elements().get(i).type(), child, rows);
-    }
-    validity(NullFlags.of(values, rows), vector, rows);
-    vector.setValueCount(rows);
   }
 }

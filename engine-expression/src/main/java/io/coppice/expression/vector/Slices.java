@@ -1,7 +1,9 @@
 package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.expression.Values;
+import java.util.Arrays;
 
 /**
  * Makes strings of ranges of others, in an array of just their size. A <b>slice</b> is a range of
@@ -69,6 +71,38 @@ public final class Slices {
       offsets[row + 1] = at;
     }
     return new Values.Strings(out, offsets, constant, null);
+  }
+
+  /** The strings of each of packed arrays, joined with a separator. */
+  public static Values.Strings joined(int[] arrays, Values.Strings texts, byte[] separator) {
+    int count = arrays.length - 1;
+    int[] source = texts.offsets;
+    int[] offsets = new int[count + 1];
+    long total = 0;
+    for (int row = 0; row < count; row++) {
+      long gaps = Math.max(0, arrays[row + 1] - arrays[row] - 1);
+      total += source[arrays[row + 1]] - source[arrays[row]] + gaps * separator.length;
+      offsets[row + 1] = (int) total;
+    }
+    byte[] out = RawBytes.scratch(total + SHORT_BYTES);
+    Cancellation.spend(total / Long.BYTES);
+    byte[] between = Arrays.copyOf(separator, separator.length + SHORT_BYTES);
+    long word = Memory.getLong(between, 0);
+    for (int row = 0; row < count; row++) {
+      int at = offsets[row];
+      for (int j = arrays[row]; j < arrays[row + 1]; j++) {
+        int length = source[j + 1] - source[j];
+        copy(texts.bytes, source[j], out, at, length);
+        at += length;
+        if (separator.length <= Long.BYTES) { // the next row overwrites the last one
+          Memory.putLong(out, at, word);
+        } else if (j + 1 < arrays[row + 1]) {
+          copy(between, 0, out, at, separator.length);
+        }
+        at += separator.length;
+      }
+    }
+    return new Values.Strings(out, offsets, false, null);
   }
 
   /** Copies bytes. Those after them in the target may change. */

@@ -9,6 +9,7 @@ import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberPicks;
 import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.RangePicks;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Slices;
 import io.coppice.expression.vector.StringPicks;
@@ -435,19 +436,19 @@ public abstract sealed class Values {
 
     @Override
     public Lists pick(int[] rows, int count) {
-      int[] starts = new int[count];
+      int[] starts = ScratchArrays.ints(count);
       int[] picked = new int[count + 1];
+      int mask = mask();
       long total = 0;
       for (int i = 0; i < count; i++) {
-        starts[i] = from(rows[i]);
-        total += length(rows[i]);
-        picked[i + 1] = ValueSizes.elementCount(total);
+        int row = rows[i] & mask;
+        starts[i] = offsets[row];
+        total += offsets[row + 1] - offsets[row];
+        picked[i + 1] = (int) total;
       }
+      ValueSizes.elementCount(total);
       return new Lists(
-          picked,
-          elements.pick(Offsets.ranges(starts, picked), (int) total),
-          false,
-          pickNulls(rows, count));
+          picked, RangePicks.of(elements, starts, picked, count), false, pickNulls(rows, count));
     }
 
     @Internal

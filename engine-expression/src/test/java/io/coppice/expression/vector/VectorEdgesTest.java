@@ -66,6 +66,51 @@ class VectorEdgesTest {
     return IntStream.range(0, count).filter(kept).toArray();
   }
 
+  private static long[] integers(Values values) {
+    NumberBuffer numbers = ((Values.Longs) values).buffer();
+    long[] all = IntStream.range(0, numbers.size).mapToLong(numbers::get).toArray();
+    for (long one : all) {
+      assertThat(one).isBetween(numbers.knownBounds().min(), numbers.knownBounds().max());
+    }
+    return all;
+  }
+
+  @Test
+  void integersOfAnyTwoLayoutsAreJoinedAndFilledIn() {
+    List<NumberBuffer> buffers = buffers();
+    for (NumberBuffer first : buffers) {
+      Values.Longs left = new Values.Longs(first, null);
+      for (NumberBuffer second : buffers) {
+        Values.Longs right = new Values.Longs(second, null);
+        assertThat(integers(Concatenation.of(new Values[] {left, right})))
+            .isEqualTo(
+                LongStream.concat(Arrays.stream(integers(left)), Arrays.stream(integers(right)))
+                    .toArray());
+      }
+      for (long filler : EDGES) {
+        int[] at = {-1, first.size - 1, 0, -1};
+        assertThat(integers(Choices.pickOr(left, at, Values.Longs.constant(filler))))
+            .containsExactly(filler, first.get(first.size - 1), first.get(0), filler);
+      }
+    }
+  }
+
+  @Test
+  void rangesOfAnyLengthAreCopiedInEachLayout() {
+    for (NumberBuffer numbers : buffers()) {
+      Values all =
+          new Values.Longs(numbers, null).pick(random.ints(200, 0, numbers.size).toArray(), 200);
+      int[] starts = random.ints(60, 0, 201).toArray();
+      int[] offsets = new int[starts.length + 1];
+      for (int i = 0; i < starts.length; i++) {
+        offsets[i + 1] = offsets[i] + Math.min(200 - starts[i], random.nextInt(2 << i % 7));
+      }
+      assertThat(integers(RangePicks.of(all, starts, offsets, starts.length)))
+          .isEqualTo(
+              integers(all.pick(Offsets.sequences(starts, 1, offsets), offsets[starts.length])));
+    }
+  }
+
   @Test
   void aRangeKeepsItsIntegersInEachLayout() {
     for (NumberBuffer numbers : buffers()) {

@@ -224,7 +224,7 @@ public final class ArrayJoinRows extends ColumnRows {
         starts[i] = bounds.length(firstRow + i) == 0 ? absent : bounds.from(firstRow + i);
       }
       starts[0] += firstElement;
-      int[] chosen = memory.lendingTo(() -> Offsets.ranges(starts, offsets));
+      int[] chosen = memory.lendingTo(() -> Offsets.sequences(starts, 1, offsets));
       return takesDefaults || bounds.constant()
           ? (takesDefaults ? withDefault() : all).pick(Selection.of(chosen, count), type, memory)
           : all.pick(Selection.ascending(chosen, count), type, memory);

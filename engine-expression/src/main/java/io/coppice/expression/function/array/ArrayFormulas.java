@@ -25,7 +25,7 @@ public final class ArrayFormulas {
         "arrayEnumerate(Array(Int32))",
         "The positions of the elements.",
         "arrayEnumerate([7, 7]) => [1,2]",
-        Formulas.of(1, "range(1, toUInt32(length(a) + 1))"));
+        ArrayFunctions::enumerate);
     family.add(
         "arrayPushBack(Array(Int32), Int32)",
         "Appends an element.",
@@ -95,6 +95,6 @@ public final class ArrayFormulas {
         "emptyArrayToSingle(Array(Int32))",
         "Gives an empty array one default element.",
         "emptyArrayToSingle(emptyArrayInt8()) => [0]",
-        Formulas.of(1, "if(empty(a), [a[1]], a)"));
+        ArrayFunctions::emptyToSingle);
   }
 }

@@ -11,6 +11,7 @@ import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.compare.DistinctElements;
 import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.ElementMatches;
@@ -19,6 +20,8 @@ import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.RangePicks;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -27,11 +30,14 @@ import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 
 /** Functions that select, count or summarize the elements of an array. Stateless. */
 public final class ArrayFunctions {
   /** As ClickHouse's function_range_max_elements_in_block. */
   private static final long MAX_RANGE = 500_000_000;
+
+  private static final Bounds INTS = new Bounds(Integer.MIN_VALUE, Integer.MAX_VALUE);
 
   private ArrayFunctions() {}
 
@@ -95,12 +101,15 @@ public final class ArrayFunctions {
               args.length == 1 ? Values.Longs.constant(0) : (Values.Longs) args[0];
           Values.Longs ends = (Values.Longs) args[args.length == 1 ? 0 : 1];
           Values.Longs steps = args.length == 3 ? (Values.Longs) args[2] : Values.Longs.constant(1);
+          long[] froms = starts.buffer().asLongs();
+          long[] tos = ends.buffer().asLongs();
+          long[] bys = steps.buffer().asLongs();
           int[] offsets = new int[count + 1];
           long total = 0;
           for (int i = 0; i < count; i++) {
-            long from = number(starts, i);
-            long to = number(ends, i);
-            long step = number(steps, i);
+            long from = froms[i & starts.mask()];
+            long to = tos[i & ends.mask()];
+            long step = bys[i & steps.mask()];
             if (step == 0 || (args.length == 1 && to < 0 && !unsigned)) {
               throw EngineException.of(
                   ErrorCode.ARGUMENT_OUT_OF_BOUND,
@@ -118,8 +127,56 @@ public final class ArrayFunctions {
             }
             offsets[i + 1] = (int) total;
           }
-          return new Values.Lists(
-              offsets, sequences(offsets, starts, steps, element), Kernel.allConstant(args), null);
+          Values elements =
+              steps.constant() && areInts(starts) && areInts(ends) && areInts(steps)
+                  ? intSequences(offsets, i -> (int) froms[i & starts.mask()], (int) bys[0])
+                  : sequences(offsets, starts, steps, element);
+          return new Values.Lists(offsets, elements, Kernel.allConstant(args), null);
+        });
+  }
+
+  private static boolean areInts(Values.Longs numbers) {
+    return INTS.contains(numbers.buffer().knownBounds())
+        || INTS.contains(numbers.buffer().bounds());
+  }
+
+  private static Values intSequences(int[] offsets, IntUnaryOperator start, int step) {
+    int[] starts = ScratchArrays.ints(offsets.length - 1);
+    for (int i = 0; i < offsets.length - 1; i++) {
+      starts[i] = start.applyAsInt(i);
+    }
+    int[] numbers = Offsets.sequences(starts, step, offsets);
+    return new Values.Longs(NumberBuffer.of(numbers, offsets[offsets.length - 1]), null);
+  }
+
+  /** The position of each element, from 1. */
+  static Resolved enumerate(Call call) {
+    onlyArray(call);
+    return ofArray(
+        new ArrayType(PlainType.UINT32),
+        lists ->
+            new Values.Lists(lists.offsets, intSequences(lists.offsets, i -> 1, 1), false, null));
+  }
+
+  /** The arrays, with the default as the one element of each that is empty. */
+  static Resolved emptyToSingle(Call call) {
+    ArrayType type = onlyArray(call);
+    Values filler = DefaultValues.of(type.element());
+    return ofArray(
+        type,
+        lists -> {
+          int count = lists.size();
+          int total = lists.offsets[count];
+          int[] starts = ScratchArrays.ints(count);
+          int[] offsets = new int[count + 1];
+          for (int i = 0; i < count; i++) {
+            int from = lists.offsets[i];
+            int length = lists.offsets[i + 1] - from;
+            starts[i] = from + ((total - from) & (length - 1) >> 31);
+            offsets[i + 1] = ValueSizes.elementCount((long) offsets[i] + Math.max(1, length));
+          }
+          Values all = Concatenation.of(new Values[] {lists.elements, filler});
+          return new Values.Lists(offsets, RangePicks.of(all, starts, offsets, count), false, null);
         });
   }
 
@@ -127,7 +184,7 @@ public final class ArrayFunctions {
       int[] offsets, Values.Longs starts, Values.Longs steps, DataType type) {
     int total = offsets[offsets.length - 1];
     Heap.taking((long) total * type.widthBytes());
-    int[] places = Offsets.ranges(new int[offsets.length], offsets);
+    int[] places = Offsets.sequences(new int[offsets.length], 1, offsets);
     DataType result = Types.integerOf(Types.signed(type), type.widthBytes());
     Values positions = new Values.Longs(NumberBuffer.of(places, total), null);
     int[] owners = starts.constant() && steps.constant() ? null : Offsets.owners(offsets);
@@ -142,10 +199,6 @@ public final class ArrayFunctions {
         starts.constant() ? starts : starts.pick(owners, total),
         result,
         (x, y) -> x + y);
-  }
-
-  private static long number(Values.Longs values, int row) {
-    return values.values()[values.at(row)];
   }
 
   private static long size(long from, long to, long step, boolean unsigned) {
@@ -214,8 +267,8 @@ public final class ArrayFunctions {
         onlyArray(call),
         lists -> {
           int[] offsets = lists.offsets;
-          int[] lasts = new int[lists.size()];
-          for (int i = 0; i < lasts.length; i++) {
+          int[] lasts = ScratchArrays.ints(lists.size());
+          for (int i = 0; i < lists.size(); i++) {
             lasts[i] = offsets[i + 1] - 1;
           }
           int[] places = Offsets.sequences(lasts, -1, offsets);
@@ -268,37 +321,35 @@ public final class ArrayFunctions {
           }
           // Each row has one piece of each argument.
           int[] bases = Concatenation.starts(columns);
-          int[] starts = Heap.ints(ValueSizes.elementCount((long) count * args.length));
-          int[] pieces = Heap.ints(starts.length + 1);
+          int pieces = ValueSizes.elementCount((long) count * args.length);
+          int[] starts = ScratchArrays.ints(pieces);
+          int[] ends = ScratchArrays.ints(pieces + 1);
           for (int k = 0; k < args.length; k++) {
-            addPieces((Values.Lists) args[k], bases[k], starts, pieces, k, args.length);
+            int[] own = ((Values.Lists) args[k]).offsets;
+            for (int i = 0, piece = k, mask = args[k].mask();
+                i < count;
+                i++, piece += args.length) {
+              starts[piece] = bases[k] + own[i & mask];
+              ends[piece + 1] = own[(i & mask) + 1] - own[i & mask];
+            }
           }
-          int[] offsets = joined(pieces, args.length);
-          Values elements =
-              Concatenation.of(columns).pick(Offsets.ranges(starts, pieces), offsets[count]);
+          int[] offsets = joined(ends, count, args.length);
+          Values elements = RangePicks.of(Concatenation.of(columns), starts, ends, pieces);
           return new Values.Lists(offsets, elements, Kernel.allConstant(args), null);
         });
   }
 
-  /** Notes the start of each array, and its size after its place among the pieces. */
-  private static void addPieces(
-      Values.Lists lists, int base, int[] starts, int[] pieces, int first, int step) {
-    for (int i = 0, piece = first; piece < starts.length; i++, piece += step) {
-      starts[piece] = base + lists.from(i);
-      pieces[piece + 1] = lists.length(i);
-    }
-  }
-
-  /** Turns the sizes of pieces into their offsets, and gives those of the rows. */
-  private static int[] joined(int[] pieces, int perRow) {
+  /** Turns the sizes of pieces, from index 1 on, into their offsets. Gives those of the rows. */
+  private static int[] joined(int[] pieces, int rows, int perRow) {
+    pieces[0] = 0;
     long total = 0;
-    for (int piece = 1; piece < pieces.length; piece++) {
+    for (int piece = 1; piece <= rows * perRow; piece++) {
       total += pieces[piece];
       pieces[piece] = (int) total;
     }
     ValueSizes.elementCount(total);
-    int[] offsets = new int[(pieces.length - 1) / perRow + 1];
-    for (int i = 0; i < offsets.length; i++) {
+    int[] offsets = new int[rows + 1];
+    for (int i = 0; i <= rows; i++) {
       offsets[i] = pieces[i * perRow];
     }
     return offsets;

@@ -3,6 +3,7 @@ package io.coppice.expression.function.array;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.RANDOM;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -14,15 +15,19 @@ import io.coppice.expression.function.RandomDraws;
 import io.coppice.expression.function.TextArguments;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.ArraysBuilder;
+import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
@@ -32,9 +37,28 @@ public final class ArrayMoves {
 
   private ArrayMoves() {}
 
-  /** Chooses a row's elements among {@code [from, to)} and the place of the row's filler. */
+  /** Gives the action that chooses a row's elements among its own and its filler. */
   private interface Move {
-    void of(int from, int to, long number, int filler, ArraysBuilder out);
+    IntConsumer of(Moved in, ArraysBuilder out);
+  }
+
+  /** Arrays, with a number and the place of a filler for each. */
+  private record Moved(Values.Lists lists, Values.Longs numbers, int firstFiller, int fillerMask) {
+    int from(int row) {
+      return lists.offsets[row];
+    }
+
+    int to(int row) {
+      return lists.offsets[row + 1];
+    }
+
+    long number(int row) {
+      return numbers.buffer().get(row);
+    }
+
+    int filler(int row) {
+      return firstFiller + (row & fillerMask);
+    }
   }
 
   public static void register(Family family) {
@@ -42,7 +66,7 @@ public final class ArrayMoves {
         "arrayResize(Array(Int32), 3) | (Array(Int32), -3, 7)",
         "Cuts an array or fills it up with a value, at its start if the size is negative.",
         "arrayResize([1], 3, 7) => [1,7,7]",
-        call -> moving(call, 3, ArrayMoves::resize),
+        call -> moving(call, 3, (in, out) -> row -> resize(in, row, out)),
         HANDLES_NULLS);
     for (String side : List.of("Left", "Right")) {
       int sign = side.equals("Left") ? 1 : -1;
@@ -51,32 +75,12 @@ public final class ArrayMoves {
           "arrayRotate" + side + "(Array(Int32), 2)",
           "Rotates the elements" + to + ".",
           "arrayRotate" + side + "([1, 2, 3], 1) => " + (sign > 0 ? "[2,3,1]" : "[3,1,2]"),
-          call ->
-              moving(
-                  call,
-                  2,
-                  (from, end, by, filler, out) -> {
-                    int start =
-                        from == end
-                            ? from
-                            : from + Math.floorMod(sign * (by % (end - from)), end - from);
-                    out.range(start, end);
-                    out.range(from, start);
-                  }));
+          call -> moving(call, 2, (in, out) -> row -> rotate(in, row, sign, out)));
       family.add(
           "arrayShift" + side + "(Array(Int32), 2)",
           "Shifts the elements" + to + ", and fills the gap with an optional value.",
           "arrayShift" + side + "([1, 2, 3], 1) => " + (sign > 0 ? "[2,3,0]" : "[0,1,2]"),
-          call ->
-              moving(
-                  call,
-                  3,
-                  (from, end, by, filler, out) -> {
-                    int steps = sign * (int) Math.max(from - end, Math.min(end - from, by));
-                    out.repeat(filler, Math.max(0, -steps));
-                    out.range(from + Math.max(0, steps), end + Math.min(0, steps));
-                    out.repeat(filler, Math.max(0, steps));
-                  }));
+          call -> moving(call, 3, (in, out) -> row -> shift(in, row, sign, out)));
     }
     family.add(
         "arrayWithConstant(3, word)",
@@ -149,29 +153,44 @@ public final class ArrayMoves {
                 ErrorCode.NOT_IMPLEMENTED,
                 "function arrayResize needs a value to fill up an array without a type");
           }
+          Moved in = new Moved(lists, numbers, total, fillers.mask());
           return ArraysBuilder.of(
               Concatenation.of(new Values[] {lists.elements, fillers}),
               rows,
-              (row, out) ->
-                  move.of(
-                      lists.offsets[row],
-                      lists.offsets[row + 1],
-                      numbers.get(row),
-                      total + fillers.at(row),
-                      out));
+              out -> move.of(in, out));
         });
   }
 
-  private static void resize(int from, int to, long size, int filler, ArraysBuilder out) {
-    long wanted = requireSize(Math.abs(size));
-    int kept = (int) Math.min(wanted, to - from);
-    if (size < 0) {
-      out.repeat(filler, wanted - kept);
-      out.range(to - kept, to);
+  private static void rotate(Moved in, int row, int sign, ArraysBuilder out) {
+    int size = Math.max(1, in.to(row) - in.from(row));
+    long by = in.number(row);
+    int steps = sign * (by == (int) by ? (int) by % size : (int) (by % size));
+    int start = in.from(row) + steps + (steps >> 31 & size);
+    out.range(start, in.to(row));
+    out.range(in.from(row), start);
+    out.end(row);
+  }
+
+  private static void shift(Moved in, int row, int sign, ArraysBuilder out) {
+    int size = in.to(row) - in.from(row);
+    int steps = sign * (int) Math.max(-size, Math.min(size, in.number(row)));
+    out.repeat(in.filler(row), Math.max(0, -steps));
+    out.range(in.from(row) + Math.max(0, steps), in.to(row) + Math.min(0, steps));
+    out.repeat(in.filler(row), Math.max(0, steps));
+    out.end(row);
+  }
+
+  private static void resize(Moved in, int row, ArraysBuilder out) {
+    long wanted = requireSize(Math.abs(in.number(row)));
+    int kept = (int) Math.min(wanted, in.to(row) - in.from(row));
+    if (in.number(row) < 0) {
+      out.repeat(in.filler(row), wanted - kept);
+      out.range(in.to(row) - kept, in.to(row));
     } else {
-      out.range(from, from + kept);
-      out.repeat(filler, wanted - kept);
+      out.range(in.from(row), in.from(row) + kept);
+      out.repeat(in.filler(row), wanted - kept);
     }
+    out.end(row);
   }
 
   private static long requireSize(long size) {
@@ -190,12 +209,16 @@ public final class ArrayMoves {
     TextArguments.integer(call, 0);
     return Resolved.byColumns(
         new ArrayType(call.type(1)),
-        (args, rows) ->
-            ArraysBuilder.of(
-                args[1],
-                rows,
-                (row, out) ->
-                    out.repeat(args[1].at(row), requireSize(((Values.Longs) args[0]).get(row)))));
+        (args, rows) -> {
+          long[] sizes = ((Values.Longs) args[0]).buffer().asLongs();
+          int[] offsets = new int[rows + 1];
+          for (int row = 0, mask = args[0].mask(); row < rows; row++) {
+            offsets[row + 1] =
+                ValueSizes.elementCount(offsets[row] + requireSize(sizes[row & mask]));
+          }
+          return new Values.Lists(
+              offsets, args[1].pick(Offsets.owners(offsets), offsets[rows]), false, null);
+        });
   }
 
   private static Resolved shingles(Call call) {
@@ -222,15 +245,44 @@ public final class ArrayMoves {
 
   private static Resolved zipUnaligned(Call call) {
     call.requireCount(1, Integer.MAX_VALUE);
-    IntStream.range(0, call.count()).forEach(i -> LambdaFunctions.element(call, i));
-    return Formulas.of(
-        call,
-        call.count(),
-        "arrayMap(x -> tuple("
-            + Formulas.list(call.count(), "arrayElementOrNull(#, x + 1)")
-            + "), range(greatest("
-            + Formulas.list(call.count(), "length(#)")
-            + ")))");
+    List<DataType> types = new ArrayList<>();
+    for (int i = 0; i < call.count(); i++) {
+      types.add(orNull(LambdaFunctions.element(call, i)));
+    }
+    return Resolved.byColumns(
+        new ArrayType(Types.tupleOf(types)),
+        (args, rows) -> {
+          int[] offsets = new int[rows + 1];
+          for (int row = 0; row < rows; row++) {
+            int longest = 0;
+            for (Values lists : args) {
+              longest = Math.max(longest, ((Values.Lists) lists).length(row));
+            }
+            offsets[row + 1] = ValueSizes.elementCount((long) offsets[row] + longest);
+          }
+          List<Values> columns = new ArrayList<>();
+          for (int i = 0; i < args.length; i++) {
+            columns.add(padded((Values.Lists) args[i], offsets, DefaultValues.of(types.get(i))));
+          }
+          return new Values.Lists(
+              offsets, new Values.Tuples(offsets[rows], columns, false, null), false, null);
+        });
+  }
+
+  /** The elements of arrays that are filled up to the sizes of some offsets. */
+  private static Values padded(Values.Lists lists, int[] offsets, Values filler) {
+    int[] places = Heap.ints(offsets[offsets.length - 1]);
+    for (int row = 0; row < offsets.length - 1; row++) {
+      int end = lists.from(row) + lists.length(row);
+      for (int j = offsets[row], place = lists.from(row); j < offsets[row + 1]; j++, place++) {
+        places[j] = place | (end - 1 - place) >> 31;
+      }
+    }
+    return Choices.pickOr(lists.elements, places, filler);
+  }
+
+  private static DataType orNull(DataType type) {
+    return type.bare().canBecomeNullable() && !type.isContainer() ? Types.nullable(type) : type;
   }
 
   private static Resolved elementOrNull(Call call) {
@@ -238,12 +290,7 @@ public final class ArrayMoves {
     if (!plain.type().bare().canBecomeNullable() || plain.type().isContainer()) {
       return plain;
     }
-    return Formulas.of(
-        call,
-        2,
-        call.type(0).isMap()
-            ? "if(mapContainsKey(a, b), a[b], NULL)"
-            : "if(b != 0 AND abs(b) <= length(a), a[b], NULL)");
+    return CollectionFunctions.arrayElement(call, true);
   }
 
   private static Resolved shuffled(Call call, boolean sample) {
@@ -262,17 +309,19 @@ public final class ArrayMoves {
           return ArraysBuilder.of(
               lists.elements,
               rows,
-              (row, out) -> {
-                int from = lists.offsets[row];
-                int to = lists.offsets[row + 1];
-                for (int j = from;
-                    j < to && (!sample || Long.compareUnsigned(j - from, number) < 0);
-                    j++) {
-                  int drawn = random.nextInt(j, to);
-                  out.add(order[drawn]);
-                  order[drawn] = order[j];
-                }
-              });
+              out ->
+                  row -> {
+                    int from = lists.offsets[row];
+                    int to = lists.offsets[row + 1];
+                    for (int j = from;
+                        j < to && (!sample || Long.compareUnsigned(j - from, number) < 0);
+                        j++) {
+                      int drawn = random.nextInt(j, to);
+                      out.add(order[drawn]);
+                      order[drawn] = order[j];
+                    }
+                    out.end(row);
+                  });
         });
   }
 }

@@ -9,7 +9,8 @@ import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Loops;
-import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
@@ -22,20 +23,29 @@ public final class ArrayOrder {
   /** Up to here, an insertion sort is fastest. */
   private static final int SHORT = 12;
 
+  /** Up to here, comparing all pairs without a branch is faster still. */
+  private static final int MAX_COUNTED = 8;
+
   private ArrayOrder() {}
 
   /** The arrays sorted by one key for each element. */
   public static Values.Lists sorted(
       Values.Lists lists, Values keys, DataType type, boolean descending) {
     int[] offsets = lists.offsets;
-    int[] places = Offsets.first(offsets[lists.size()]);
+    int total = offsets[lists.size()];
+    int[] places = Selection.fillWithAll(ScratchArrays.ints(total), total);
     Order order = new Order(keys, type, descending);
     int[] spare = null;
     for (int i = 0; i < lists.size(); i++) {
-      spare = spare == null && lists.length(i) > SHORT ? Heap.ints(places.length) : spare;
-      order.sort(places, spare, offsets[i], offsets[i + 1]);
+      int length = offsets[i + 1] - offsets[i];
+      if (order.exact && length <= MAX_COUNTED) {
+        order.count(places, offsets[i], offsets[i + 1]);
+      } else {
+        spare = spare == null && length > SHORT ? Heap.ints(total) : spare;
+        order.sort(places, spare, offsets[i], offsets[i + 1]);
+      }
     }
-    return new Values.Lists(offsets, lists.elements.pick(places, places.length), false, null);
+    return new Values.Lists(offsets, lists.elements.pick(places, total), false, null);
   }
 
   /** The element of each array that sorting would put first, or the default of its type. */
@@ -49,12 +59,7 @@ public final class ArrayOrder {
           int[] offsets = lists.offsets;
           int[] best = new int[lists.size()];
           for (int i = 0; i < best.length; i++) {
-            best[i] = offsets[i] | (offsets[i + 1] - offsets[i] - 1) >> 31;
-          }
-          int[] owners = Offsets.owners(offsets);
-          for (int j = 0; j < offsets[best.length]; j++) {
-            int other = best[owners[j]];
-            best[owners[j]] = (int) Bits.select(order.before(j, other), j, other);
+            best[i] = offsets[i] == offsets[i + 1] ? -1 : order.first(offsets[i], offsets[i + 1]);
           }
           return Choices.pickOr(lists.elements, best, filler);
         });
@@ -75,18 +80,34 @@ public final class ArrayOrder {
       this.type = type;
       this.descending = descending;
       this.exact =
-          keys.nulls() == null && (keys instanceof Values.Longs || keys instanceof Values.Doubles);
+          keys.nulls() == null
+              && (keys instanceof Values.Longs
+                  || keys instanceof Values.Doubles
+                  || (byBytes(keys, type.bare()) && areShort((Values.Strings) keys)));
       Values all = ranks(keys, type.bare(), descending ? -1 : 0).withNulls(keys.nulls());
       this.ranks =
           ((Values.Longs)
                   Choices.replaceNulls(all, Values.Longs.constant(Long.MAX_VALUE), PlainType.INT64))
-              .values();
+              .buffer()
+              .asLongs();
+    }
+
+    private static boolean byBytes(Values keys, DataType type) {
+      return keys instanceof Values.Strings && type != PlainType.UUID && !type.isSemiStructured();
+    }
+
+    private static boolean areShort(Values.Strings strings) {
+      int lengthBits = 0;
+      for (int j = 0; j < strings.size(); j++) {
+        lengthBits |= strings.offsets[j + 1] - strings.offsets[j];
+      }
+      return lengthBits < Long.BYTES;
     }
 
     private static Values ranks(Values keys, DataType type, long reversed) {
       if (keys instanceof Values.Longs) {
         long flip = reversed ^ (type == PlainType.UINT64 ? Long.MIN_VALUE : 0);
-        return Loops.longs(keys, PlainType.INT64, x -> x ^ flip);
+        return flip == 0 ? keys : Loops.longs(keys, PlainType.INT64, x -> x ^ flip);
       }
       if (keys instanceof Values.Doubles) {
         return Loops.ofDoubles(
@@ -97,9 +118,8 @@ public final class ArrayOrder {
               return Bits.select(Bits.nan(x), Long.MAX_VALUE, bits ^ bits >> 63 >>> 1 ^ reversed);
             });
       }
-      if (keys instanceof Values.Strings strings
-          && type != PlainType.UUID
-          && !type.bare().isSemiStructured()) {
+      if (byBytes(keys, type)) {
+        Values.Strings strings = (Values.Strings) keys;
         return Loops.rows(
             keys.size(),
             false,
@@ -109,19 +129,20 @@ public final class ArrayOrder {
       return new Values.Longs(Heap.longs(keys.size()));
     }
 
-    /** The first eight bytes, the first one highest. */
+    /** The first seven bytes, the first one highest, and then the length up to 8. */
     private static long beginning(Values.Strings strings, int row) {
-      int from = strings.from(row);
-      long length = Bits.min(8, strings.length(row));
+      int from = strings.offsets[row];
+      int size = Math.min(8, strings.offsets[row + 1] - from);
+      int length = Math.min(7, size);
       long word = 0;
       if (from >= 0 && from <= strings.bytes.length - 8) {
-        word = Memory.getLong(strings.bytes, from) & ~(-1L << 4 * length << 4 * length);
+        word = Memory.getLong(strings.bytes, from) & ~(-1L << 8 * length);
       } else {
         for (int k = 0; k < length; k++) {
           word |= (strings.bytes[from + k] & 0xffL) << 8 * k;
         }
       }
-      return Long.reverseBytes(word);
+      return Long.reverseBytes(word) | size;
     }
 
     /** 1 if an element comes before another. */
@@ -129,6 +150,39 @@ public final class ArrayOrder {
       return exact || ranks[a] != ranks[b] || a == b
           ? Bits.less(ranks[a], ranks[b])
           : order(keys, a, b, type, descending) >>> 31;
+    }
+
+    /** The place of the element that comes first, of at least one. */
+    int first(int from, int to) {
+      int best = from;
+      if (!exact) {
+        for (int j = from + 1; j < to; j++) {
+          best = before(j, best) != 0 ? j : best;
+        }
+        return best;
+      }
+      long least = ranks[from];
+      for (int j = from + 1; j < to; j++) {
+        long less = Bits.less(ranks[j], least);
+        best += (j - best) & -(int) less;
+        least = Bits.select(less, ranks[j], least);
+      }
+      return best;
+    }
+
+    /** Sorts a few exact ranks by counting those before each. The counts are digits of 4 bits. */
+    void count(int[] places, int from, int to) {
+      int counts = 0;
+      for (int i = from + 1; i < to; i++) {
+        long rank = ranks[i];
+        int own = 1 << 4 * (i - from);
+        for (int j = from, other = 1; j < i; j++, other <<= 4) {
+          counts += own + ((other - own) & -(int) Bits.less(rank, ranks[j]));
+        }
+      }
+      for (int i = from; i < to; i++, counts >>>= 4) {
+        places[from + (counts & 15)] = i;
+      }
     }
 
     void sort(int[] places, int[] spare, int from, int to) {

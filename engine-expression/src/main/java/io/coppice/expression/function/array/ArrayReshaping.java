@@ -13,7 +13,7 @@ import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
-import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.RangePicks;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -69,7 +69,7 @@ public final class ArrayReshaping {
   private static Values.Lists ranges(Values elements, int[] starts, int[] offsets, Values[] args) {
     return new Values.Lists(
         offsets,
-        elements.pick(Offsets.ranges(starts, offsets), offsets[starts.length]),
+        RangePicks.of(elements, starts, offsets, starts.length),
         Kernel.allConstant(args),
         null);
   }
@@ -94,11 +94,13 @@ public final class ArrayReshaping {
           Values.Longs positions = given(args[1], 1);
           Values.Longs lengths =
               given(args.length == 3 ? args[2] : Values.Nothings.of(1, true), REST);
+          long[] firsts = positions.buffer().asLongs();
+          long[] counts = lengths.buffer().asLongs();
           for (int i = 0; i < starts.length; i++) {
             long size = lists.length(i);
-            long offset = positions.values()[positions.at(i)];
+            long offset = firsts[i & positions.mask()];
             long from = Bits.select(-offset >>> 63, offset - 1, size + offset);
-            long length = lengths.values()[lengths.at(i)];
+            long length = counts[i & lengths.mask()];
             long to = Bits.min(size, Bits.select(length >>> 63, size, from) + length);
             from = Bits.min(size, Bits.max(0, from));
             starts[i] = lists.from(i) + (int) from;

@@ -15,6 +15,7 @@ import io.coppice.expression.compare.TextConstants;
 import io.coppice.expression.convert.Casts;
 import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.convert.VariantValues;
+import io.coppice.expression.function.Formulas;
 import io.coppice.expression.function.json.DocumentFunctions;
 import io.coppice.expression.scalar.Sign;
 import io.coppice.expression.scalar.Types;
@@ -37,6 +38,8 @@ import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
 
 /**
  * Looks for values in arrays, and for keys in maps. NULL equals NULL here, and NaN nothing.
@@ -163,6 +166,19 @@ final class ArraySearch {
     };
   }
 
+  /** For each row, where among all elements the first equal one of its array is, or -1. */
+  private static int[] firstPlaces(Values.Lists lists, Values wanted, DataType type, int rows) {
+    if (!lists.constant()) {
+      return new ElementMatches(lists, equalElements(lists, wanted, type, lists.elements.size()))
+          .found(true);
+    }
+    NumberBuffer positions =
+        inConstant(Question.POSITION, lists.elements, wanted, type, rows).buffer();
+    int[] places = new int[rows];
+    Arrays.setAll(places, row -> (int) positions.get(row) - 1);
+    return places;
+  }
+
   /** Which elements equal the wanted value of their row. */
   private static boolean[] equalElements(
       Values.Lists lists, Values wanted, DataType type, int total) {
@@ -170,15 +186,44 @@ final class ArraySearch {
       return equal(lists.elements, wanted, type, total);
     }
     int[] owners = Offsets.owners(lists.offsets);
-    return wanted instanceof Values.Longs || wanted instanceof Values.Doubles
-        ? equal(lists.elements, wanted.pick(owners, total), type, total)
-        : Choices.truths(
-            Loops.rows(
+    if (wanted instanceof Values.Longs || wanted instanceof Values.Doubles) {
+      return equal(lists.elements, wanted.pick(owners, total), type, total);
+    }
+    return Choices.truths(
+        plainStrings(lists.elements, wanted)
+            ? Loops.rows(
+                total,
+                false,
+                PlainType.BOOL,
+                j -> equalStrings(lists.elements, j, wanted, owners[j]))
+            : Loops.rows(
                 total,
                 false,
                 PlainType.BOOL,
                 j -> equal(lists.elements, j, wanted, owners[j], type) ? 1 : 0),
-            total);
+        total);
+  }
+
+  private static boolean plainStrings(Values a, Values b) {
+    return a instanceof Values.Strings && b instanceof Values.Strings && plain(a, b);
+  }
+
+  /** Whether two columns have neither NULLs nor one row for all. */
+  private static boolean plain(Values a, Values b) {
+    return a.nulls() == null && b.nulls() == null && !a.constant() && !b.constant();
+  }
+
+  /** 1 if two rows of {@link #plainStrings} are equal. */
+  private static long equalStrings(Values a, int i, Values b, int j) {
+    Values.Strings x = (Values.Strings) a;
+    Values.Strings y = (Values.Strings) b;
+    return ComparisonLoops.equal(
+        x.bytes,
+        x.offsets[i],
+        x.offsets[i + 1] - x.offsets[i],
+        y.bytes,
+        y.offsets[j],
+        y.offsets[j + 1] - y.offsets[j]);
   }
 
   /** Compares all rows with one element of a constant array after the other. */
@@ -271,38 +316,86 @@ final class ArraySearch {
       return Choices.truths(inConstant(Question.ANY, lists.elements, wanted, type, total), total);
     }
     int[] owners = Offsets.owners(offsets);
-    Values found =
-        Loops.rows(
-            total,
-            false,
-            PlainType.BOOL,
-            k -> {
-              int length = lists.length(owners[k]);
-              if (length > MAX_UNCOUNTED) {
-                Cancellation.spend(length);
-              }
-              for (int j = lists.offsets[owners[k]]; j < lists.offsets[owners[k] + 1]; j++) {
-                if (equal(lists.elements, j, wanted, k, type)) {
-                  return 1;
-                }
-              }
-              return 0;
-            });
-    return Choices.truths(found, total);
+    Values elements = lists.elements;
+    IntToLongFunction search;
+    if (elements instanceof Values.Longs left
+        && wanted instanceof Values.Longs right
+        && plain(left, right)) {
+      long[] x = left.buffer().asLongs();
+      long[] y = right.buffer().asLongs();
+      search = k -> has(lists.offsets, owners[k], j -> x[j] == y[k]);
+    } else if (plainStrings(elements, wanted)) {
+      search = k -> has(lists.offsets, owners[k], j -> equalStrings(elements, j, wanted, k) != 0);
+    } else {
+      search = k -> has(lists.offsets, owners[k], j -> equal(elements, j, wanted, k, type));
+    }
+    return Choices.truths(Loops.rows(total, false, PlainType.BOOL, search), total);
+  }
+
+  /** 1 if an element of a row's array passes a test. */
+  private static long has(int[] offsets, int row, IntPredicate test) {
+    int length = offsets[row + 1] - offsets[row];
+    if (length > MAX_UNCOUNTED) {
+      Cancellation.spend(length);
+    }
+    for (int j = offsets[row]; j < offsets[row + 1]; j++) {
+      if (test.test(j)) {
+        return 1;
+      }
+    }
+    return 0;
+  }
+
+  /** The elements of the first array that the second lacks. */
+  static Resolved except(Call call) {
+    Resolved filter = Formulas.of(call, 2, "arrayFilter(x -> NOT has(b, x), a)");
+    if (call.arguments().get(1).constant().isPresent()) {
+      return filter; // the formula copies any other second array for each element
+    }
+    DataType element = LambdaFunctions.element(call, 0);
+    Lacking lacking = new Lacking(call, element);
+    return Resolved.byColumns(
+        filter.type(),
+        (args, rows) -> {
+          Values.Lists lists = ((Values.Lists) args[0]).packed(rows);
+          return lacking.of(lists, lists.elements, args[1]);
+        });
+  }
+
+  /** Keeps the elements of arrays whose keys the second argument of a call lacks. */
+  private static final class Lacking {
+    private final Call search;
+    private final DataType key;
+    private final CommonType common;
+
+    Lacking(Call call, DataType key) {
+      this.search =
+          call.withArguments(
+              List.of(
+                  call.arguments().get(1),
+                  new Function.Argument(key.withoutLowCardinality(), Optional.empty())));
+      this.key = key;
+      this.common = wanted(search, searched(search, true));
+    }
+
+    Values.Lists of(Values.Lists lists, Values keys, Values others) {
+      boolean[] found =
+          found(
+              arrays(search, others, common),
+              lists.offsets,
+              common.ofRight(keys, key, search),
+              common.type());
+      return new ElementMatches(lists, NullFlags.not(found)).kept();
+    }
   }
 
   /** The entries of the first map whose keys the second lacks, and then the second. */
   static Resolved mapUpdate(Call call) {
     call.requireCount(2, 2);
-    if (!(call.type(0) instanceof MapType first) || !(call.type(1) instanceof MapType second)) {
+    if (!(call.type(0) instanceof MapType first) || !call.type(1).isMap()) {
       throw call.illegalTypes();
     }
-    Call search =
-        call.withArguments(
-            List.of(
-                call.arguments().get(1),
-                new Function.Argument(first.key().withoutLowCardinality(), Optional.empty())));
-    CommonType common = wanted(search, second.key());
+    Lacking lacking = new Lacking(call, first.key());
     Resolved joined = call.resolve("mapConcat", call.arguments());
     return joined.withKernel(
         (args, rows) -> {
@@ -310,13 +403,7 @@ final class ArraySearch {
           Values.Lists entries = ((Values.Lists) args[0]).packed(count);
           Values keys =
               ((Values.Tuples) entries.elements).elements.get(0).full(entries.elements.size());
-          boolean[] replaced =
-              found(
-                  arrays(search, args[1], common),
-                  entries.offsets,
-                  common.ofRight(keys, first.key(), call),
-                  common.type());
-          Values kept = new ElementMatches(entries, NullFlags.not(replaced)).kept();
+          Values kept = lacking.of(entries, keys, args[1]);
           Values updated = joined.kernel().run(new Values[] {kept, args[1]}, count);
           return Kernel.allConstant(args) ? updated.asConstant() : updated;
         });
@@ -333,15 +420,17 @@ final class ArraySearch {
     return Comparisons.compare(a, i, b, j, type) == 0 && (a.isNull(i) || !Comparisons.nan(a, i));
   }
 
-  static Resolved mapElement(Call call, MapType map) {
-    Optional<Resolved> ofText = ofText(call, map.key(), typed -> mapElement(typed, map));
+  static Resolved mapElement(Call call, MapType map, boolean orNull) {
+    Optional<Resolved> ofText = ofText(call, map.key(), typed -> mapElement(typed, map, orNull));
     if (ofText.isPresent()) {
       return ofText.get();
     }
-    Values filler = DefaultValues.of(map.value());
     Optional<CommonType> common = ofKey(call, map.key());
     DataType result =
-        call.type(1).nullable() ? Types.nullable(map.value().withoutLowCardinality()) : map.value();
+        orNull || call.type(1).nullable()
+            ? Types.nullable(map.value().withoutLowCardinality())
+            : map.value();
+    Values filler = DefaultValues.of(orNull ? result : map.value());
     return new Resolved(
         result,
         (args, rows) -> {
@@ -354,14 +443,7 @@ final class ArraySearch {
               common.isPresent()
                   ? both.ofRight(args[1], call.type(1), call)
                   : asKeys(call, args[1], both.type());
-          long[] positions =
-              answer(Question.POSITION, arrays(call, maps, both), wanted, both.type(), count)
-                  .values();
-          int[] at = new int[count];
-          for (int i = 0; i < count; i++) {
-            int place = (int) positions[i] - 1;
-            at[i] = maps.from(i) + place | place >> 31;
-          }
+          int[] at = firstPlaces(arrays(call, maps, both), wanted, both.type(), count);
           Values values = ((Values.Tuples) maps.elements).elements.get(1);
           Values found =
               CollectionFunctions.withNullsOf(

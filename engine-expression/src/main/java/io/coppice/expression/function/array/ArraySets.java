@@ -15,6 +15,7 @@ import io.coppice.expression.vector.ArraysBuilder;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
@@ -67,7 +68,7 @@ public final class ArraySets {
         "arrayExcept" + two,
         "The elements of the first array that the second lacks.",
         "arrayExcept([1, 2, 1], [2]) => [1,1]",
-        Formulas.of(2, "arrayFilter(x -> NOT has(b, x), a)"));
+        ArraySearch::except);
     family.add(
         "arrayRemove(Array(Int32), 7)",
         "Removes the elements that equal a value.",
@@ -107,22 +108,34 @@ public final class ArraySets {
         (args, rows) -> {
           Values.Lists lists = ((Values.Lists) zipped.kernel().run(args, rows)).packed(rows);
           int[] firsts = DistinctElements.firsts(lists, type);
-          int[] numbers = Heap.ints(firsts.length);
-          int[] counts = dense ? numbers : Heap.ints(firsts.length);
-          Loops.each(
-              rows,
-              row -> {
-                int distinct = 0;
-                for (int j = lists.offsets[row]; j < lists.offsets[row + 1]; j++) {
-                  numbers[j] =
-                      !dense
-                          ? ++counts[firsts[j]]
-                          : firsts[j] == j ? ++distinct : numbers[firsts[j]];
-                }
-              });
+          int total = lists.offsets[rows];
+          int[] numbers = dense ? ranks(lists.offsets, firsts) : occurrences(firsts, total);
           return new Values.Lists(
-              lists.offsets, new Values.Longs(NumberBuffer.of(numbers), null), false, null);
+              lists.offsets, new Values.Longs(NumberBuffer.of(numbers, total), null), false, null);
         });
+  }
+
+  private static int[] occurrences(int[] firsts, int total) {
+    int[] numbers = ScratchArrays.ints(total);
+    int[] counts = ScratchArrays.ints(total);
+    for (int j = 0; j < total; j++) {
+      counts[j] = 0;
+      numbers[j] = ++counts[firsts[j]];
+    }
+    return numbers;
+  }
+
+  private static int[] ranks(int[] offsets, int[] firsts) {
+    int[] numbers = ScratchArrays.ints(offsets[offsets.length - 1]);
+    for (int row = 0; row < offsets.length - 1; row++) {
+      int distinct = 0;
+      for (int j = offsets[row]; j < offsets[row + 1]; j++) {
+        distinct += firsts[j] == j ? 1 : 0;
+        numbers[j] = distinct;
+        numbers[j] = numbers[firsts[j]];
+      }
+    }
+    return numbers;
   }
 
   private static DataType common(Call call) {
@@ -166,25 +179,27 @@ public final class ArraySets {
         (args, rows) -> {
           Values.Lists all = ((Values.Lists) joined.kernel().run(args, rows)).packed(rows);
           int[] firsts = DistinctElements.firsts(all, element.bare());
-          int[] having = Heap.ints(firsts.length);
-          int[] lastArray = Heap.ints(firsts.length);
+          int[] having = Heap.ints(all.offsets[rows]);
+          int[] lastArray = Heap.ints(having.length);
           return ArraysBuilder.of(
               all.elements,
               rows,
-              (row, out) -> {
-                int at = all.from(row);
-                for (int k = 0; k < args.length; k++) {
-                  for (int end = at + ((Values.Lists) args[k]).length(row); at < end; at++) {
-                    having[firsts[at]] += lastArray[firsts[at]] <= k ? 1 : 0;
-                    lastArray[firsts[at]] = k + 1;
-                  }
-                }
-                for (int j = all.from(row); j < at; j++) {
-                  if (firsts[j] == j && choice.keeps(having[j], args.length)) {
-                    out.add(j);
-                  }
-                }
-              });
+              out ->
+                  row -> {
+                    int at = all.from(row);
+                    for (int k = 0; k < args.length; k++) {
+                      for (int end = at + ((Values.Lists) args[k]).length(row); at < end; at++) {
+                        having[firsts[at]] += lastArray[firsts[at]] <= k ? 1 : 0;
+                        lastArray[firsts[at]] = k + 1;
+                      }
+                    }
+                    for (int j = all.from(row); j < at; j++) {
+                      if (firsts[j] == j && choice.keeps(having[j], args.length)) {
+                        out.add(j);
+                      }
+                    }
+                    out.end(row);
+                  });
         });
   }
 

@@ -5,7 +5,6 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -22,6 +21,7 @@ import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
@@ -62,7 +62,7 @@ public final class CollectionFunctions {
         "arrayElement(Array(Int32), small) | (Map(String, Int32), 'k1') | (Map(String, Int32), word)",
         "The operator `[]`: an element by its position or key, or the type's default.",
         "arrayElement([5, 6], -1) => 6",
-        CollectionFunctions::arrayElement,
+        call -> arrayElement(call, false),
         PASSES_NULLS,
         EAGER);
     nulls.add(
@@ -198,17 +198,23 @@ public final class CollectionFunctions {
           Values[] columns = new Values[width];
           Arrays.setAll(
               columns, k -> Conversions.convert(args[k], types.get(k), element, call, rows));
-          int[] starts = Concatenation.starts(columns);
-          int[] picked = Heap.ints(offsets[count]);
-          for (int k = 0; k < width; k++) {
-            for (int i = 0, start = starts[k], mask = columns[k].mask(); i < count; i++) {
-              picked[i * width + k] = start + (i & mask);
-            }
-          }
-          Values elements = Concatenation.of(columns).pick(picked, picked.length);
+          Values elements = width == 1 ? columns[0].full(count) : interleaved(columns, count);
           return new Values.Lists(offsets, elements, Kernel.allConstant(args), null);
         };
     return new Resolved(new ArrayType(element), kernel);
+  }
+
+  /** The first row of each column, then the second of each, and so on. */
+  private static Values interleaved(Values[] columns, int count) {
+    int width = columns.length;
+    int[] starts = Concatenation.starts(columns);
+    int[] picked = ScratchArrays.ints(count * width);
+    for (int k = 0; k < width; k++) {
+      for (int i = 0, start = starts[k], mask = columns[k].mask(); i < count; i++) {
+        picked[i * width + k] = start + (i & mask);
+      }
+    }
+    return Concatenation.of(columns).pick(picked, count * width);
   }
 
   private static Resolved map(Call call) {
@@ -267,11 +273,12 @@ public final class CollectionFunctions {
         });
   }
 
-  private static Resolved arrayElement(Call call) {
+  /** An element by its position or key. One that is missing is the default, or NULL on request. */
+  static Resolved arrayElement(Call call, boolean orNull) {
     call.requireCount(2, 2);
     DataType type = call.type(0);
     if (type instanceof MapType map) {
-      return ArraySearch.mapElement(call, map);
+      return ArraySearch.mapElement(call, map, orNull);
     }
     if (!(type instanceof ArrayType array)
         || !call.type(1).withoutNullable().isIntegerOrBool()
@@ -279,22 +286,24 @@ public final class CollectionFunctions {
       throw call.illegalTypes();
     }
     DataType element = array.element();
-    boolean nullableIndex = call.type(1).nullable();
-    DataType result = nullableIndex ? Types.nullable(element) : element;
-    Values filler = DefaultValues.of(element);
+    DataType result = orNull || call.type(1).nullable() ? Types.nullable(element) : element;
+    Values filler = DefaultValues.of(orNull ? result : element);
+    long signs = Types.signed(call.type(1).bare()) ? -1 : 0;
     return new Resolved(
         result,
         (args, rows) -> {
           int count = Kernel.rows(args, rows);
           Values.Lists lists = (Values.Lists) args[0];
           Values index = args[1];
-          long[] positions = ((Values.Longs) Choices.zerosUnderNull(index)).values();
+          long[] positions = ((Values.Longs) Choices.zerosUnderNull(index)).buffer().asLongs();
+          int[] offsets = lists.offsets;
           int[] at = new int[count];
-          for (int i = 0; i < count; i++) {
-            long size = lists.length(i);
-            long wanted = positions[index.at(i)];
-            long place = wanted - 1 + (wanted >> 63 & size + 1);
-            at[i] = (int) (lists.from(i) + place | Bits.lessUnsigned(place, size) - 1);
+          for (int i = 0, mask = lists.mask(), indexMask = index.mask(); i < count; i++) {
+            int from = offsets[i & mask];
+            long size = offsets[(i & mask) + 1] - from;
+            long wanted = positions[i & indexMask];
+            long place = wanted - 1 + (wanted >> 63 & signs & size + 1);
+            at[i] = (int) (from + place | Bits.lessUnsigned(place, size) - 1);
           }
           Values found =
               withNullsOf(index, Choices.pickOr(lists.elements, at, filler), result, count);

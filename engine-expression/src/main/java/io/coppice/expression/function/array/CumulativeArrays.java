@@ -2,7 +2,6 @@ package io.coppice.expression.function.array;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -18,6 +17,7 @@ import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.ElementMatches;
 import io.coppice.expression.vector.Loops;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.ValueSizes;
@@ -28,11 +28,9 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import java.math.BigInteger;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntPredicate;
 
 /** Functions whose result for an element depends on the elements before it. Stateless. */
 public final class CumulativeArrays {
@@ -127,37 +125,59 @@ public final class CumulativeArrays {
         new ArrayType(type),
         (array, results) -> {
           int[] offsets = array.offsets;
-          int[] owners = Offsets.owners(offsets);
-          int total = offsets[array.size()];
-          Values sums;
-          if (type.isFloat()) {
-            double[] out = Heap.copyOf(((Values.Doubles) results).values(), total);
-            for (int j = 0; j < total; j++) {
-              double sum = out[j] + (j > offsets[owners[j]] ? out[j - 1] : -0.0);
-              out[j] = clamps && sum < 0 ? 0 : sum;
-            }
-            sums = new Values.Doubles(out, false, null);
-          } else if (Types.big(type)) {
-            BigInteger[] out = ValueSizes.bigs(total);
-            for (int j = 0; j < total; j++) {
-              BigInteger sum =
-                  Types.wrap(
-                      Types.bigAt(results, from, j)
-                          .add(j > offsets[owners[j]] ? out[j - 1] : BigInteger.ZERO),
-                      type);
-              out[j] = clamps ? sum.max(BigInteger.ZERO) : sum;
-            }
-            sums = NumberColumns.ofBigs(out, type, false);
-          } else {
-            long[] out = Heap.copyOf(((Values.Longs) results).values(), total);
-            for (int j = 0; j < total; j++) {
-              long sum = out[j] + (j > offsets[owners[j]] ? out[j - 1] : 0);
-              out[j] = clamps && sum < 0 ? 0 : sum;
-            }
-            sums = new Values.Longs(out);
-          }
-          return new Values.Lists(offsets, sums, false, null);
+          return new Values.Lists(
+              offsets,
+              type.isFloat()
+                  ? floatSums(offsets, (Values.Doubles) results, clamps)
+                  : Types.big(type)
+                      ? exactSums(offsets, results, from, type, clamps)
+                      : integerSums(offsets, (Values.Longs) results, clamps),
+              false,
+              null);
         });
+  }
+
+  private static Values floatSums(int[] offsets, Values.Doubles numbers, boolean clamps) {
+    double[] x = numbers.buffer().asDoubles();
+    NumberBuffer sums = NumberBuffer.forResults(NumberBuffer.FLOAT64, offsets[offsets.length - 1]);
+    for (int row = 0; row < offsets.length - 1; row++) {
+      double sum = -0.0;
+      for (int j = offsets[row]; j < offsets[row + 1]; j++) {
+        sum = x[j] + sum;
+        sum = clamps && sum < 0 ? 0 : sum;
+        sums.doubles[j] = sum;
+      }
+    }
+    return new Values.Doubles(sums, null);
+  }
+
+  private static Values integerSums(int[] offsets, Values.Longs numbers, boolean clamps) {
+    long[] x = numbers.buffer().asLongs();
+    NumberBuffer sums = NumberBuffer.forResults(NumberBuffer.INT64, offsets[offsets.length - 1]);
+    long clamped = clamps ? -1 : 0;
+    for (int row = 0; row < offsets.length - 1; row++) {
+      long sum = 0;
+      for (int j = offsets[row]; j < offsets[row + 1]; j++) {
+        sum += x[j];
+        sum &= ~(sum >> 63 & clamped);
+        sums.longs[j] = sum;
+      }
+    }
+    return new Values.Longs(sums, null);
+  }
+
+  private static Values exactSums(
+      int[] offsets, Values numbers, DataType from, DataType type, boolean clamps) {
+    BigInteger[] sums = ValueSizes.bigs(offsets[offsets.length - 1]);
+    for (int row = 0; row < offsets.length - 1; row++) {
+      BigInteger sum = BigInteger.ZERO;
+      for (int j = offsets[row]; j < offsets[row + 1]; j++) {
+        sum = Types.wrap(sum.add(Types.bigAt(numbers, from, j)), type);
+        sum = clamps ? sum.max(BigInteger.ZERO) : sum;
+        sums[j] = sum;
+      }
+    }
+    return NumberColumns.ofBigs(sums, type, false);
   }
 
   private static Ended differences(Call call, DataType from) {
@@ -176,29 +196,39 @@ public final class CumulativeArrays {
         new ArrayType(type),
         (array, results) -> {
           int total = array.offsets[array.size()];
-          int[] owners = Offsets.owners(array.offsets);
-          IntPredicate first = j -> j == array.offsets[owners[j]];
+          int[] offsets = array.offsets;
+          // Each element but the very first gets a difference, and then each array's first gets 0.
           Values differences;
           if (type.isFloat()) {
-            double[] x = ((Values.Doubles) results).values();
-
-            differences =
-                Loops.doubleRows(total, false, type, j -> first.test(j) ? 0 : x[j] - x[j - 1]);
+            double[] x = ((Values.Doubles) results).buffer().asDoubles();
+            NumberBuffer out = NumberBuffer.forResults(NumberBuffer.FLOAT64, total);
+            for (int j = 1; j < total; j++) {
+              out.doubles[j] = x[j] - x[j - 1];
+            }
+            for (int row = 0; offsets[row] < total; row++) {
+              out.doubles[offsets[row]] = 0;
+            }
+            differences = new Values.Doubles(out, null);
           } else if (Types.big(type)) {
             BigInteger[] out = ValueSizes.bigs(total);
-            Arrays.setAll(
-                out,
-                j ->
-                    first.test(j)
-                        ? BigInteger.ZERO
-                        : Types.wrap(
-                            Types.bigAt(results, from, j)
-                                .subtract(Types.bigAt(results, from, j - 1)),
-                            type));
+            for (int j = 1; j < total; j++) {
+              BigInteger before = Types.bigAt(results, from, j - 1);
+              out[j] = Types.wrap(Types.bigAt(results, from, j).subtract(before), type);
+            }
+            for (int row = 0; offsets[row] < total; row++) {
+              out[offsets[row]] = BigInteger.ZERO;
+            }
             differences = NumberColumns.ofBigs(out, type, false);
           } else {
-            long[] x = ((Values.Longs) results).values();
-            differences = Loops.rows(total, false, type, j -> first.test(j) ? 0 : x[j] - x[j - 1]);
+            long[] x = ((Values.Longs) results).buffer().asLongs();
+            NumberBuffer out = NumberBuffer.forResults(NumberBuffer.INT64, total);
+            for (int j = 1; j < total; j++) {
+              out.longs[j] = x[j] - x[j - 1];
+            }
+            for (int row = 0; offsets[row] < total; row++) {
+              out.longs[offsets[row]] = 0;
+            }
+            differences = new Values.Longs(out, null);
           }
           return new Values.Lists(array.offsets, differences, false, null);
         });
@@ -209,7 +239,7 @@ public final class CumulativeArrays {
     return new Ended(
         PlainType.FLOAT64,
         (array, results) -> {
-          double[] x = NumberColumns.doubles(results, from).values();
+          double[] x = NumberColumns.doubles(results, from).buffer().asDoubles();
           return Loops.doubleRows(
               array.size(),
               false,
@@ -228,14 +258,8 @@ public final class CumulativeArrays {
     return new Ended(
         new ArrayType(element),
         (array, results) -> {
-          int[] firsts =
-              DistinctElements.firsts(
-                  new Values.Lists(array.offsets, results, false, null), result.bare());
-          boolean[] kept = new boolean[firsts.length];
-          for (int j = 0; j < kept.length; j++) {
-            kept[j] = j == 0 || firsts[j] != firsts[j - 1];
-          }
-          return new ElementMatches(array, kept).kept();
+          Values.Lists keys = new Values.Lists(array.offsets, results, false, null);
+          return new ElementMatches(array, DistinctElements.runStarts(keys, result.bare())).kept();
         });
   }
 
@@ -267,23 +291,12 @@ public final class CumulativeArrays {
         (array, results) -> {
           int total = array.offsets[array.size()];
           boolean[] passes = Choices.truths(results, total);
-          int[] outer = new int[array.size() + 1];
-          int[] inner = Heap.ints(total + 1);
-          int pieces = 0;
-          for (int row = 0; row < array.size(); row++) {
-            for (int j = array.offsets[row]; j < array.offsets[row + 1]; j++) {
-              if (j == array.offsets[row] || passes[j - back]) {
-                inner[pieces++] = j;
-              }
-            }
-            outer[row + 1] = pieces;
+          boolean[] begins = new boolean[total];
+          System.arraycopy(passes, 0, begins, Math.min(back, total), Math.max(0, total - back));
+          for (int row = 0; array.offsets[row] < total; row++) {
+            begins[array.offsets[row]] = true;
           }
-          inner[pieces] = total;
-          return new Values.Lists(
-              outer,
-              new Values.Lists(Arrays.copyOf(inner, pieces + 1), array.elements, false, null),
-              false,
-              null);
+          return new ElementMatches(array, begins).split();
         });
   }
 

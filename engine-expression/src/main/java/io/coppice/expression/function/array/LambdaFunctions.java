@@ -294,13 +294,19 @@ public final class LambdaFunctions {
       return new Ended(
           PlainType.FLOAT64,
           (array, results) -> {
-            double[] values = ((Values.Doubles) results).values();
-            int[] owners = Offsets.owners(array.offsets);
-            double[] out = new double[array.size()];
-            for (int j = 0; j < values.length; j++) {
-              out[owners[j]] += values[j];
-            }
-            return new Values.Doubles(out, false, null);
+            double[] values = ((Values.Doubles) results).buffer().asDoubles();
+            int[] offsets = array.offsets;
+            return Loops.doubleRows(
+                array.size(),
+                false,
+                PlainType.FLOAT64,
+                row -> {
+                  double sum = 0;
+                  for (int j = offsets[row]; j < offsets[row + 1]; j++) {
+                    sum += values[j];
+                  }
+                  return sum;
+                });
           });
     }
     DataType type =

@@ -145,19 +145,21 @@ public final class LambdaRewrites {
         names, FunctionCall.of("arrayElement", applied, Literal.IntegerLiteral.of(1)));
   }
 
-  /** The map of what a function of arrays makes of the keys and of the values. */
+  /** The map of what a function of arrays makes of the entries. */
   private static Expression rearranged(
       String function, Lambda lambda, Expression keys, Expression values) {
-    Lambda swapped =
-        new Lambda(List.of(lambda.parameters().get(1), lambda.parameters().get(0)), lambda.body());
-    return FunctionCall.of(
-        "mapFromArrays",
-        FunctionCall.of(function, lambda, keys, values),
-        FunctionCall.of(function, swapped, values, keys));
+    List<String> names = new ArrayList<>(lambda.parameters());
+    names.add(0, "'entry");
+    Expression entries = FunctionCall.of("arrayZip", keys, values);
+    return ofPairs(
+        FunctionCall.of(function, new Lambda(names, lambda.body()), entries, keys, values));
   }
 
   private static Expression apply(Lambda lambda, Expression keys, Expression values) {
-    Expression pairs = FunctionCall.of("arrayMap", lambda, keys, values);
+    return ofPairs(FunctionCall.of("arrayMap", lambda, keys, values));
+  }
+
+  private static Expression ofPairs(Expression pairs) {
     return FunctionCall.of("mapFromArrays", element(pairs, 1), element(pairs, 2));
   }
 

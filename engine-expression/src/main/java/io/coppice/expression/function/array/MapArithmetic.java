@@ -5,20 +5,27 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Family;
+import io.coppice.expression.call.Function.Argument;
 import io.coppice.expression.call.Function.Resolved;
+import io.coppice.expression.compare.DistinctElements;
 import io.coppice.expression.function.Formulas;
 import io.coppice.expression.function.TextArguments;
 import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.DefaultValues;
+import io.coppice.expression.vector.ElementMatches;
+import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Adds maps, and fills the gaps between their keys. A pair of arrays may stand for a map.
@@ -96,24 +103,38 @@ public final class MapArithmetic {
               + ")");
     }
     String keys = "arrayConcat(" + Formulas.list(call.count(), maps ? "mapKeys(#)" : "#.1") + ")";
-    String sorted = "arraySort(" + keys + ")";
-    String runs =
-        "arraySplit((v, x) -> x = 1, arraySort((v, k) -> k, arrayConcat("
-            + String.join(", ", values)
-            + "), "
-            + keys
-            + "), arrayEnumerateUniq("
-            + sorted
-            + "))";
-    return Formulas.of(
-        call,
-        call.count(),
-        (maps ? "mapFromArrays" : "tuple")
-            + "(arrayCompact("
-            + sorted
-            + "), arrayMap(x -> arraySum(x), "
-            + runs
-            + "))");
+    Resolved joined =
+        Formulas.of(
+            call,
+            call.count(),
+            "arrayZip(" + keys + ", arrayConcat(" + String.join(", ", values) + "))");
+    DataType key = joined.type().children().get(0).children().get(0);
+    List<Argument> arrays =
+        Stream.of(key, wide)
+            .map(type -> new Argument(new ArrayType(type), Optional.empty()))
+            .toList();
+    Kernel sums = call.resolve("arraySum", arrays.subList(1, 2)).kernel();
+    Resolved result = call.resolve(maps ? "mapFromArrays" : "tuple", arrays);
+    return Resolved.byColumns(
+        result.type(),
+        (args, rows) -> {
+          Values.Lists all = ((Values.Lists) joined.kernel().run(args, rows)).packed(rows);
+          Values.Lists sorted = ArrayOrder.sorted(all, column(all, 0).elements, key, false);
+          boolean[] starts = DistinctElements.runStarts(column(sorted, 0), key.bare());
+          Values.Lists runs = new ElementMatches(column(sorted, 1), starts).split();
+          Values totals = sums.run(new Values[] {runs.elements}, runs.elements.size());
+          Values[] columns = {
+            new ElementMatches(column(sorted, 0), starts).kept(),
+            new Values.Lists(runs.offsets, totals, false, null)
+          };
+          return result.kernel().run(columns, rows);
+        });
+  }
+
+  /** The arrays of one element of packed arrays of tuples. */
+  private static Values.Lists column(Values.Lists lists, int index) {
+    Values elements = ((Values.Tuples) lists.elements).elements.get(index);
+    return new Values.Lists(lists.offsets, elements, false, null);
   }
 
   private static Resolved series(Call call) {

@@ -292,30 +292,36 @@ public final class VectorFunctions {
           Values.Lists first = ((Values.Lists) args[0]).packed(args[0].size());
           Values.Lists second = ((Values.Lists) args[count - 1]).packed(args[count - 1].size());
           double[] x =
-              NumberColumns.doubles(first.elements, LambdaFunctions.element(call, 0)).values();
+              NumberColumns.doubles(first.elements, LambdaFunctions.element(call, 0))
+                  .buffer()
+                  .asDoubles();
           double[] y =
               count == 1
                   ? null
                   : NumberColumns.doubles(second.elements, LambdaFunctions.element(call, 1))
-                      .values();
+                      .buffer()
+                      .asDoubles();
+          int[] xEnds = first.offsets;
+          int[] yEnds = second.offsets;
+          int xMask = args[0].mask();
+          int yMask = args[count - 1].mask();
           return Loops.doubleRows(
               rows,
               false,
               type,
               row -> {
-                int i = args[0].at(row);
-                int j = args[count - 1].at(row);
-                if (first.length(i) != second.length(j)) {
+                int xFrom = xEnds[row & xMask];
+                int yFrom = yEnds[row & yMask];
+                int length = xEnds[(row & xMask) + 1] - xFrom;
+                if (length != yEnds[(row & yMask) + 1] - yFrom) {
                   throw EngineException.of(
                       ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
                       "function %s: the arrays have %d and %d elements",
                       call.name(),
-                      first.length(i),
-                      second.length(j));
+                      length,
+                      second.length(row & yMask));
                 }
-                return cut(
-                    measure.of(x, first.from(i), y, second.from(j), first.length(i), narrow),
-                    narrow);
+                return cut(measure.of(x, xFrom, y, yFrom, length, narrow), narrow);
               });
         });
   }

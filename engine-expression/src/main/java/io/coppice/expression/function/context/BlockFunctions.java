@@ -112,18 +112,13 @@ public final class BlockFunctions {
         call ->
             Resolved.byColumns(
                 PlainType.UINT64,
-                (args, rows) ->
-                    Loops.rows(
-                        rows,
-                        false,
-                        PlainType.UINT64,
-                        row -> {
-                          long size = 0;
-                          for (int i = 0; i < args.length; i++) {
-                            size += sizeBytes(args[i], call.type(i), row);
-                          }
-                          return size;
-                        })));
+                (args, rows) -> {
+                  long[] sizes = new long[rows];
+                  for (int i = 0; i < args.length; i++) {
+                    addSizes(args[i], call.type(i), sizes);
+                  }
+                  return new Values.Longs(sizes);
+                }));
     family
         .with(DROPS_LOW_CARDINALITY)
         .add(
@@ -162,30 +157,58 @@ public final class BlockFunctions {
         });
   }
 
-  private static long sizeBytes(Values values, DataType declared, int row) {
+  /** Adds the bytes that each row takes in ClickHouse's memory. */
+  private static void addSizes(Values values, DataType declared, long[] sizes) {
     DataType type = declared.bare();
-    if (type.isSemiStructured() || type.isAggregate()) {
+    if (sizes.length > 0 && (type.isSemiStructured() || type.isAggregate())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "byteSize of %s is not supported", type.text());
     }
-    long size = declared.nullable() ? 1 : 0;
+    long fixed = fixedBytes(declared);
     if (values instanceof Values.Lists lists) {
       DataType element = LeafTypes.element(type);
-      for (int k = 0; k < lists.length(row); k++) {
-        size += sizeBytes(lists.elements, element, lists.from(row) + k);
+      boolean varies = element.bare().isContainer() || element.bare().widthBytes() <= 0;
+      long[] inner = Heap.longs(varies ? lists.offsets[lists.size()] : 0);
+      addSizes(lists.elements, element, inner);
+      for (int j = 1; j < inner.length; j++) {
+        inner[j] += inner[j - 1];
       }
-      return size + Long.BYTES;
+      long each = varies ? 0 : fixedBytes(element);
+      for (int row = 0; row < sizes.length; row++) {
+        int from = lists.from(row);
+        int to = from + lists.length(row);
+        sizes[row] += fixed + each * (to - from) + (varies ? sum(inner, to) - sum(inner, from) : 0);
+      }
+      return;
+    }
+    for (int row = 0; row < sizes.length; row++) {
+      sizes[row] += fixed;
     }
     if (values instanceof Values.Tuples tuples) {
       for (int i = 0; i < tuples.elements.size(); i++) {
-        size += sizeBytes(tuples.elements.get(i), type.children().get(i), tuples.at(row));
+        Values element = tuples.elements.get(i);
+        addSizes(tuples.constant() ? element.asConstant() : element, type.children().get(i), sizes);
       }
-      return size;
+    } else if (type == PlainType.STRING) {
+      for (int row = 0; row < sizes.length; row++) {
+        sizes[row] += values.isNull(row) ? 0 : ((Values.Strings) values).length(row);
+      }
     }
-    return size
-        + (type == PlainType.STRING
-            ? Long.BYTES + (values.isNull(row) ? 0 : ((Values.Strings) values).length(row))
-            : type == PlainType.NOTHING ? 0 : type.widthBytes());
+  }
+
+  /** The sum of so many first numbers, given their running sums. */
+  private static long sum(long[] running, int count) {
+    return count == 0 ? 0 : running[count - 1];
+  }
+
+  /** The bytes of a value without its elements, and without the bytes of a String. */
+  private static long fixedBytes(DataType declared) {
+    DataType type = declared.bare();
+    boolean hasOffset = type == PlainType.STRING || type.isArray() || type.isMap();
+    return (declared.nullable() ? 1 : 0)
+        + (hasOffset
+            ? Long.BYTES
+            : type.isTuple() || type == PlainType.NOTHING ? 0 : type.widthBytes());
   }
 
   private static Resolved neighbor(Call call) {

@@ -201,11 +201,13 @@ public final class BitFunctions {
           return ArraysBuilder.of(
               new Values.Longs(all),
               rows,
-              (row, out) -> {
-                for (long rest = bits.get(row); rest != 0; rest &= rest - 1) {
-                  out.add(Long.numberOfTrailingZeros(rest));
-                }
-              });
+              out ->
+                  row -> {
+                    for (long rest = bits.get(row); rest != 0; rest &= rest - 1) {
+                      out.add(Long.numberOfTrailingZeros(rest));
+                    }
+                    out.end(row);
+                  });
         });
   }
 

@@ -11,7 +11,9 @@ import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.function.Formulas;
 import io.coppice.expression.function.TextArguments;
 import io.coppice.expression.function.array.ArrayReshaping;
+import io.coppice.expression.vector.ElementMatches;
 import io.coppice.expression.vector.Kernel;
+import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.Slices;
 import io.coppice.expression.vector.TextLoops;
 import io.coppice.language.text.ByteText;
@@ -178,34 +180,23 @@ public final class ConcatFunctions {
     if (!(call.type(0) instanceof ArrayType array)) {
       throw call.illegalType(0);
     }
-    Values.Strings separator =
-        Values.Strings.constant(call.count() == 1 ? new byte[0] : call.constantBytes(1)).padded();
+    byte[] separator = call.count() == 1 ? new byte[0] : call.constantBytes(1);
     DataType element = array.element().bare();
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
-          Values.Lists lists = (Values.Lists) args[0];
-          Values elements = lists.elements;
-          if (elements instanceof Values.Nothings) {
+          Values.Lists lists = ((Values.Lists) args[0]).packed(args[0].size());
+          if (lists.elements instanceof Values.Nothings) {
             return TextLoops.rows(args, rows, (row, out) -> {});
+          }
+          if (lists.elements.nulls() != null) {
+            lists = new ElementMatches(lists, NullFlags.not(lists.elements.nulls())).kept();
           }
           Values.Strings texts =
               element == PlainType.STRING
-                  ? (Values.Strings) elements
-                  : Conversions.toText(elements, element, call.defaultZone());
-          return TextLoops.rows(
-              args,
-              rows,
-              (row, out) -> {
-                int between = 0;
-                for (int i = lists.offsets[row]; i < lists.offsets[row + 1]; i++) {
-                  if (!elements.isNull(i)) {
-                    out.put(separator.bytes, 0, between);
-                    out.append(texts, i);
-                    between = separator.end();
-                  }
-                }
-              });
+                  ? (Values.Strings) lists.elements
+                  : Conversions.toText(lists.elements, element, call.defaultZone());
+          return Conversions.constantLike(Slices.joined(lists.offsets, texts, separator), args[0]);
         });
   }
 }
