@@ -47,8 +47,8 @@ class ArraysPeerTest {
           "arrayResize(a, n, x), arrayResize(a, 20), arrayRotateLeft(a, n), arrayRotateRight(a, n)",
           "arrayShiftLeft(a, n, x), arrayShiftRight(a, n), arrayWithConstant(abs(n), x)",
           "arraySort(a), arrayReverseSort(a), arraySort((y, i) -> i % 3 * 99 - i, a, arrayEnumerate(a))",
-          "arrayCompact(a), arrayEnumerateUniq(a), arrayEnumerateDense(a), has(a, x), hasAny(a, b)",
-          "arrayEnumerateUniq(a, arrayReverse(a)), arrayFilter(y -> y = x, a), hasAll(a, b)",
+          "arrayCompact(a), arrayEnumerateUniq(a), arrayEnumerateDense(a)",
+          "arrayEnumerateUniq(a, arrayReverse(a)), arrayFilter(y -> y = x, a)",
           "arraySplit((y, i) -> i % 3 = 0, a, arrayEnumerate(a))",
           "arrayReverseSplit((y, i) -> i % 3 = 0, a, arrayEnumerate(a))");
 
@@ -57,10 +57,11 @@ class ArraysPeerTest {
           "arrayElementOrNull(a, n), arrayZipUnaligned(a, b), arrayDistinct(a)",
           "arrayStringConcat(a, ', '), arrayStringConcat(a, ' and so on to ')");
 
+  /** In searches, 26.7 takes the values under NULL for elements. */
   private static final List<String> WITHOUT_NULLS =
       List.of(
+          "has(a, x), hasAny(a, b), hasAll(a, b)",
           "arrayMin(a), arrayMax(a), arrayExcept(a, b), a[toUInt64(n)]",
-          "mapFromArrays(a, arrayEnumerate(a)) AS m, m[x], arrayElementOrNull(m, x)",
           "mapFromArrays(a, arrayEnumerate(a)) AS m, mapFilter((k, v) -> v % 2, m), mapSort((k, v) -> -v, m)");
 
   private static final List<String> OF_NUMBERS =
@@ -68,8 +69,10 @@ class ArraysPeerTest {
           "arrayCumSum(a), arrayCumSumNonNegative(a), arrayDifference(a), arraySum(a)",
           "range(n, 4), range(5, n, -2), range(toInt64(n) + 2147483645, 2147483650)");
 
-  private static final String OF_KEYS =
-      "mapAdd(mapFromArrays(a, arrayEnumerate(a)), mapFromArrays(b, arrayEnumerate(b)))";
+  private static final List<String> OF_KEYS =
+      List.of(
+          "mapFromArrays(a, arrayEnumerate(a)) AS m, m[x], arrayElementOrNull(m, x)",
+          "mapAdd(mapFromArrays(a, arrayEnumerate(a)), mapFromArrays(b, arrayEnumerate(b)))");
 
   private final Random random = new Random(Seeds.seed());
   private final Engine engine =
@@ -92,7 +95,7 @@ class ArraysPeerTest {
     calls.addAll(scalar ? OF_SCALARS : List.of());
     calls.addAll(plain ? WITHOUT_NULLS : List.of());
     calls.addAll(plain && !element.contains("'") ? OF_NUMBERS : List.of());
-    calls.addAll(plain && !element.contains("Float") ? List.of(OF_KEYS) : List.of());
+    calls.addAll(plain && !element.contains("Float") ? OF_KEYS : List.of());
     return calls;
   }
 
