@@ -300,7 +300,7 @@ public final class CollectionFunctions {
           int[] at = new int[count];
           for (int i = 0, mask = lists.mask(), indexMask = index.mask(); i < count; i++) {
             int from = offsets[i & mask];
-            long size = offsets[(i & mask) + 1] - from;
+            long size = (long) offsets[(i & mask) + 1] - from;
             long wanted = positions[i & indexMask];
             long place = wanted - 1 + (wanted >> 63 & signs & size + 1);
             at[i] = (int) (from + place | Bits.lessUnsigned(place, size) - 1);

@@ -205,7 +205,7 @@ public final class BlockFunctions {
   private static long fixedBytes(DataType declared) {
     DataType type = declared.bare();
     boolean hasOffset = type == PlainType.STRING || type.isArray() || type.isMap();
-    return (declared.nullable() ? 1 : 0)
+    return (declared.nullable() ? 1L : 0)
         + (hasOffset
             ? Long.BYTES
             : type.isTuple() || type == PlainType.NOTHING ? 0 : type.widthBytes());
