@@ -266,8 +266,12 @@ final class RandomVectorQueries {
   private String arithmetic() {
     Value one = column(family -> family == Family.DECIMAL);
     Value other = column(family -> family == Family.DECIMAL || family == Family.INTEGER);
-    return "SELECT id %% 3 AS k, count(), sum(ifNull(%s, 0) %s ifNull(%s, 0)) FROM $ GROUP BY k"
-        .formatted(one.sql, pick(random, "+", "-", "*"), other.sql);
+    String term =
+        "ifNull(%s, 0) %s ifNull(%s, 0)".formatted(one.sql, pick(random, "+", "-", "*"), other.sql);
+    // 26.7 lets a sum of more than 38 digits wrap round, where Coppice refuses it.
+    boolean wide = (one.column.type() + other.column.type()).contains("Decimal(38");
+    return "SELECT id %% 3 AS k, count(), sum(%s) FROM $ GROUP BY k"
+        .formatted(wide && term.contains("*") ? "toDecimal256(" + term + ", 4)" : term);
   }
 
   /** Operators that hand selections and codes on to each other. */
@@ -290,9 +294,11 @@ final class RandomVectorQueries {
 
   private String join() {
     Value key = key();
-    // 26.7 pairs unequal keys of LowCardinality(UInt256).
+    // 26.7 pairs unequal keys of LowCardinality(UInt256), which a function may give too.
     boolean wide =
-        key.column != null && key.column.type().matches("LowCardinality.*(128|256|UUID|IPv6).*");
+        key.column == null
+            ? key.family == Family.WIDE_INTEGER
+            : key.column.type().matches("LowCardinality.*(128|256|UUID|IPv6).*");
     String on = wide || key.family == Family.FLOAT ? "toString(" + key.sql + ")" : key.sql;
     // Without NULLs, 26.7 fills a missing Enum key with 0 or with its default, by the join's plan.
     boolean enumKey = key.column != null && key.column.type().contains("Enum");

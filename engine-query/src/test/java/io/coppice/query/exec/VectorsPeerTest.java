@@ -50,6 +50,8 @@ class VectorsPeerTest {
       peer.run(RandomVectorTable.SETTINGS);
       // By its statistics, 26.7 leaves out parts whose NaN passes a negated comparison.
       peer.run("SET use_statistics_for_part_pruning = 0");
+      // After a PREWHERE of several steps, 26.7 computes an added column's DEFAULT from zeros.
+      peer.run("SET optimize_move_to_prewhere = 0");
       long last = Seeds.seed() + Seeds.count(3);
       for (long seed = Seeds.seed();
           (seed < last || System.nanoTime() < end) && unlike.size() < 9;
@@ -57,8 +59,6 @@ class VectorsPeerTest {
         check(seed, peer, session, new CacheStates(engine, session));
       }
       assertThat(engine.columnCache().hitCount()).isPositive();
-    } finally {
-      unlike.forEach(System.out::println);
     }
     System.out.printf("%d queries, %d compared%n", asked, compared);
     assertThat(unlike.size()).as("different answers, printed above").isZero();
@@ -105,6 +105,7 @@ class VectorsPeerTest {
       }
       if (unlike.size() > before) {
         history.forEach(statement -> System.out.println(statement + ";"));
+        unlike.subList(before, unlike.size()).forEach(System.out::println);
         return;
       }
       for (int read = 0; read < 2; read++) { // the next change finds all columns cached
