@@ -266,12 +266,12 @@ final class RandomVectorQueries {
   private String arithmetic() {
     Value one = column(family -> family == Family.DECIMAL);
     Value other = column(family -> family == Family.DECIMAL || family == Family.INTEGER);
-    String term =
-        "ifNull(%s, 0) %s ifNull(%s, 0)".formatted(one.sql, pick(random, "+", "-", "*"), other.sql);
-    // 26.7 lets a sum of more than 38 digits wrap round, where Coppice refuses it.
+    String sign = pick(random, "+", "-", "*");
+    // 26.7 lets a product of more than 38 digits wrap round, where Coppice refuses it.
     boolean wide = (one.column.type() + other.column.type()).contains("Decimal(38");
-    return "SELECT id %% 3 AS k, count(), sum(%s) FROM $ GROUP BY k"
-        .formatted(wide && term.contains("*") ? "toDecimal256(" + term + ", 4)" : term);
+    String first = wide && sign.equals("*") ? "toDecimal256(" + one.sql + ", 2)" : one.sql;
+    return "SELECT id %% 3 AS k, count(), sum(ifNull(%s, 0) %s ifNull(%s, 0)) FROM $ GROUP BY k"
+        .formatted(first, sign, other.sql);
   }
 
   /** Operators that hand selections and codes on to each other. */
