@@ -186,3 +186,17 @@ INSERT INTO t VALUES ('2020-03-28 01:30:00'), ('2020-03-28 02:10:00'), ('2020-03
 SELECT at FROM t WHERE at + INTERVAL 1 DAY < '2020-03-29 01:20:00';
 -- expect:
 -- 2020-03-28 02:10:00
+
+-- case time_beyond_all_years: the year of such a time wraps round, so it bounds no other row
+CREATE TABLE t (t DateTime64(3, 'UTC')) ENGINE = MergeTree ORDER BY t;
+INSERT INTO t SELECT fromUnixTimestamp64Milli(toInt64(arrayJoin([-70000000000000, 1590000000000, 1690000000000])), 'UTC');
+INSERT INTO t SELECT fromUnixTimestamp64Milli(toInt64(arrayJoin([1590000000000, 2010000000000000])), 'UTC');
+SELECT count() FROM t WHERE toYear(t) = 2020;
+SELECT count() FROM t WHERE toYYYYMM(t) = 202005;
+SELECT count() FROM t WHERE toDate(t) = '2020-05-20';
+SELECT count() FROM t WHERE toStartOfMonth(t) = '2020-05-01';
+-- expect:
+-- 2
+-- 2
+-- 2
+-- 2

@@ -7,6 +7,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Monotonicity;
 import io.coppice.parts.expression.Values;
+import java.time.LocalDate;
 import java.util.Optional;
 
 /**
@@ -18,6 +19,11 @@ public final class TimeOrder {
 
   /** The last second of a DateTime. */
   static final long LAST_DATE_TIME = 0xffffffffL;
+
+  /** A day within each end of the years 0 to 9999. Beyond those, the parts of a date wrap round. */
+  private static final long MIN_SECOND = LocalDate.of(0, 1, 2).toEpochDay() * DAY;
+
+  private static final long MAX_SECOND = LocalDate.of(9999, 12, 31).toEpochDay() * DAY;
 
   private TimeOrder() {}
 
@@ -43,7 +49,12 @@ public final class TimeOrder {
       return rule;
     }
     MonotonicityRule days =
-        where(type, (low, high) -> keepsPeriods(DAY, low, high, type, calendar));
+        where(
+            type,
+            (low, high) ->
+                seconds(low, type, calendar) >= MIN_SECOND
+                    && seconds(high, type, calendar) <= MAX_SECOND
+                    && keepsPeriods(DAY, low, high, type, calendar));
     return (low, high) -> days.on(low, high).monotonic() ? rule.on(low, high) : Monotonicity.NONE;
   }
 

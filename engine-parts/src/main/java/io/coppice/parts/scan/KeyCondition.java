@@ -333,10 +333,12 @@ final class KeyCondition {
       next = compared(moved(side, key, "plus"), constant, unordered);
       previous = compared(moved(side, key, "minus"), constant, unordered);
     }
+    // A DateTime64 can hold times beyond the years for which its functions keep the order.
+    boolean byRange = !chain.steps().isEmpty() && chain.column().type().bare().isDateTime64();
     return new Atom(
         key,
         chain,
-        chain.increasing(),
+        byRange ? Optional.empty() : chain.increasing(),
         op,
         at.get(),
         next,

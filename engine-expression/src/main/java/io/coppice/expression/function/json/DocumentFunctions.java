@@ -95,7 +95,7 @@ public final class DocumentFunctions {
         ZONE);
     family.add(
         "toJSONString(Int32) | (String) | (Map(String, Int32)) | (JSON)",
-        "The value as JSON text.",
+        "The value as JSON text. The settings of formats do not change it.",
         "toJSONString(map('a', [1])) => '{\"a\":[1]}'",
         call -> {
           call.requireCount(1, 1);
