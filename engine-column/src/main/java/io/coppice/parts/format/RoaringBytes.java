@@ -7,7 +7,9 @@ import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 import org.roaringbitmap.ArrayContainer;
+import org.roaringbitmap.BitmapContainer;
 import org.roaringbitmap.CharIterator;
 import org.roaringbitmap.Container;
 import org.roaringbitmap.ContainerPointer;
@@ -93,6 +95,12 @@ public final class RoaringBytes {
       return last >= 0 && last <= Character.MAX_VALUE;
     }
     int count = 0;
+    if (numbers instanceof BitmapContainer bits) {
+      for (LongBuffer words = bits.toLongBuffer().rewind(); words.hasRemaining(); ) {
+        count += Long.bitCount(words.get());
+      }
+      return count == numbers.getCardinality();
+    }
     for (CharIterator each = numbers.getCharIterator(); each.hasNext(); count++) {
       int next = each.nextAsInt();
       if (next <= last) {

@@ -154,7 +154,7 @@ final class BaseFunctions {
         "Estimates the distinct values from a sample of hashes.",
         "uniq(number % 2) => 2",
         BaseFunctions::uniq);
-    Resolver counted = call -> counted(call.name(), call.parameters(), call.types());
+    Resolver counted = call -> counted(call.name(), call.parameters(), call.types(), call.states());
     add(
         "uniqCombined(UInt64) | (15)(String)",
         "Estimates the distinct values with a set, then a HyperLogLog of a precision (17).",
@@ -444,12 +444,12 @@ final class BaseFunctions {
   }
 
   private static Resolved counted(
-      String name, List<? extends Number> parameters, List<DataType> types) {
+      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
     List<DataType> arguments = some(name, types);
     if (name.equals("uniqHLL12")) {
       int bytes = types.size() > 1 ? 8 : StateLayout.estimatedBytes(types.get(0));
       return new Resolved(
-          name, PlainType.UINT64, allocator -> HashCounts.estimated(arguments, bytes));
+          name, PlainType.UINT64, allocator -> HashCounts.estimated(arguments, bytes, states));
     }
     int precision = parameters.isEmpty() ? 17 : parameters.get(0).intValue();
     if (precision < 12 || precision > 20) {
@@ -459,7 +459,9 @@ final class BaseFunctions {
     boolean small = name.equals("uniqCombined");
     int hashBits = !small ? 64 : types.size() > 1 ? 32 : StateLayout.combinedBits(types.get(0));
     return new Resolved(
-        name, PlainType.UINT64, allocator -> HashCounts.combined(arguments, precision, hashBits));
+        name,
+        PlainType.UINT64,
+        allocator -> HashCounts.combined(arguments, precision, hashBits, states));
   }
 
   private static Resolved few(

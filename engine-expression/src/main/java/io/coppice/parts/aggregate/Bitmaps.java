@@ -17,6 +17,7 @@ final class Bitmaps extends Aggregator {
   private Bitmap[] numbers = new Bitmap[0];
   private final RowsByGroup order = new RowsByGroup();
   private long[] longs = new long[0];
+  private long bitmapBytes;
 
   Bitmaps(DataType argument) {
     super(argument);
@@ -33,6 +34,8 @@ final class Bitmaps extends Aggregator {
   private Bitmap numbers(int group) {
     if (numbers[group] == null) {
       numbers[group] = new Bitmap();
+      Heap.taking(numbers[group].heapBytes());
+      bitmapBytes += numbers[group].heapBytes();
     }
     return numbers[group];
   }
@@ -43,10 +46,21 @@ final class Bitmaps extends Aggregator {
       longs = Heap.longs(rows);
     }
     columns.get(0).numbers(argument).read(0, longs, rows);
+    long mask = Bitmap.stored(argument, -1);
     for (int i = 0, taken = order.sort(groups, rows, numbers.length); i < taken; i++) {
       int row = order.row(i);
-      numbers(groups[row]).add(Bitmap.stored(argument, longs[row]));
+      Bitmap bitmap = numbers(groups[row]);
+      long before = bitmap.heapBytes();
+      bitmap.add(longs[row] & mask);
+      bitmapBytes += bitmap.heapBytes() - before;
     }
+  }
+
+  private void addAll(int group, Bitmap other) {
+    Bitmap bitmap = numbers(group);
+    long before = bitmap.heapBytes();
+    bitmap.or(other);
+    bitmapBytes += bitmap.heapBytes() - before;
   }
 
   @Override
@@ -54,7 +68,7 @@ final class Bitmaps extends Aggregator {
     Bitmaps theirs = (Bitmaps) other;
     for (int i = 0; i < groups.length; i++) {
       if (groups[i] >= 0 && theirs.numbers[i] != null) {
-        numbers(groups[i]).or(theirs.numbers[i]);
+        addAll(groups[i], theirs.numbers[i]);
       }
     }
   }
@@ -66,12 +80,14 @@ final class Bitmaps extends Aggregator {
 
   @Override
   void load(int group, ByteReader from) {
-    numbers(group).or(Bitmap.read(argument, from));
+    addAll(group, Bitmap.read(argument, from));
   }
 
   @Override
   void restore(int group, ByteReader from) {
     numbers[group] = Bitmap.read(argument, from);
+    Heap.taking(numbers[group].heapBytes());
+    bitmapBytes += numbers[group].heapBytes();
   }
 
   @Override
@@ -81,11 +97,7 @@ final class Bitmaps extends Aggregator {
 
   @Override
   public long heapBytes() {
-    long sum = 8L * numbers.length;
-    for (Bitmap all : numbers) {
-      sum += all == null ? 0 : all.heapBytes();
-    }
-    return sum;
+    return 8L * numbers.length + bitmapBytes;
   }
 
   @Override

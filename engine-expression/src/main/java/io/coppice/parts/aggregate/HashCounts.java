@@ -3,10 +3,12 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.HashCounter;
+import io.coppice.parts.aggregate.set.PendingHashes;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
@@ -21,41 +23,73 @@ final class HashCounts extends Aggregator {
   private final boolean rows;
   private final boolean values;
   private final RowHashes hashes;
+
+  /** Whether no keys are pending, because their order or their repeats may show. */
+  private final boolean direct;
+
+  /** Null for a group whose keys are pending. */
   private HashCounter[] counters = new HashCounter[0];
+
+  private final PendingHashes pending = new PendingHashes();
   private long[] longs = new long[0];
   private final RowsByGroup order = new RowsByGroup();
   private long counterBytes;
 
-  private HashCounts(List<DataType> arguments, HashCounter.Form form, boolean values) {
+  private HashCounts(
+      List<DataType> arguments, HashCounter.Form form, boolean values, boolean states) {
     super(PlainType.UINT64);
     this.arguments = arguments;
     this.form = form;
     this.values = values;
+    this.direct =
+        states || (form.mostInSet() > 0 && form.mostInSet() <= 4 * PendingHashes.MAX_DISTINCT);
     this.rows = arguments.size() > 1 || !ValueHashes.takes(arguments.get(0));
     this.hashes = new RowHashes(arguments);
   }
 
-  static HashCounts combined(List<DataType> arguments, int precision, int hashBits) {
-    return new HashCounts(arguments, HashCounter.Form.combined(precision, hashBits), false);
+  static HashCounts combined(
+      List<DataType> arguments, int precision, int hashBits, boolean states) {
+    return new HashCounts(arguments, HashCounter.Form.combined(precision, hashBits), false, states);
   }
 
-  static HashCounts estimated(List<DataType> arguments, int keyBytes) {
+  static HashCounts estimated(List<DataType> arguments, int keyBytes, boolean states) {
     boolean hashed = arguments.size() > 1 || !ValueHashes.takes(arguments.get(0));
-    return new HashCounts(arguments, HashCounter.Form.estimated(keyBytes, hashed), true);
+    return new HashCounts(arguments, HashCounter.Form.estimated(keyBytes, hashed), true, states);
   }
 
   @Override
   void grow(int groups) {
+    pending.grow(direct ? 0 : groups);
     if (groups > counters.length) {
       counters = Heap.copyOf(counters, capacity(counters.length, groups));
     }
   }
 
+  /** The counter of a group, which takes over its pending keys when it is made. */
   private HashCounter counter(int group) {
     if (counters[group] == null) {
       counters[group] = new HashCounter(form);
+      if (!direct) {
+        addPending(counters[group], pending, group);
+        pending.remove(group);
+      }
     }
     return counters[group];
+  }
+
+  private static HashCounter addPending(HashCounter to, PendingHashes from, int group) {
+    for (int i = 0, size = from.size(group); i < size; i++) {
+      to.add(from.get(group, i));
+    }
+    return to;
+  }
+
+  private void add(int group, long key) {
+    if (direct || counters[group] != null) {
+      counter(group).add(key);
+    } else if (pending.add(group, key)) {
+      counter(group);
+    }
   }
 
   @Override
@@ -85,9 +119,10 @@ final class HashCounts extends Aggregator {
     if (groups == ALL_OF_ONE && count > 0) {
       counter(0).addAll(longs, count, mask);
     } else {
-      for (int i = 0, taken = order.sort(groups, count, counters.length); i < taken; i++) {
+      int objects = counterBytes == 0 ? 0 : counters.length; // pending keys need no order
+      for (int i = 0, taken = order.sort(groups, count, objects); i < taken; i++) {
         int row = order.row(i);
-        counter(groups[row]).add(longs[row] & mask);
+        add(groups[row], longs[row] & mask);
       }
     }
     if (isRecountDue(count, counters.length)) {
@@ -116,8 +151,16 @@ final class HashCounts extends Aggregator {
   void absorb(Aggregator other, int[] groups) {
     HashCounts theirs = (HashCounts) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0 && theirs.counters[i] != null) {
-        counter(groups[i]).merge(theirs.counters[i]);
+      int group = groups[i];
+      if (group < 0) {
+        continue;
+      }
+      if (theirs.counters[i] != null) {
+        counter(group).merge(theirs.counters[i]);
+      } else if (!direct && counters[group] != null) {
+        addPending(counters[group], theirs.pending, i);
+      } else if (!direct && pending.addAll(group, theirs.pending, i)) {
+        counter(group);
       }
     }
     count();
@@ -148,15 +191,23 @@ final class HashCounts extends Aggregator {
 
   @Override
   public long heapBytes() {
-    return 8L * counters.length + counterBytes;
+    return 8L * counters.length + counterBytes + pending.heapBytes();
   }
 
   @Override
   void write(FieldVector to, int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
-      counts[i] = counters[i] == null ? 0 : counters[i].size();
+      counts[i] = counters[i] != null ? counters[i].size() : direct ? 0 : pendingCount(i);
     }
     NumberVectors.write(counts, groups, to);
+  }
+
+  private long pendingCount(int group) {
+    int count = pending.count(group);
+    Cancellation.spend(count);
+    return form.countsExactly(count)
+        ? count
+        : addPending(new HashCounter(form), pending, group).size();
   }
 }

@@ -3,24 +3,36 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.quantile.Sketch;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.arrow.vector.FieldVector;
 
-/** The quantile functions that keep a {@link Sketch} for each group. */
+/**
+ * The quantile functions that keep a {@link Sketch} for each group. The first values of a group
+ * wait in a plain list, so that a small group has a sketch only while its result is computed.
+ */
 final class Sketches extends Aggregator {
+  private static final int MAX_PENDING = 256;
+
   private final QuantileLevels levels;
   private final Optional<DataType> weight;
   private final Supplier<Sketch> empty;
   private final OrderedValues incoming;
-  private final List<Sketch> sketches = new ArrayList<>();
+
+  /** Null for a group whose values are pending. */
+  private Sketch[] sketches = new Sketch[0];
+
+  /** The bits of each value, followed by its weight if there are weights. */
+  private final LongArena pending = new LongArena();
+
   private final RowsByGroup order = new RowsByGroup();
   private long sketchBytes;
 
@@ -35,17 +47,38 @@ final class Sketches extends Aggregator {
 
   @Override
   void grow(int groups) {
-    Heap.taking(8L * Math.max(0, groups - sketches.size()));
-    while (sketches.size() < groups) {
-      sketches.add(null);
+    pending.grow(groups);
+    if (groups > sketches.length) {
+      sketches = Heap.copyOf(sketches, capacity(sketches.length, groups));
     }
   }
 
+  /** The sketch of a group, which takes over its pending values when it is made. */
   private Sketch sketch(int group) {
-    if (sketches.get(group) == null) {
-      sketches.set(group, empty.get());
+    if (sketches[group] == null) {
+      sketches[group] = addPending(empty.get(), pending, group);
+      pending.release(group);
     }
-    return sketches.get(group);
+    return sketches[group];
+  }
+
+  /** The sketch of a group, or a temporary one of its pending values. */
+  private Sketch current(int group) {
+    return sketches[group] != null ? sketches[group] : addPending(empty.get(), pending, group);
+  }
+
+  private Sketch addPending(Sketch to, LongArena from, int group) {
+    Cancellation.spend(from.size(group));
+    long[] array = from.array(group);
+    for (int at = from.start(group), end = from.end(group); at < end; ) {
+      to.add(Double.longBitsToDouble(array[at++]), weight.isPresent() ? array[at++] : 1);
+    }
+    return to;
+  }
+
+  private boolean hasRoom(int group, int longs) {
+    return sketches[group] == null
+        && pending.size(group) + longs <= (weight.isPresent() ? 2 : 1) * MAX_PENDING;
   }
 
   @Override
@@ -53,14 +86,23 @@ final class Sketches extends Aggregator {
     incoming.read(columns.get(0), rows);
     long[] weights = weight.isPresent() ? Heap.longs(rows) : null;
     weight.ifPresent(type -> columns.get(1).numbers(type).read(0, weights, rows));
-    for (int i = 0, taken = order.sort(groups, rows, sketches.size()); i < taken; i++) {
+    int objects = sketchBytes == 0 ? 0 : sketches.length; // pending values need no order
+    for (int i = 0, taken = order.sort(groups, rows, objects); i < taken; i++) {
       int row = order.row(i);
-      if (!incoming.isNaN(row)) {
-        sketch(groups[row])
-            .add(incoming.number(incoming.get(row)), weights == null ? 1 : weights[row]);
+      if (incoming.isNaN(row)) {
+        continue;
+      }
+      double value = incoming.number(incoming.get(row));
+      if (!hasRoom(groups[row], 1)) {
+        sketch(groups[row]).add(value, weights == null ? 1 : weights[row]);
+      } else {
+        pending.add(groups[row], Double.doubleToRawLongBits(value));
+        if (weights != null) {
+          pending.add(groups[row], weights[row]);
+        }
       }
     }
-    if (isRecountDue(rows, sketches.size())) {
+    if (isRecountDue(rows, sketches.length)) {
       count();
     }
   }
@@ -76,8 +118,16 @@ final class Sketches extends Aggregator {
   void absorb(Aggregator other, int[] groups) {
     Sketches theirs = (Sketches) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0 && theirs.sketches.get(i) != null) {
-        sketch(groups[i]).merge(theirs.sketches.get(i));
+      int group = groups[i];
+      if (group < 0) {
+        continue;
+      }
+      if (theirs.sketches[i] != null) {
+        sketch(group).merge(theirs.sketches[i]);
+      } else if (hasRoom(group, theirs.pending.size(i))) {
+        pending.addAll(group, theirs.pending, i);
+      } else {
+        addPending(sketch(group), theirs.pending, i);
       }
     }
     count();
@@ -85,7 +135,7 @@ final class Sketches extends Aggregator {
 
   @Override
   void save(int group, ByteWriter to) {
-    sketch(group).save(to);
+    current(group).save(to);
   }
 
   private Sketch read(ByteReader from) {
@@ -102,12 +152,12 @@ final class Sketches extends Aggregator {
 
   @Override
   void restore(int group, ByteReader from) {
-    sketches.set(group, read(from));
+    sketches[group] = read(from);
   }
 
   @Override
   public long heapBytes() {
-    return 8L * sketches.size() + sketchBytes;
+    return 8L * sketches.length + sketchBytes + pending.heapBytes();
   }
 
   @Override
@@ -116,8 +166,9 @@ final class Sketches extends Aggregator {
     double[] results = Heap.doubles(groups * count);
     long[] whole = Heap.longs(groups * count);
     for (int group = 0; group < groups; group++) {
+      Sketch sketch = current(group);
       for (int i = 0; i < count; i++) {
-        double value = sketch(group).quantile(levels.levels().get(i));
+        double value = sketch.quantile(levels.levels().get(i));
         results[group * count + i] = value;
         whole[group * count + i] = (long) value;
       }

@@ -8,6 +8,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.HashSample;
+import io.coppice.parts.aggregate.set.PendingHashes;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
@@ -27,7 +28,11 @@ final class Uniques extends Aggregator {
   private final boolean states;
   private final boolean combined;
   private final RowHashes hashes;
+
+  /** Null for a group whose hashes are pending. Where states are wanted, none are. */
   private HashSample[] samples = new HashSample[0];
+
+  private final PendingHashes pending = new PendingHashes();
   private final RowsByGroup order = new RowsByGroup();
   private long slotBytes;
   private long[] longs = new long[0];
@@ -43,6 +48,7 @@ final class Uniques extends Aggregator {
 
   @Override
   void grow(int groups) {
+    pending.grow(states ? 0 : groups);
     if (groups > samples.length) {
       samples = Heap.copyOf(samples, capacity(samples.length, groups));
     }
@@ -64,13 +70,11 @@ final class Uniques extends Aggregator {
       ValueHashes.of(columns.get(0), arguments.get(0), rows, longs);
     }
     int first = combined ? 0 : addRuns(groups, rows);
-    for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, samples.length);
-        i < taken;
-        i++) {
+    int objects = slotBytes == 0 ? 0 : samples.length; // pending hashes need no order
+    for (int i = 0, taken = first == rows ? 0 : order.sort(groups, rows, objects); i < taken; i++) {
       int row = order.row(i);
       if (row >= first) {
-        sample(groups[row])
-            .add((int) (combined ? longs[row] : IntHash.murmurFinalizer(longs[row])));
+        add(groups[row], (int) (combined ? longs[row] : IntHash.murmurFinalizer(longs[row])));
       }
     }
     if (isRecountDue(rows, samples.length)) {
@@ -83,19 +87,50 @@ final class Uniques extends Aggregator {
     int from = 0;
     for (int runs = 0; from < rows && runs <= 1 + from / MIN_MEAN_RUN; runs++) {
       int to = BlockAggregator.endOfRun(groups, from, rows);
-      if (groups[from] >= 0) {
-        sample(groups[from]).addAll(longs, from, to);
+      int group = groups[from];
+      for (; group >= 0 && from < to && !hasSample(group); from++) {
+        add(group, (int) IntHash.murmurFinalizer(longs[from]));
+      }
+      if (group >= 0 && from < to) {
+        sample(group).addAll(longs, from, to);
       }
       from = to;
     }
     return from;
   }
 
+  private boolean hasSample(int group) {
+    return states || samples[group] != null;
+  }
+
+  private void add(int group, int hash) {
+    if (hasSample(group)) {
+      sample(group).add(hash);
+    } else if (pending.add(group, hash)) {
+      sample(group);
+    }
+  }
+
+  /** The sample of a group, which takes over its pending hashes when it is made. */
   private HashSample sample(int group) {
     if (samples[group] == null) {
-      samples[group] = new HashSample();
+      adopt(group, new HashSample(states ? 0 : pending.size(group)));
     }
     return samples[group];
+  }
+
+  private void adopt(int group, HashSample sample) {
+    samples[group] = sample;
+    if (!states) {
+      addPending(sample, pending, group);
+      pending.remove(group);
+    }
+  }
+
+  private static void addPending(HashSample to, PendingHashes from, int group) {
+    for (int i = 0, size = from.size(group); i < size; i++) {
+      to.add((int) from.get(group, i));
+    }
   }
 
   private void count() {
@@ -109,13 +144,18 @@ final class Uniques extends Aggregator {
   void absorb(Aggregator other, int[] groups) {
     Uniques theirs = (Uniques) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] < 0 || theirs.samples[i] == null) {
+      int group = groups[i];
+      if (group < 0) {
         continue;
       }
-      if (states || samples[groups[i]] != null) {
-        sample(groups[i]).merge(theirs.samples[i]);
-      } else {
-        samples[groups[i]] = theirs.samples[i].copy();
+      if (theirs.samples[i] != null && hasSample(group)) {
+        sample(group).merge(theirs.samples[i]);
+      } else if (theirs.samples[i] != null) {
+        adopt(group, theirs.samples[i].copy());
+      } else if (!states && samples[group] != null) {
+        addPending(samples[group], theirs.pending, i);
+      } else if (!states && pending.addAll(group, theirs.pending, i)) {
+        sample(group);
       }
     }
     count();
@@ -146,14 +186,14 @@ final class Uniques extends Aggregator {
 
   @Override
   public long heapBytes() {
-    return 8L * samples.length + slotBytes;
+    return 8L * samples.length + slotBytes + pending.heapBytes();
   }
 
   @Override
   void write(FieldVector to, int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
-      counts[i] = samples[i] == null ? 0 : samples[i].estimate();
+      counts[i] = samples[i] != null ? samples[i].estimate() : states ? 0 : pending.count(i);
     }
     NumberVectors.write(counts, groups, to);
   }

@@ -130,6 +130,8 @@ class CollectingAggregatesTest {
             "quantilesExactLow(0, 0.5, 1); v",
             "quantilesExactWeighted(0, 0.3, 1); v; h % 4",
             "quantilesTiming(0, 0.3, 1); v % 40000",
+            "quantilesBFloat16Weighted(0, 0.3, 1); v; h % 4",
+            "quantilesBFloat16(0, 0.3, 1); v",
             "groupArrayMovingSum(3); v",
             "groupConcat('-', 1000); toString(v)",
             "avgWeighted; v % 1000; h % 4")) {
@@ -143,6 +145,20 @@ class CollectingAggregatesTest {
     }
     for (String time : List.of("toUInt16(id + $ % 97)", "bitShiftLeft($ % 2, 63) + $ % 9973")) {
       agree(time, pairs.toArray(String[]::new));
+    }
+  }
+
+  @Test
+  void estimatesOfDistinctValuesAreThoseOfTheirStates() throws IOException {
+    List<String> pairs = new ArrayList<>();
+    for (String function :
+        List.of("uniq%s", "uniqHLL12%s", "uniqCombined%s", "uniqCombined64%s(16)")) {
+      pairs.add(function.formatted("") + "(v)");
+      pairs.add("finalizeAggregation(" + function.formatted("State") + "(v))");
+    }
+    for (String value :
+        List.of("$ % 17", "$ % 300", "toString($ % (1 + id % 3 * 400))", "($ % 1500, 1)")) {
+      agree(value, pairs.toArray(String[]::new));
     }
   }
 

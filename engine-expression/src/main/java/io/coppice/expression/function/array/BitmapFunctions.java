@@ -3,6 +3,7 @@ package io.coppice.expression.function.array;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -14,12 +15,12 @@ import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.Bitmap;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.expression.Values;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
-import java.util.function.LongBinaryOperator;
 import java.util.function.ToLongBiFunction;
 import java.util.function.ToLongFunction;
 
@@ -50,32 +51,62 @@ public final class BitmapFunctions {
         "bitmapMin(bitmap)",
         "The smallest integer of a bitmap; the largest of 32 or 64 bits if it has none.",
         "bitmapMin(bitmapBuild([8, 7])) => 7",
-        call -> extreme(call, Bitmap.stored(unsigned(call), -1), BitmapFunctions::least));
+        call -> {
+          long largest = Bitmap.stored(unsigned(call), -1);
+          return number(call, bitmap -> bitmap.min(largest));
+        });
     family.add(
         "bitmapMax(bitmap)",
         "The largest integer of a bitmap; 0 if it has none.",
         "bitmapMax(bitmapBuild([8, 7])) => 8",
-        call -> extreme(call, 0, (a, b) -> a ^ b ^ least(a, b)));
+        call -> {
+          unsigned(call);
+          return number(call, Bitmap::max);
+        });
     family.add(
         "bitmapContains(bitmap, small)",
         "Whether a bitmap has an integer.",
         "bitmapContains(bitmapBuild([7, 8]), 8) => 1",
         BitmapFunctions::contains);
-    addOperation(family, "And", "both bitmaps have", Bitmap::and, "[3]", 1);
-    addOperation(family, "Or", "either bitmap has", Bitmap::or, "[1,2,3,4]", 4);
-    addOperation(family, "Xor", "exactly one of two bitmaps has", Bitmap::xor, "[1,2,4]", 3);
-    addOperation(family, "Andnot", "only the first bitmap has", Bitmap::andNot, "[1,2]", 2);
+    addOperation(family, "And", "both bitmaps have", Bitmap::and, Bitmap::commonSize, "[3]", 1);
+    addOperation(
+        family,
+        "Or",
+        "either bitmap has",
+        Bitmap::or,
+        (a, b) -> a.size() + b.size() - a.commonSize(b),
+        "[1,2,3,4]",
+        4);
+    addOperation(
+        family,
+        "Xor",
+        "exactly one of two bitmaps has",
+        Bitmap::xor,
+        (a, b) -> a.size() + b.size() - 2 * a.commonSize(b),
+        "[1,2,4]",
+        3);
+    addOperation(
+        family,
+        "Andnot",
+        "only the first bitmap has",
+        Bitmap::andNot,
+        (a, b) -> a.size() - a.commonSize(b),
+        "[1,2]",
+        2);
     family.add(
         "bitmapHasAny(bitmap, bitmap)",
         "Whether two bitmaps have an integer in common.",
         "bitmapHasAny" + TWO + " => 1",
-        call -> ofTwo(call, PlainType.UINT8, (a, b) -> Math.min(1, size(a, b, Bitmap::and))));
+        call -> ofTwo(call, PlainType.UINT8, (a, b) -> Math.min(1, a.commonSize(b))));
     family.add(
         "bitmapHasAll(bitmap, bitmap)",
         "Whether the first bitmap has all integers of the second.",
         "bitmapHasAll" + TWO + " => 0",
         call ->
-            ofTwo(call, PlainType.UINT8, (a, b) -> b.size() == size(a, b, Bitmap::and) ? 1 : 0));
+            ofTwo(
+                call,
+                PlainType.UINT8,
+                (a, b) -> a.size() >= b.size() && a.commonSize(b) == b.size() ? 1 : 0));
   }
 
   private static void addOperation(
@@ -83,6 +114,7 @@ public final class BitmapFunctions {
       String name,
       String which,
       BiConsumer<Bitmap, Bitmap> operation,
+      ToLongBiFunction<Bitmap, Bitmap> cardinality,
       String example,
       int size) {
     family.add(
@@ -107,16 +139,7 @@ public final class BitmapFunctions {
         "bitmap" + name + "Cardinality(bitmap, bitmap)",
         "How many integers " + which + ".",
         "bitmap" + name + "Cardinality" + TWO + " => " + size,
-        call -> ofTwo(call, PlainType.UINT64, (a, b) -> size(a, b, operation)));
-  }
-
-  private static long size(Bitmap left, Bitmap right, BiConsumer<Bitmap, Bitmap> operation) {
-    operation.accept(left, right);
-    return left.size();
-  }
-
-  private static long least(long a, long b) {
-    return Long.compareUnsigned(a, b) <= 0 ? a : b;
+        call -> ofTwo(call, PlainType.UINT64, cardinality));
   }
 
   private static boolean isElement(DataType type) {
@@ -158,7 +181,18 @@ public final class BitmapFunctions {
   }
 
   private static Bitmap read(DataType type, Values states, int row) {
-    return Bitmap.read(type, new ByteReader(((Values.Strings) states).get(row), "a bitmap"));
+    Values.Strings all = (Values.Strings) states;
+    return Bitmap.read(
+        type, new ByteReader(all.bytes, all.from(row), all.length(row), "a bitmap", 0));
+  }
+
+  /** The bitmap of each row, not to be changed. A filter mostly asks one large constant. */
+  private static IntFunction<Bitmap> reader(DataType type, Values states) {
+    if (!states.constant()) {
+      return row -> read(type, states, row);
+    }
+    Bitmap same = read(type, states, 0);
+    return row -> same;
   }
 
   private static Values states(DataType type, int rows, IntFunction<Bitmap> ofRow) {
@@ -167,7 +201,7 @@ public final class BitmapFunctions {
     for (int row = 0; row < rows; row++) {
       bytes.clear();
       ofRow.apply(row).write(type, bytes);
-      out.add(bytes.toByteArray());
+      out.add(bytes.array(), 0, bytes.size());
     }
     return out.build(null);
   }
@@ -213,15 +247,17 @@ public final class BitmapFunctions {
         new ArrayType(type),
         (args, rows) -> {
           int[] offsets = Heap.ints(rows + 1);
+          LongArena all = LongArena.ofOne();
           for (int row = 0; row < rows; row++) {
-            offsets[row + 1] =
-                ValueSizes.elementCount(offsets[row] + read(type, args[0], row).size());
+            Bitmap bitmap = read(type, args[0], row);
+            offsets[row + 1] = ValueSizes.elementCount(offsets[row] + bitmap.size());
+            int at = all.extend(0, offsets[row + 1] - offsets[row]);
+            bitmap.copyTo(all.array(0), at);
           }
           long[] elements = Heap.longs(offsets[rows]);
-          int[] filled = {0};
-          for (int row = 0; row < rows; row++) {
-            read(type, args[0], row)
-                .forEach(value -> elements[filled[0]++] = extended ? (int) value : value);
+          System.arraycopy(all.array(0), all.start(0), elements, 0, elements.length);
+          for (int i = 0; extended && i < elements.length; i++) {
+            elements[i] = (int) elements[i];
           }
           return new Values.Lists(offsets, new Values.Longs(elements), false, null);
         });
@@ -235,17 +271,6 @@ public final class BitmapFunctions {
         (args, rows) -> numbers(rows, row -> function.applyAsLong(read(type, args[0], row))));
   }
 
-  private static Resolved extreme(Call call, long ofNone, LongBinaryOperator better) {
-    unsigned(call);
-    return number(
-        call,
-        bitmap -> {
-          long[] best = {ofNone};
-          bitmap.forEach(value -> best[0] = better.applyAsLong(best[0], value));
-          return best[0];
-        });
-  }
-
   private static Resolved contains(Call call) {
     call.requireCount(2, 2);
     DataType type = unsigned(call);
@@ -256,14 +281,12 @@ public final class BitmapFunctions {
     return Resolved.byColumns(
         PlainType.UINT8,
         (args, rows) -> {
-          // A filter mostly asks one large bitmap about a column.
-          Bitmap same = args[0].constant() ? read(type, args[0], 0) : null;
+          IntFunction<Bitmap> bitmaps = reader(type, args[0]);
           return numbers(
               rows,
               row -> {
                 long value = ((Values.Longs) args[1]).get(row);
-                Bitmap bitmap = same != null ? same : read(type, args[0], row);
-                return !(signed && value < 0) && bitmap.contains(value) ? 1 : 0;
+                return !(signed && value < 0) && bitmaps.apply(row).contains(value) ? 1 : 0;
               });
         });
   }
@@ -273,9 +296,17 @@ public final class BitmapFunctions {
     DataType type = commonElement(call);
     return Resolved.byColumns(
         result,
-        (args, rows) ->
-            numbers(
-                rows,
-                row -> function.applyAsLong(read(type, args[0], row), read(type, args[1], row))));
+        (args, rows) -> {
+          IntFunction<Bitmap> left = reader(type, args[0]);
+          IntFunction<Bitmap> right = reader(type, args[1]);
+          return numbers(
+              rows,
+              row -> {
+                Bitmap first = left.apply(row);
+                Bitmap second = right.apply(row);
+                Cancellation.spend(Math.min(first.heapBytes(), second.heapBytes()) / Long.BYTES);
+                return function.applyAsLong(first, second);
+              });
+        });
   }
 }

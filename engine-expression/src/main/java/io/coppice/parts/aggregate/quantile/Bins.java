@@ -7,6 +7,9 @@ import java.util.Arrays;
 final class Bins {
   private static final long USED = 1L << 32;
 
+  /** Tables below this length grow fourfold. */
+  private static final int SMALL_TABLE = 128;
+
   /** For each slot its bin's number and {@link #USED}, or 0; then the bin's value. */
   private long[] slots = Heap.longs(8);
 
@@ -41,7 +44,7 @@ final class Bins {
     int slot = find(slots, bin);
     if (slots[slot] == 0) {
       if (8L * ++size > 3L * slots.length) {
-        grow();
+        resize(Math.multiplyExact(slots.length, slots.length < SMALL_TABLE ? 4 : 2));
         slot = find(slots, bin);
       }
       slots[slot] = USED | Integer.toUnsignedLong(bin);
@@ -57,8 +60,32 @@ final class Bins {
     return slot;
   }
 
-  private void grow() {
-    long[] larger = Heap.longs(Math.multiplyExact(slots.length, 2));
+  /** Adds the values of other bins, which are floats or integers. */
+  void addAll(Bins other, boolean floats) {
+    if (slots.length < other.slots.length) { // or their first bins would crowd together here
+      resize(other.slots.length);
+    }
+    long[] theirs = other.slots;
+    for (int slot = 0; slot < theirs.length; slot += 2) {
+      if (theirs[slot] != 0 && floats) {
+        addWeight((int) theirs[slot], Double.longBitsToDouble(theirs[slot + 1]));
+      } else if (theirs[slot] != 0) {
+        add((int) theirs[slot], theirs[slot + 1]);
+      }
+    }
+  }
+
+  /** The sum of values that are floats. */
+  double totalWeight() {
+    double total = 0;
+    for (int slot = 1; slot < slots.length; slot += 2) {
+      total += Double.longBitsToDouble(slots[slot]);
+    }
+    return total;
+  }
+
+  private void resize(int length) {
+    long[] larger = Heap.longs(length);
     for (int slot = 0; slot < slots.length; slot += 2) {
       if (slots[slot] != 0) {
         int to = find(larger, (int) slots[slot]);
@@ -72,14 +99,36 @@ final class Bins {
   /** The numbers of all bins, ascending. */
   int[] numbers() {
     int[] numbers = Heap.ints(size);
-    int found = 0;
-    for (int slot = 0; slot < slots.length; slot += 2) {
-      if (slots[slot] != 0) {
-        numbers[found++] = (int) slots[slot];
+    for (int slot = 0, found = 0; found < size; slot += 2) {
+      numbers[found] = (int) slots[slot];
+      found += (int) (slots[slot] >>> 32);
+    }
+    int least = Integer.MAX_VALUE;
+    int greatest = Integer.MIN_VALUE;
+    for (int number : numbers) {
+      least = Math.min(least, number);
+      greatest = Math.max(greatest, number);
+    }
+    long words = ((long) greatest - least) / Long.SIZE + 1;
+    if (size == 0 || words > 8L * size) {
+      Arrays.sort(numbers);
+    } else {
+      sortByBits(numbers, least, (int) words);
+    }
+    return numbers;
+  }
+
+  /** Sorts distinct numbers of a narrow range by setting a bit for each. */
+  private static void sortByBits(int[] numbers, int least, int words) {
+    long[] bits = Heap.longs(words);
+    for (int number : numbers) {
+      bits[number - least >>> 6] |= 1L << number - least;
+    }
+    for (int word = 0, found = 0; word < words; word++) {
+      for (long left = bits[word]; left != 0; left &= left - 1) {
+        numbers[found++] = least + word * Long.SIZE + Long.numberOfTrailingZeros(left);
       }
     }
-    Arrays.sort(numbers);
-    return numbers;
   }
 
   long heapBytes() {

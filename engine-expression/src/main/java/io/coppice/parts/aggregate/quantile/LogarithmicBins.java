@@ -4,7 +4,6 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.Arrays;
 
 /**
  * The sketch of {@code quantileDD} (Masson, Rim, Lee: DDSketch): counts in bins whose bounds grow
@@ -72,12 +71,6 @@ public final class LogarithmicBins implements Sketch {
     }
   }
 
-  private static void addAll(Bins from, Bins to) {
-    for (int bin : from.numbers()) {
-      to.addWeight(bin, from.weight(bin));
-    }
-  }
-
   @Override
   public void merge(Sketch sketch) {
     LogarithmicBins other = (LogarithmicBins) sketch;
@@ -92,8 +85,8 @@ public final class LogarithmicBins implements Sketch {
           ErrorCode.NOT_IMPLEMENTED,
           "states of quantileDD with different accuracies are not merged");
     }
-    addAll(other.positive, positive);
-    addAll(other.negative, negative);
+    positive.addAll(other.positive, true);
+    negative.addAll(other.negative, true);
     zeros += other.zeros;
   }
 
@@ -101,14 +94,10 @@ public final class LogarithmicBins implements Sketch {
     return positive.size() == 0 && negative.size() == 0 && zeros == 0;
   }
 
-  private static double sum(Bins bins) {
-    return Arrays.stream(bins.numbers()).mapToDouble(bins::weight).sum();
-  }
-
   @Override
   public double quantile(double level) {
-    double below = sum(negative);
-    double total = below + zeros + sum(positive);
+    double below = negative.totalWeight();
+    double total = below + zeros + positive.totalWeight();
     if (total == 0) {
       return Double.NaN;
     }

@@ -36,10 +36,7 @@ public final class RoundedCounts implements Sketch {
 
   @Override
   public void merge(Sketch other) {
-    Bins theirs = ((RoundedCounts) other).counts;
-    for (int bin : theirs.numbers()) {
-      counts.add(bin, theirs.count(bin));
-    }
+    counts.addAll(((RoundedCounts) other).counts, false);
   }
 
   @Override

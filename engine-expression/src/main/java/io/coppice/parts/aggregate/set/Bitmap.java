@@ -3,6 +3,8 @@ package io.coppice.parts.aggregate.set;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.scalar.Bits;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.TypePredicates;
@@ -17,25 +19,45 @@ import java.util.function.LongPredicate;
 public final class Bitmap {
   private static final int MAX_LISTED = 32;
 
-  private long[] listed = Heap.longs(4);
+  private long[] listed;
   private int count;
+
+  /** Has the {@link #bit} of each listed integer, so that most others need no search. */
+  private long filter;
 
   /** Null while the integers are listed. */
   private RoaringSet set;
 
+  /** An empty bitmap. */
+  public Bitmap() {
+    this(4);
+  }
+
+  private Bitmap(int room) {
+    this.listed = new long[room];
+  }
+
   /** Reads a state of integers of a type. */
   public static Bitmap read(DataType type, ByteReader from) {
-    Bitmap read = new Bitmap();
-    if (from.u8() == 0) {
-      for (int left = from.count("numbers in a list", MAX_LISTED); left > 0; left--) {
-        read.add(
-            stored(type, NumberVectors.read(from, type.widthBytes(), TypePredicates.signed(type))));
-      }
-    } else {
-      from.count("bytes of a bitmap", from.remaining());
-      read.set = RoaringSet.read(type.widthBytes() == Long.BYTES, from);
+    int width = type.widthBytes();
+    if (from.u8() != 0) {
+      Cancellation.spend(from.count("bytes of a bitmap", from.remaining()) / Long.BYTES);
+      Bitmap read = new Bitmap(0);
+      read.set = RoaringSet.read(width == Long.BYTES, from);
+      return read;
+    }
+    int count = from.count("numbers in a list", MAX_LISTED);
+    boolean signed = TypePredicates.signed(type);
+    long mask = stored(type, -1);
+    Bitmap read = new Bitmap(count);
+    for (int i = 0; i < count; i++) {
+      read.add(NumberVectors.read(from, width, signed) & mask);
     }
     return read;
+  }
+
+  private static long bit(long value) {
+    return 1L << (value ^ value >>> 6 ^ value >>> 32);
   }
 
   /** An integer of a type as a bitmap has it. */
@@ -47,7 +69,7 @@ public final class Bitmap {
   public void write(DataType type, ByteWriter to) {
     if (set == null) {
       to.u8(0).varUInt(count);
-      forEach(value -> NumberVectors.write(value, type.widthBytes(), to));
+      forEachListed(value -> NumberVectors.write(value, type.widthBytes(), to));
     } else {
       ByteWriter bytes = new ByteWriter();
       set.save(type.widthBytes() == Long.BYTES, bytes);
@@ -61,8 +83,9 @@ public final class Bitmap {
     } else if (contains(value)) {
       return;
     } else if (count < MAX_LISTED) {
-      listed = count == listed.length ? Heap.copyOf(listed, 2 * count) : listed;
+      listed = count == listed.length ? Heap.copyOf(listed, Math.max(4, 2 * count)) : listed;
       listed[count++] = value;
+      filter |= bit(value);
     } else {
       asSet().add(value);
     }
@@ -71,7 +94,7 @@ public final class Bitmap {
   private RoaringSet asSet() {
     if (set == null) {
       RoaringSet all = new RoaringSet();
-      forEach(all::add);
+      forEachListed(all::add);
       set = all;
       count = 0;
     }
@@ -79,21 +102,60 @@ public final class Bitmap {
   }
 
   public boolean contains(long value) {
-    for (int i = 0; i < count; i++) {
-      if (listed[i] == value) {
-        return true;
+    if (set != null) {
+      return set.contains(value);
+    }
+    if ((filter & bit(value)) != 0) {
+      for (int i = 0; i < count; i++) {
+        if (listed[i] == value) {
+          return true;
+        }
       }
     }
-    return set != null && set.contains(value);
+    return false;
   }
 
-  /** Passes listed integers as they came, and those of a set in unsigned order. */
-  public void forEach(LongConsumer each) {
+  /** The least integer in unsigned order, or {@code ofNone}, which none exceeds. */
+  public long min(long ofNone) {
+    long least = set == null || set.size() == 0 ? ofNone : set.first();
+    for (int i = 0; i < count; i++) {
+      least = Bits.select(Bits.lessUnsigned(listed[i], least), listed[i], least);
+    }
+    return least;
+  }
+
+  /** The greatest integer in unsigned order; 0 if there is none. */
+  public long max() {
+    long greatest = set == null || set.size() == 0 ? 0 : set.last();
+    for (int i = 0; i < count; i++) {
+      greatest = Bits.select(Bits.lessUnsigned(greatest, listed[i]), listed[i], greatest);
+    }
+    return greatest;
+  }
+
+  /** How many integers another bitmap has too. Neither changes. */
+  public long commonSize(Bitmap other) {
+    if (set != null) {
+      return other.set == null ? other.commonSize(this) : set.commonSize(other.set);
+    }
+    int common = 0;
+    for (int i = 0; i < count; i++) {
+      common += other.contains(listed[i]) ? 1 : 0;
+    }
+    return common;
+  }
+
+  /** Puts listed integers into an array as they came, and those of a set in unsigned order. */
+  public void copyTo(long[] to, int at) {
+    System.arraycopy(listed, 0, to, at, count);
+    if (set != null) {
+      set.copyTo(to, at);
+    }
+  }
+
+  private void forEachListed(LongConsumer each) {
     for (int i = 0; i < count; i++) {
       each.accept(listed[i]);
-    }
-    if (set != null) {
-      set.forEach(each);
     }
   }
 
@@ -102,7 +164,7 @@ public final class Bitmap {
     if (other.set != null) {
       asSet().merge(other.set);
     } else {
-      other.forEach(this::add);
+      other.forEachListed(this::add);
     }
   }
 

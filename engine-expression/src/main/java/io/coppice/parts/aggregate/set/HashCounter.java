@@ -34,6 +34,11 @@ public final class HashCounter {
       return new Form(keyBytes, 32, 12, 0, hashed);
     }
 
+    /** Whether so many distinct keys are counted without an estimate. */
+    public boolean countsExactly(int keys) {
+      return keys <= Math.max(MAX_LISTED, mostInSet);
+    }
+
     private boolean sets() {
       return mostInSet > 0;
     }

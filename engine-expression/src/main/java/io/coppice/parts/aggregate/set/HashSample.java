@@ -28,8 +28,10 @@ public final class HashSample extends OpenHashSet {
   private int[] cells = Heap.ints(1 << FIRST_DEGREE);
   private int zeroBits;
 
-  public HashSample() {
+  /** An empty sample with room for so many hashes. The room shows in the order of a state. */
+  public HashSample(int expected) {
     super(FIRST_DEGREE, true);
+    reserve(expected);
   }
 
   public void add(int hash) {
@@ -114,7 +116,7 @@ public final class HashSample extends OpenHashSet {
   }
 
   public HashSample copy() {
-    HashSample copy = new HashSample();
+    HashSample copy = new HashSample(0);
     copy.sizeOf(this);
     copy.cells = Heap.copyOf(cells, cells.length);
     copy.zeroBits = zeroBits;
@@ -148,7 +150,7 @@ public final class HashSample extends OpenHashSet {
   }
 
   public static HashSample read(ByteReader from) {
-    HashSample sample = new HashSample();
+    HashSample sample = new HashSample(0);
     sample.zeroBits = from.u8();
     if (sample.zeroBits > 31) {
       throw EngineException.of(

@@ -3,8 +3,10 @@ package io.coppice.parts.aggregate.set;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.scalar.ByteScans;
 
 /**
  * A HyperLogLog (Flajolet and others, 2007): hashes fall into buckets by their lowest bits; the
@@ -42,22 +44,34 @@ final class HyperLogLog {
   void add(long hash) {
     int bucket = (int) hash & ranks.length - 1;
     long tail = (hashBits == 32 ? hash & 0xFFFFFFFFL : hash) >>> precision;
-    int rank = tail == 0 ? highest() : Long.numberOfTrailingZeros(tail) + 1;
-    if (rank > ranks[bucket]) {
-      ranks[bucket] = (byte) rank;
-    }
+    int rank = Long.numberOfTrailingZeros(tail | 1L << hashBits - precision) + 1;
+    int excess = rank - ranks[bucket];
+    ranks[bucket] = (byte) (rank - (excess & excess >> 31)); // the greater, without a branch
   }
 
+  /** Takes the greater of two ranks, eight at a time. */
   void merge(HyperLogLog other) {
-    for (int i = 0; i < ranks.length; i++) {
-      ranks[i] = (byte) Math.max(ranks[i], other.ranks[i]);
+    for (int i = 0; i < ranks.length; i += Long.BYTES) {
+      long own = Memory.getLong(ranks, i);
+      long theirs = Memory.getLong(other.ranks, i);
+      long kept = (((own | ByteScans.HIGH_BITS) - theirs) >>> 7 & ByteScans.ONES) * 0xFF;
+      Memory.putLong(ranks, i, own & kept | theirs & ~kept);
     }
   }
 
+  /** How many buckets have each rank. Four tallies keep equal ranks from waiting for each other. */
   private int[] counts() {
-    int[] counts = new int[highest() + 1];
-    for (byte rank : ranks) {
-      counts[rank]++;
+    int size = highest() + 1;
+    int[] tallies = new int[4 * size];
+    for (int i = 0; i < ranks.length; i += 4) {
+      tallies[4 * ranks[i]]++;
+      tallies[4 * ranks[i + 1] + 1]++;
+      tallies[4 * ranks[i + 2] + 2]++;
+      tallies[4 * ranks[i + 3] + 3]++;
+    }
+    int[] counts = new int[size];
+    for (int i = 0; i < tallies.length; i++) {
+      counts[i / 4] += tallies[i];
     }
     return counts;
   }

@@ -154,10 +154,25 @@ public final class LongArena {
     lists[list + PAGE] = (int) (place >>> 32);
     lists[list + START] = (int) place;
     lists[list + CAPACITY] = capacity;
-    if (oldCapacity > 0 && oldCapacity <= MAX_SLICE) {
-      int bits = Integer.numberOfTrailingZeros(oldCapacity);
-      old[oldStart] = free[bits];
-      free[bits] = place(oldPage, oldStart);
+    if (oldCapacity <= MAX_SLICE) {
+      free(oldPage, oldStart, oldCapacity);
+    }
+  }
+
+  /** Empties a list and gives up its room. */
+  public void release(int group) {
+    int list = group * FIELDS;
+    free(lists[list + PAGE], lists[list + START], lists[list + CAPACITY]);
+    Arrays.fill(lists, list, list + FIELDS, 0);
+  }
+
+  private void free(int page, int start, int capacity) {
+    if (capacity > MAX_SLICE) {
+      newPage(page, 0);
+    } else if (capacity > 0) {
+      int bits = Integer.numberOfTrailingZeros(capacity);
+      pages[page][start] = free[bits];
+      free[bits] = place(page, start);
     }
   }
 

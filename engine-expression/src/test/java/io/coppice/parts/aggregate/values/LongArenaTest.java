@@ -23,6 +23,9 @@ class LongArenaTest {
       if (step % 17 == 0) {
         expected[group] = new long[count];
         arena.reset(group, count);
+      } else if (step % 23 == 0) {
+        expected[group] = new long[0];
+        arena.release(group);
       } else if (step % 19 == 0) {
         expected[group] = Arrays.copyOf(expected[group], expected[group].length / 2);
         arena.truncate(group, expected[group].length);

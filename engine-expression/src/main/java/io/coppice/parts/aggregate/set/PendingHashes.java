@@ -1,0 +1,100 @@
+package io.coppice.parts.aggregate.set;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.parts.aggregate.values.LongArena;
+import java.util.Arrays;
+
+/**
+ * The hashes of the groups that have few, as plain lists. Such a group needs no sketch of its own,
+ * and merging it only appends. Repeated hashes are removed whenever a list has grown fourfold.
+ * Confined to one thread.
+ */
+public final class PendingHashes {
+  /** A group with more distinct hashes is better off in a sketch. */
+  public static final int MAX_DISTINCT = 256;
+
+  private static final int MIN_LIMIT = 32;
+
+  private final LongArena lists = new LongArena();
+
+  /** For each group, how many hashes were left when repeats were last removed. */
+  private int[] distinct = new int[0];
+
+  /** Serves one group at a time. A slot has one more than the place of a hash in the list. */
+  private int[] table = new int[0];
+
+  /** Makes room for so many groups. */
+  public void grow(int groups) {
+    lists.grow(groups);
+    if (groups > distinct.length) {
+      distinct = Heap.copyOf(distinct, Math.max(groups, 2 * distinct.length));
+    }
+  }
+
+  /** Adds a hash. Returns whether the group has too many now, so that it needs a sketch. */
+  public boolean add(int group, long hash) {
+    lists.add(group, hash);
+    return overflows(group);
+  }
+
+  /** Adds the hashes of a group of another instance, with the result of {@link #add}. */
+  public boolean addAll(int group, PendingHashes other, int otherGroup) {
+    lists.addAll(group, other.lists, otherGroup);
+    return overflows(group);
+  }
+
+  private boolean overflows(int group) {
+    return lists.size(group) >= Math.max(MIN_LIMIT, Math.min(2 * MAX_DISTINCT, 4 * distinct[group]))
+        && count(group) > MAX_DISTINCT;
+  }
+
+  /** How many distinct hashes a group has. */
+  public int count(int group) {
+    if (lists.size(group) > distinct[group]) {
+      distinct[group] = removeRepeats(lists.array(group), lists.start(group), lists.size(group));
+      lists.truncate(group, distinct[group]);
+    }
+    return distinct[group];
+  }
+
+  private int removeRepeats(long[] array, int start, int size) {
+    int slots = Integer.highestOneBit(size) * 8;
+    table = table.length < slots ? Heap.ints(slots) : table;
+    int[] places = table;
+    Arrays.fill(places, 0, slots, 0);
+    int shift = Long.numberOfLeadingZeros(slots) + 1;
+    int kept = 0;
+    for (int i = 0; i < size; i++) {
+      long hash = array[start + i];
+      int slot = (int) ((hash ^ hash >>> 32) * 0x9E3779B97F4A7C15L >>> shift);
+      while (places[slot] != 0 && array[start + places[slot] - 1] != hash) {
+        slot = slot + 1 & slots - 1;
+      }
+      if (places[slot] == 0) {
+        array[start + kept] = hash;
+        places[slot] = ++kept;
+      }
+    }
+    return kept;
+  }
+
+  /** The length of a group's list, which may have repeats. */
+  public int size(int group) {
+    return lists.size(group);
+  }
+
+  /** One hash of a group's list. */
+  public long get(int group, int index) {
+    return lists.array(group)[lists.start(group) + index];
+  }
+
+  /** Forgets the hashes of a group, and frees their room. */
+  public void remove(int group) {
+    lists.release(group);
+    distinct[group] = 0;
+  }
+
+  public long heapBytes() {
+    return lists.heapBytes() + 4L * distinct.length;
+  }
+}
