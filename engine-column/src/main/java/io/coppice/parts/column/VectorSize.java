@@ -47,7 +47,9 @@ public final class VectorSize {
       return;
     }
     if (vector instanceof BaseVariableWidthVector strings) {
-      strings.allocateNew(withSpare(bytes, MAX_BYTES) + 1L, count);
+      // Arrow fills the offsets slowly, so they get their room afterwards.
+      strings.allocateNew(withSpare(bytes, MAX_BYTES) + 1L, vector.getField().isNullable() ? count : 1);
+      Vectors.reserve(vector, count);
     } else if (vector instanceof StructVector) {
       Vectors.reserveOwn(vector, count);
     } else {

@@ -180,6 +180,22 @@ public final class ComparisonLoops {
     byte[] right = padded(y);
     if (sign == Sign.EQUALS || sign == Sign.NOT_EQUALS) {
       long differs = outcomes.ifLess;
+      // A short constant is one word. The other side is 0 or negative, so both must be 0.
+      if (!x.constant() && y.constant() && y.length(0) < 8 && x.end() <= left.length - 8) {
+        int[] ends = x.offsets;
+        int length = y.length(0);
+        long word = Memory.getLong(right, y.from(0));
+        long mask = ~(-1L << 8 * length);
+        return Loops.rows(
+            rows,
+            false,
+            PlainType.BOOL,
+            i ->
+                Bits.equal(
+                        (Memory.getLong(left, ends[i]) ^ word) & mask,
+                        -(long) ((ends[i + 1] - ends[i]) ^ length))
+                    ^ differs);
+      }
       return Loops.rows(
           rows,
           x.constant() && y.constant(),

@@ -50,6 +50,26 @@ public final class RangePicks {
     return new Values.Tuples(total, elements, false, nulls);
   }
 
+  /** All strings of a column, so many times in turn. None is NULL. */
+  public static Values.Strings repeated(Values.Strings strings, int times) {
+    int size = strings.size();
+    int sizeBytes = strings.end();
+    byte[] bytes = RawBytes.scratch((long) sizeBytes * times + Slices.SHORT_BYTES);
+    System.arraycopy(strings.bytes, 0, bytes, 0, times == 0 ? 0 : sizeBytes);
+    for (long done = sizeBytes; done < (long) sizeBytes * times; done *= 2) {
+      System.arraycopy(bytes, 0, bytes, (int) done, (int) Math.min(done, (long) sizeBytes * times - done));
+    }
+    int[] offsets = Heap.ints(size * times + 1);
+    for (int j = 1, row = 0, shift = 0; j < offsets.length; j++) {
+      offsets[j] = strings.offsets[++row] + shift;
+      if (row == size) {
+        row = 0;
+        shift += sizeBytes;
+      }
+    }
+    return new Values.Strings(bytes, offsets, false, null);
+  }
+
   private static NumberBuffer numbers(NumberBuffer from, int[] starts, int[] offsets, int count) {
     Heap.taking((long) from.widthBytes() * offsets[count]);
     NumberBuffer out = from.forSome(offsets[count]);

@@ -29,20 +29,36 @@ public final class StringPicks {
       total += length;
       offsets[i + 1] = (int) total;
     }
-    byte[] bytes = strings.bytes;
     byte[] out = RawBytes.scratch(total + Slices.SHORT_BYTES);
     if (fitTwoWords(strings, lengthBits)) {
-      for (int i = 0; i < count; i++) {
-        int from = source[rows[i] & mask];
-        Memory.putLong(out, offsets[i], Memory.getLong(bytes, from));
-        Memory.putLong(out, offsets[i] + 8, Memory.getLong(bytes, from + 8));
-      }
+      copyShort(strings, rows, count, offsets, out);
     } else {
-      for (int i = 0; i < count; i++) {
-        Slices.copy(bytes, source[rows[i] & mask], out, offsets[i], offsets[i + 1] - offsets[i]);
-      }
+      copyLong(strings, rows, count, offsets, out);
     }
     return new Values.Strings(out, offsets, false, null);
+  }
+
+  /** A method of its own, since the JIT inlines no call in a branch that it has seldom seen. */
+  private static void copyShort(
+      Values.Strings strings, int[] rows, int count, int[] offsets, byte[] out) {
+    byte[] bytes = Objects.requireNonNull(strings.bytes); // tells the JIT that it reads the heap
+    Objects.requireNonNull(out);
+    int[] source = strings.offsets;
+    for (int i = 0, mask = strings.mask(); i < count; i++) {
+      int from = source[rows[i] & mask];
+      int at = offsets[i];
+      Memory.putLong(out, at, Memory.getLong(bytes, from));
+      Memory.putLong(out, at + 8, Memory.getLong(bytes, from + 8));
+    }
+  }
+
+  private static void copyLong(
+      Values.Strings strings, int[] rows, int count, int[] offsets, byte[] out) {
+    byte[] bytes = strings.bytes;
+    int[] source = strings.offsets;
+    for (int i = 0, mask = strings.mask(); i < count; i++) {
+      Slices.copy(bytes, source[rows[i] & mask], out, offsets[i], offsets[i + 1] - offsets[i]);
+    }
   }
 
   /** No length is above the bitwise OR of all. */

@@ -436,6 +436,14 @@ public abstract sealed class Values {
 
     @Override
     public Lists pick(int[] rows, int count) {
+      if (constant()
+          && elements instanceof Strings strings
+          && !strings.constant()
+          && strings.nulls() == null
+          && strings.size() == length(0)) { // such as the keys of map('a', x, 'b', y)
+        int[] even = Offsets.even(count, strings.size());
+        return new Lists(even, RangePicks.repeated(strings, count), false, pickNulls(rows, count));
+      }
       int[] starts = ScratchArrays.ints(count);
       int[] picked = new int[count + 1];
       int mask = mask();

@@ -6,6 +6,8 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.TypeKind;
 import io.coppice.parts.dynamic.Subcolumn;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -20,7 +22,7 @@ import java.util.function.Predicate;
  * A subcolumn of a column that has Variant, Dynamic or JSON values, as a column of a {@link Scan}.
  * Its name is the column's, a dot, and the subcolumn's. Where a part has the column as the table
  * does, only the subcolumn's streams are read. The functions that tell how a column is stored are
- * columns of this kind too.
+ * columns of this kind too, and so are the elements of any map or tuple.
  *
  * @param call that takes it out of the column's values
  */
@@ -83,6 +85,41 @@ public record ScanSubcolumn(
         .map(steps -> new ScanSubcolumn(name, column, type, steps, call));
   }
 
+  /**
+   * The keys or values of a map, or an element of a tuple, by its name. Empty if a column has that
+   * name, or if the column has subcolumns that are {@link #named}.
+   */
+  public static Optional<ScanSubcolumn> ofElement(String name, Map<String, DataType> types) {
+    String column = TableDependencies.owner(name, types::containsKey);
+    DataType type = types.get(column);
+    if (column.equals(name) || SubcolumnCalls.applyTo(type)) {
+      return Optional.empty();
+    }
+    DataType entry = type instanceof MapType map ? map.entry() : type;
+    for (int i = 0; entry instanceof TupleType tuple && i < tuple.elements().size(); i++) {
+      if (name.equals(column + "." + tuple.elementName(i))) {
+        Subcolumn element =
+            new Subcolumn.OfElement(i, new Subcolumn.Whole(tuple.children().get(i)));
+        Expression whole = Identifier.of(column);
+        return Optional.of(
+            type.isMap()
+                ? new ScanSubcolumn(
+                    name,
+                    column,
+                    type,
+                    new Subcolumn.OfEach(element),
+                    FunctionCall.of(i == 0 ? "mapKeys" : "mapValues", whole))
+                : new ScanSubcolumn(
+                    name,
+                    column,
+                    type,
+                    element,
+                    FunctionCall.of("tupleElement", whole, Literal.IntegerLiteral.of(i + 1L))));
+      }
+    }
+    return Optional.empty();
+  }
+
   /** The subcolumn that an expression is, if a scan can give it. */
   private static Optional<ScanSubcolumn> of(Expression expression, Map<String, DataType> types) {
     if (expression.bare() instanceof Identifier name) {
@@ -141,7 +178,12 @@ public record ScanSubcolumn(
 
   /** Whether its values are those of its own streams in a part. */
   boolean isStoredIn(LoadedPart part) {
-    if (!part.listsStreams(column) || !part.readable(column) || part.patched(column)) {
+    // A plain map or tuple has one mark in a Compact part, and a remote one is fetched as a whole.
+    boolean findsStreams =
+        SubcolumnCalls.applyTo(columnType)
+            ? part.listsStreams(column)
+            : !part.compact() && !part.remote();
+    if (!findsStreams || !part.readable(column) || part.patched(column)) {
       return false;
     }
     LoadedPart.Seen stored = part.stored(column);

@@ -96,11 +96,6 @@ final class GuardedSource implements Source {
   }
 
   @Override
-  public Source withSizes(Set<String> names) {
-    return new GuardedSource(context, inner.withSizes(names), guard);
-  }
-
-  @Override
   public Source withSubcolumns(Map<String, DataType> subcolumns) {
     return new GuardedSource(context, inner.withSubcolumns(subcolumns), guard);
   }

@@ -71,7 +71,7 @@ public final class Optimizer {
             new LimitPushdown(),
             across ? semiJoins::ofValues : node -> node,
             new ReadSubcolumns(compilers),
-            new ReadSizes(compilers));
+            new ReadSubstreams(compilers));
     for (Rule rule : rules) {
       plan = rewrite(plan, rule);
     }

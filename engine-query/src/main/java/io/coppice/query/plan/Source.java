@@ -53,16 +53,9 @@ public interface Source extends Relation, AutoCloseable {
   }
 
   /**
-   * The same source with more columns: sizes, named as {@link io.coppice.parts.scan.SizeColumns}
-   * does. Only a source with a {@link #storedTable} is asked.
-   */
-  default Source withSizes(Set<String> names) {
-    throw new IllegalStateException("only the parts of a table have sizes apart");
-  }
-
-  /**
-   * The same source with more columns: subcolumns, named as {@link
-   * io.coppice.parts.scan.ScanSubcolumn} does. Only a source with a {@link #storedTable} is asked.
+   * This source with more columns: subcolumns, named as {@link io.coppice.parts.scan.ScanSubcolumn}
+   * and {@link io.coppice.parts.scan.SizeColumns} do. Only a source with a {@link #storedTable} is
+   * asked.
    */
   default Source withSubcolumns(Map<String, DataType> subcolumns) {
     throw new IllegalStateException("only the parts of a table have subcolumns apart");

@@ -93,13 +93,6 @@ public final class TableSource implements Source {
   }
 
   @Override
-  public Source withSizes(Set<String> names) {
-    TableSource sized = new TableSource(this);
-    names.forEach(name -> sized.types.put(name, PlainType.UINT64));
-    return sized;
-  }
-
-  @Override
   public Source withSubcolumns(Map<String, DataType> subcolumns) {
     TableSource wider = new TableSource(this);
     wider.types.putAll(subcolumns);

@@ -49,6 +49,8 @@ class ArraysPeerTest {
           "arraySort(a), arrayReverseSort(a), arraySort((y, i) -> i % 3 * 99 - i, a, arrayEnumerate(a))",
           "arrayCompact(a), arrayEnumerateUniq(a), arrayEnumerateDense(a)",
           "arrayEnumerateUniq(a, arrayReverse(a)), arrayFilter(y -> y = x, a)",
+          "arrayFill((y, i) -> i % 3 = 0, a, arrayEnumerate(a)), map('', x, 'key', x, 'k', x)",
+          "arrayReverseFill((y, i) -> i % 3 = 0, a, arrayEnumerate(a)), ['a', '', 'bc'], ['']",
           "arraySplit((y, i) -> i % 3 = 0, a, arrayEnumerate(a))",
           "arrayReverseSplit((y, i) -> i % 3 = 0, a, arrayEnumerate(a))");
 
@@ -68,6 +70,10 @@ class ArraysPeerTest {
       List.of(
           "arrayCumSum(a), arrayCumSumNonNegative(a), arrayDifference(a), arraySum(a)",
           "range(n, 4), range(5, n, -2), range(toInt64(n) + 2147483645, 2147483650)");
+
+  private static final List<String> OF_STRINGS =
+      List.of(
+          "indexOf(a, ''), countEqual(a, 'a\\0'), has(a, 'ab'), x != 'aaaaaa0', x = 'aaaaaaa0'");
 
   private static final List<String> OF_KEYS =
       List.of(
@@ -94,7 +100,7 @@ class ArraysPeerTest {
     boolean plain = scalar && !element.contains("NULL");
     calls.addAll(scalar ? OF_SCALARS : List.of());
     calls.addAll(plain ? WITHOUT_NULLS : List.of());
-    calls.addAll(plain && !element.contains("'") ? OF_NUMBERS : List.of());
+    calls.addAll(plain ? element.contains("'") ? OF_STRINGS : OF_NUMBERS : List.of());
     calls.addAll(plain && !element.contains("Float") ? OF_KEYS : List.of());
     return calls;
   }

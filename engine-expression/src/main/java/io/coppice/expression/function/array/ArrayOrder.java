@@ -1,5 +1,6 @@
 package io.coppice.expression.function.array;
 
+import java.util.stream.IntStream;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.call.Call;
@@ -25,6 +26,10 @@ public final class ArrayOrder {
 
   /** Up to here, comparing all pairs without a branch is faster still. */
   private static final int MAX_COUNTED = 8;
+
+  /** Two places below {@link #MAX_COUNTED} in 3 bits each. The pairs of short arrays come first. */
+  private static final int[] PAIRS =
+      IntStream.range(0, 64).filter(pair -> (pair & 7) < pair >> 3).toArray();
 
   private ArrayOrder() {}
 
@@ -173,12 +178,11 @@ public final class ArrayOrder {
     /** Sorts a few exact ranks by counting those before each. The counts are digits of 4 bits. */
     void count(int[] places, int from, int to) {
       int counts = 0;
-      for (int i = from + 1; i < to; i++) {
-        long rank = ranks[i];
-        int own = 1 << 4 * (i - from);
-        for (int j = from, other = 1; j < i; j++, other <<= 4) {
-          counts += own + ((other - own) & -(int) Bits.less(rank, ranks[j]));
-        }
+      for (int pair = 0, pairs = (to - from) * (to - from - 1) >> 1; pair < pairs; pair++) {
+        int later = PAIRS[pair] >> 3;
+        int earlier = PAIRS[pair] & 7;
+        int swapped = -(int) Bits.less(ranks[from + later], ranks[from + earlier]);
+        counts += 1 << 4 * (later ^ (later ^ earlier) & swapped);
       }
       for (int i = from; i < to; i++, counts >>>= 4) {
         places[from + (counts & 15)] = i;

@@ -2,6 +2,8 @@ package io.coppice.expression.function.array;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 
+import java.util.Arrays;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -269,16 +271,19 @@ public final class CumulativeArrays {
         new ArrayType(element),
         (array, results) -> {
           int total = array.offsets[array.size()];
-          boolean[] passes = Choices.truths(results, total);
-          int[] places = Offsets.first(total);
-          Loops.each(
-              array.size(),
-              row -> {
-                for (int k = 1; k < array.length(row); k++) {
-                  int j = backwards ? array.offsets[row + 1] - 1 - k : array.offsets[row] + k;
-                  places[j] = passes[j] ? j : places[backwards ? j + 1 : j - 1];
-                }
-              });
+          // An array's first element in the direction of filling stays, as if it had passed.
+          boolean[] stays = Arrays.copyOf(Choices.truths(results, total), total);
+          for (int row = 0; row < array.size(); row++) {
+            if (array.offsets[row] < array.offsets[row + 1]) {
+              stays[backwards ? array.offsets[row + 1] - 1 : array.offsets[row]] = true;
+            }
+          }
+          int[] places = ScratchArrays.ints(total);
+          for (int k = 0, last = 0; k < total; k++) {
+            int j = backwards ? total - 1 - k : k;
+            last += (j - last) & -(stays[j] ? 1 : 0);
+            places[j] = last;
+          }
           return new Values.Lists(array.offsets, array.elements.pick(places, total), false, null);
         });
   }

@@ -55,7 +55,8 @@ public final class LambdaRewrites {
         "arrayAvg(Array(Int32)) | (x -> -x, Array(Int32))",
         "The mean of the elements, or of a lambda's results.",
         "arrayAvg([2, 1]) => 1.5",
-        ofResults(Formulas.of(1, "if(empty(a), 0, arraySum(x -> toFloat64(x), a) / length(a))")));
+        ofResults(
+            Formulas.of(1, "arraySum(x -> toFloat64(x), a) / greatest(toUInt32(length(a)), 1)")));
     for (String order : List.of("Sort", "ReverseSort")) {
       family.add(
           "arrayPartial" + order + "(8, Array(Int32)) | (x -> -x, 8, Array(Int32))",

@@ -1,0 +1,173 @@
+package io.coppice.query.plan;
+
+import java.util.HashSet;
+import java.util.stream.IntStream;
+import java.util.LinkedHashMap;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.scan.ScanSubcolumn;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.scan.SizeColumns;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import io.coppice.language.type.DataType.MapType;
+import io.coppice.language.type.DataType.TupleType;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Lets an aggregation or a projection read single streams of a stored column: the sizes of strings
+ * and arrays, the keys or values of maps, and the elements of tuples.
+ */
+final class ReadSubstreams implements Rule {
+  private static final Map<String, String> WITH_ZERO =
+      Map.of("empty", "equals", "notEmpty", "notEquals");
+
+  private final Function<Map<String, DataType>, ExpressionCompiler> compilers;
+
+  ReadSubstreams(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    this.compilers = compilers;
+  }
+
+  @Override
+  public PlanNode apply(PlanNode node) {
+    if (node instanceof PlanNode.Project project
+        && project.input() instanceof PlanNode.Read read
+        && read.order().isEmpty()
+        && read.source().storedTable().isPresent()) {
+      return projection(project, read);
+    }
+    if (!(node instanceof PlanNode.Aggregate groups
+        && groups.method() == PlanNode.Aggregate.Method.ROWS
+        && groups.input() instanceof PlanNode.Read read
+        && read.source().storedTable().isPresent())) {
+      return node;
+    }
+    Streams streams = Streams.of(read, groups.expressions());
+    List<Expression> keys = groups.keys().stream().map(streams::rewrite).toList();
+    List<FunctionCall> calls = groups.calls().stream().map(streams::inArguments).toList();
+    // Two spellings of one stream would become one column.
+    boolean distinct =
+        Set.copyOf(keys).size() == keys.size() && Set.copyOf(calls).size() == calls.size();
+    if (streams.added.isEmpty() || !distinct) {
+      return node;
+    }
+    return new PlanNode.Aggregate(streams.read(), keys, calls, groups.columns(), groups.method());
+  }
+
+  private PlanNode projection(PlanNode.Project project, PlanNode.Read read) {
+    Streams streams = Streams.of(read, project.expressions());
+    List<Expression> rewritten = project.expressions().stream().map(streams::rewrite).toList();
+    if (streams.added.isEmpty() || !rewritten.stream().allMatch(Expressions::deterministic)) {
+      return project;
+    }
+    PlanNode.Read wider = streams.read();
+    ExpressionCompiler compiler = compilers.apply(wider.source().types());
+    List<PlanNode.Project.Item> items = new ArrayList<>();
+    for (Expression expression : rewritten) {
+      items.add(
+          new PlanNode.Project.Item(
+              project.columns().get(items.size()), expression, compiler.compile(expression)));
+    }
+    return new PlanNode.Project(wider, items);
+  }
+
+  /** Rewrites expressions over one read, and collects the columns that they then need. */
+  private static final class Streams {
+    private final PlanNode.Read read;
+    private final Map<String, DataType> added = new LinkedHashMap<>();
+
+    /** The columns that are read as a whole anyway, so that their elements are at hand. */
+    private final Set<String> whole;
+
+    private Streams(PlanNode.Read read, Set<String> whole) {
+      this.read = read;
+      this.whole = whole;
+    }
+
+    static Streams of(PlanNode.Read read, List<Expression> expressions) {
+      Set<String> whole = new HashSet<>(read.order().isPresent() ? read.names() : List.of());
+      Streams trial = new Streams(read, Set.of());
+      expressions.forEach(one -> trial.rewrite(one).collectNames(whole));
+      read.condition().ifPresent(condition -> condition.collectNames(whole));
+      return new Streams(read, whole);
+    }
+
+    PlanNode.Read read() {
+      return new PlanNode.Read(
+          read.source().withSubcolumns(added),
+          read.name(),
+          read.names(),
+          read.prewhere(),
+          read.where(),
+          read.order());
+    }
+
+    /** Lambdas are left alone, since their parameters may hide columns. */
+    Expression rewrite(Expression expression) {
+      if (!(expression.bare() instanceof FunctionCall call)) {
+        return expression;
+      }
+      if (call.arguments().isEmpty()
+          || !(call.arguments().get(0).bare() instanceof Identifier column)) {
+        return inArguments(call);
+      }
+      Map<String, DataType> types = read.source().types();
+      String name = ExpressionCompiler.canonicalName(call.name());
+      Optional<String> size =
+          (name.equals("length") || WITH_ZERO.containsKey(name)) && call.arguments().size() == 1
+              ? SizeColumns.name(column.name(), types)
+              : Optional.empty();
+      if (size.isPresent()) {
+        Expression length = column(size.get(), PlainType.UINT64);
+        return name.equals("length")
+            ? length
+            : FunctionCall.of(WITH_ZERO.get(name), length, Literal.IntegerLiteral.of(0));
+      }
+      return elementName(name, call.arguments(), types.get(column.name()))
+          .filter(any -> !whole.contains(column.name()))
+          .flatMap(element -> ScanSubcolumn.ofElement(column.name() + "." + element, types))
+          .filter(element -> element.column().equals(column.name()))
+          .map(element -> column(element.name(), element.type()))
+          .orElseGet(() -> inArguments(call));
+    }
+
+    FunctionCall inArguments(FunctionCall call) {
+      List<Expression> arguments = call.arguments().stream().map(this::rewrite).toList();
+      return new FunctionCall(call.name(), call.parameters(), arguments, call.operator());
+    }
+
+    private Expression column(String name, DataType type) {
+      added.put(name, type);
+      return Identifier.of(name);
+    }
+  }
+
+  /** The subcolumn that a function takes of its first argument, a map or a tuple. */
+  private static Optional<String> elementName(
+      String function, List<Expression> arguments, DataType type) {
+    if (type instanceof MapType) {
+      return Optional.ofNullable(Map.of("mapKeys", "keys", "mapValues", "values").get(function));
+    }
+    if (!function.equals("tupleElement")
+        || arguments.size() != 2
+        || !(type instanceof TupleType tuple)) {
+      return Optional.empty();
+    }
+    Expression which = arguments.get(1).bare();
+    return IntStream.range(0, tuple.elements().size())
+        .filter(
+            i ->
+                which.equals(Literal.IntegerLiteral.of(i + 1L))
+                    || which.equals(new Literal.StringLiteral(tuple.elementName(i))))
+        .mapToObj(tuple::elementName)
+        .findFirst();
+  }
+}
