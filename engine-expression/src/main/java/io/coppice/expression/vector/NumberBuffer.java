@@ -76,6 +76,11 @@ public final class NumberBuffer {
     return new NumberBuffer(INT32, Objects.checkIndex(size, values.length + 1), 0, values);
   }
 
+  /** The first numbers of an array, without a sign. */
+  public static NumberBuffer ofUnsigned(int[] values, int size) {
+    return new NumberBuffer(UINT32, Objects.checkIndex(size, values.length + 1), 0, values);
+  }
+
   static NumberBuffer ofUnsigned(short[] values, int size) {
     return new NumberBuffer(UINT16, Objects.checkIndex(size, values.length + 1), 0, values);
   }

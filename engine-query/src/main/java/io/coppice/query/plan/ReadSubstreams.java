@@ -1,26 +1,27 @@
 package io.coppice.query.plan;
 
-import java.util.HashSet;
-import java.util.stream.IntStream;
-import java.util.LinkedHashMap;
-import io.coppice.language.type.PlainType;
-import io.coppice.parts.scan.ScanSubcolumn;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.scan.SizeColumns;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.List;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.scan.ScanSubcolumn;
+import io.coppice.parts.scan.SizeColumns;
+import io.coppice.parts.table.TableDependencies;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Lets an aggregation or a projection read single streams of a stored column: the sizes of strings
@@ -93,11 +94,26 @@ final class ReadSubstreams implements Rule {
     }
 
     static Streams of(PlanNode.Read read, List<Expression> expressions) {
-      Set<String> whole = new HashSet<>(read.order().isPresent() ? read.names() : List.of());
       Streams trial = new Streams(read, Set.of());
-      expressions.forEach(one -> trial.rewrite(one).collectNames(whole));
-      read.condition().ifPresent(condition -> condition.collectNames(whole));
-      return new Streams(read, whole);
+      Set<String> names = new HashSet<>(read.order().isPresent() ? read.names() : List.of());
+      expressions.forEach(one -> trial.rewrite(one).collectNames(names));
+      names.removeAll(trial.added.keySet());
+      read.condition().ifPresent(condition -> condition.collectNames(names));
+      expressions.forEach(one -> addParameters(one, names));
+      Map<String, DataType> types = read.source().types();
+      return new Streams(
+          read,
+          names.stream()
+              .map(name -> TableDependencies.owner(name, types::containsKey))
+              .collect(Collectors.toSet()));
+    }
+
+    /** A column {@code p.a} would hide the element of a lambda's parameter {@code p}. */
+    private static void addParameters(Expression expression, Set<String> names) {
+      if (expression.bare() instanceof Expression.Lambda lambda) {
+        names.addAll(lambda.parameters());
+      }
+      expression.children().forEach(child -> addParameters(child, names));
     }
 
     PlanNode.Read read() {
@@ -112,6 +128,9 @@ final class ReadSubstreams implements Rule {
 
     /** Lambdas are left alone, since their parameters may hide columns. */
     Expression rewrite(Expression expression) {
+      if (expression.bare() instanceof Identifier name) {
+        return element(name.name()).map(this::column).orElse(expression);
+      }
       if (!(expression.bare() instanceof FunctionCall call)) {
         return expression;
       }
@@ -132,11 +151,19 @@ final class ReadSubstreams implements Rule {
             : FunctionCall.of(WITH_ZERO.get(name), length, Literal.IntegerLiteral.of(0));
       }
       return elementName(name, call.arguments(), types.get(column.name()))
-          .filter(any -> !whole.contains(column.name()))
-          .flatMap(element -> ScanSubcolumn.ofElement(column.name() + "." + element, types))
+          .flatMap(element -> element(column.name() + "." + element))
           .filter(element -> element.column().equals(column.name()))
-          .map(element -> column(element.name(), element.type()))
+          .map(this::column)
           .orElseGet(() -> inArguments(call));
+    }
+
+    private Optional<ScanSubcolumn> element(String name) {
+      return ScanSubcolumn.ofElement(name, read.source().types())
+          .filter(element -> !whole.contains(element.column()));
+    }
+
+    private Expression column(ScanSubcolumn element) {
+      return column(element.name(), element.type());
     }
 
     FunctionCall inArguments(FunctionCall call) {

@@ -69,15 +69,17 @@ class ArraysPeerTest {
   private static final List<String> OF_NUMBERS =
       List.of(
           "arrayCumSum(a), arrayCumSumNonNegative(a), arrayDifference(a), arraySum(a)",
+          "timeSlots(toDateTime(2147480000 + id * 9, 'UTC'), toUInt32(id * 7), 600), arrayAvg(y -> n, a)",
           "range(n, 4), range(5, n, -2), range(toInt64(n) + 2147483645, 2147483650)");
 
   private static final List<String> OF_STRINGS =
       List.of(
           "indexOf(a, ''), countEqual(a, 'a\\0'), has(a, 'ab'), x != 'aaaaaa0', x = 'aaaaaaa0'");
 
+  /** Of equal keys, 26.7 may find any. */
   private static final List<String> OF_KEYS =
       List.of(
-          "mapFromArrays(a, arrayEnumerate(a)) AS m, m[x], arrayElementOrNull(m, x)",
+          "arrayDistinct(a) AS k, mapFromArrays(k, arrayEnumerate(k)) AS m, m[x], arrayElementOrNull(m, x)",
           "mapAdd(mapFromArrays(a, arrayEnumerate(a)), mapFromArrays(b, arrayEnumerate(b)))");
 
   private final Random random = new Random(Seeds.seed());

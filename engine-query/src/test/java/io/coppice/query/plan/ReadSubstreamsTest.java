@@ -22,6 +22,8 @@ class ReadSubstreamsTest {
           "SELECT id, mapKeys({m}), mapValues({l}), {p}.a, {p}.2, {p}.c, {p}.d FROM t",
           "SELECT id, mapValues({m}), mapKeys({l}), length({m}), {p}.e.1, tupleElement({p}, -1) FROM t WHERE id % 7 = 0",
           "SELECT {p}.b AS k, sum({p}.a), sum(length(mapKeys({l}))), max(mapValues({m})) FROM t GROUP BY k",
+          "SELECT {p}.1, arrayMap(p -> p.a, [CAST(tuple(id), 'Tuple(a UInt32)')]) FROM t",
+          "SELECT {p}.1, arrayMap(x -> x + {p}.a, {p}.d), mapValues({m}) FROM t WHERE {p}.b != '1'",
           "SELECT upper({p}.b), has(mapKeys({l}), {p}.b), {p}.a, {p}.1, {m}, mapKeys({m}) FROM t");
 
   private final SimDisk disk = new SimDisk(1);
@@ -108,7 +110,7 @@ class ReadSubstreamsTest {
 
     assertThat(sql("EXPLAIN SELECT mapKeys(m), p.2 FROM t")).contains("m.keys", "p.b");
     assertThat(sql("EXPLAIN SELECT mapKeys(m), m['1'] FROM t")).doesNotContain("m.keys");
-    assertThat(sql("EXPLAIN SELECT p.2 FROM t WHERE p.1 > 0")).doesNotContain("p.b");
+    assertThat(sql("EXPLAIN SELECT p.2 FROM t WHERE p.a > 0")).doesNotContain("p.b");
   }
 
   private int deleteFiles(String directory, List<String> names) throws IOException {

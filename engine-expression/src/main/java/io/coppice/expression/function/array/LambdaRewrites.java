@@ -7,11 +7,15 @@ import io.coppice.expression.call.Family;
 import io.coppice.expression.call.Function;
 import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.function.Formulas;
+import io.coppice.expression.vector.Kernel;
+import io.coppice.expression.vector.Loops;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -55,8 +59,7 @@ public final class LambdaRewrites {
         "arrayAvg(Array(Int32)) | (x -> -x, Array(Int32))",
         "The mean of the elements, or of a lambda's results.",
         "arrayAvg([2, 1]) => 1.5",
-        ofResults(
-            Formulas.of(1, "arraySum(x -> toFloat64(x), a) / greatest(toUInt32(length(a)), 1)")));
+        ofResults(LambdaRewrites::mean));
     for (String order : List.of("Sort", "ReverseSort")) {
       family.add(
           "arrayPartial" + order + "(8, Array(Int32)) | (x -> -x, 8, Array(Int32))",
@@ -104,6 +107,22 @@ public final class LambdaRewrites {
         "Whether all entries pass a test.",
         "mapAll((k, v) -> v > 1, map('a', 1, 'b', 2)) => 0",
         ofMap((lambda, keys, values) -> FunctionCall.of("arrayAll", lambda, keys, values)));
+  }
+
+  private static Resolved mean(Call call) {
+    Kernel sums = Formulas.of(call, 1, "arraySum(x -> toFloat64(x), a)").kernel();
+    return ArrayFunctions.ofArray(
+        PlainType.FLOAT64,
+        lists -> {
+          int rows = lists.size();
+          int[] ends = lists.offsets;
+          double[] sum =
+              ((Values.Doubles) sums.run(new Values[] {lists}, rows).full(rows))
+                  .buffer()
+                  .asDoubles();
+          return Loops.doubleRows(
+              rows, false, PlainType.FLOAT64, i -> sum[i] / Math.max(1, ends[i + 1] - ends[i]));
+        });
   }
 
   /** A function of an array, which with a lambda is the array of its results. */

@@ -16,6 +16,7 @@ import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.convert.TimeConversions;
 import io.coppice.expression.function.Formulas;
 import io.coppice.expression.function.TextArguments;
+import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.Divisor;
@@ -23,8 +24,13 @@ import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.scalar.WallClock;
 import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.TextLoops;
+import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -410,13 +416,30 @@ public final class CalendarFunctions {
       throw EngineException.of(
           ErrorCode.ILLEGAL_COLUMN, "function timeSlots: the size of a slot must be positive");
     }
-    Resolved seconds =
-        Formulas.of(
-            call,
-            call.count(),
-            "arrayMap(x -> toUInt32(x * #), range(intDiv(toUInt32(a), #), toUInt64(intDiv(toUInt32(toUInt32(a) + b), #) + 1)))"
-                .replace("#", Long.toString(size)));
-    return new Resolved(new ArrayType(call.type(0)), seconds.kernel());
+    Kernel firstSlots =
+        Formulas.of(call, call.count(), "intDiv(toUInt32(a), " + size + ")").kernel();
+    Kernel lastSlots =
+        Formulas.of(call, call.count(), "intDiv(toUInt32(toUInt32(a) + b), " + size + ")").kernel();
+    return Resolved.byColumns(
+        new ArrayType(call.type(0)),
+        (args, rows) -> {
+          long[] first = ((Values.Longs) firstSlots.run(args, rows).full(rows)).buffer().asLongs();
+          long[] last = ((Values.Longs) lastSlots.run(args, rows).full(rows)).buffer().asLongs();
+          int[] starts = ScratchArrays.ints(rows);
+          int[] offsets = new int[rows + 1];
+          long total = 0;
+          for (int row = 0; row < rows; row++) {
+            starts[row] = (int) (first[row] * size);
+            total += Bits.max(0, last[row] - first[row] + 1);
+            offsets[row + 1] = ValueSizes.elementCount(total);
+          }
+          int[] times = Offsets.sequences(starts, (int) size, offsets);
+          return new Values.Lists(
+              offsets,
+              new Values.Longs(NumberBuffer.ofUnsigned(times, offsets[rows]), null),
+              false,
+              null);
+        });
   }
 
   private static Resolved shifted(Call call, int sign) {
