@@ -48,7 +48,8 @@ public final class VectorSize {
     }
     if (vector instanceof BaseVariableWidthVector strings) {
       // Arrow fills the offsets slowly, so they get their room afterwards.
-      strings.allocateNew(withSpare(bytes, MAX_BYTES) + 1L, vector.getField().isNullable() ? count : 1);
+      strings.allocateNew(
+          withSpare(bytes, MAX_BYTES) + 1L, vector.getField().isNullable() ? count : 1);
       Vectors.reserve(vector, count);
     } else if (vector instanceof StructVector) {
       Vectors.reserveOwn(vector, count);

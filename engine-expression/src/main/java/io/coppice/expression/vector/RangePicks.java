@@ -57,7 +57,8 @@ public final class RangePicks {
     byte[] bytes = RawBytes.scratch((long) sizeBytes * times + Slices.SHORT_BYTES);
     System.arraycopy(strings.bytes, 0, bytes, 0, times == 0 ? 0 : sizeBytes);
     for (long done = sizeBytes; done < (long) sizeBytes * times; done *= 2) {
-      System.arraycopy(bytes, 0, bytes, (int) done, (int) Math.min(done, (long) sizeBytes * times - done));
+      System.arraycopy(
+          bytes, 0, bytes, (int) done, (int) Math.min(done, (long) sizeBytes * times - done));
     }
     int[] offsets = Heap.ints(size * times + 1);
     for (int j = 1, row = 0, shift = 0; j < offsets.length; j++) {

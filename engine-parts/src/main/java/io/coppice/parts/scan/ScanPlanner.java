@@ -65,7 +65,8 @@ final class ScanPlanner {
       return plan;
     }
     DataType type = types.get(column);
-    Optional<ScanSubcolumn> subcolumn = ScanSubcolumn.named(column, types).or(() -> ScanSubcolumn.ofElement(column, types));
+    Optional<ScanSubcolumn> subcolumn =
+        ScanSubcolumn.named(column, types).or(() -> ScanSubcolumn.ofElement(column, types));
     if (subcolumn.isPresent()) {
       plans.put(column, subcolumn(subcolumn.get()));
       return plans.get(column);

@@ -3,11 +3,13 @@ package io.coppice.query.plan;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +52,13 @@ public interface Source extends Relation, AutoCloseable {
   /** What a filter means here: text indexes decide how the searches in it find tokens. */
   default Expression meant(Expression condition) {
     return condition;
+  }
+
+  /** As {@link #withSubcolumns}, for sizes. */
+  default Source withSizes(Set<String> names) {
+    Map<String, DataType> sizes = new LinkedHashMap<>();
+    names.forEach(name -> sizes.put(name, PlainType.UINT64));
+    return withSubcolumns(sizes);
   }
 
   /**

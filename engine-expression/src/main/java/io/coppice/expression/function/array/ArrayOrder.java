@@ -1,6 +1,5 @@
 package io.coppice.expression.function.array;
 
-import java.util.stream.IntStream;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.call.Call;
@@ -15,6 +14,7 @@ import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import java.util.stream.IntStream;
 
 /**
  * Sorts the elements of packed arrays, and finds their extremes. Equal elements keep their order.

@@ -2,8 +2,6 @@ package io.coppice.expression.function.array;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 
-import java.util.Arrays;
-import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -22,6 +20,7 @@ import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.Offsets;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
@@ -30,6 +29,7 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
