@@ -204,10 +204,9 @@ final class HashCounts extends Aggregator {
   }
 
   private long pendingCount(int group) {
-    int count = pending.count(group);
-    Cancellation.spend(count);
-    return form.countsExactly(count)
-        ? count
+    Cancellation.spend(pending.size(group));
+    return form.countsExactly(pending.minCount(group)) && form.countsExactly(pending.count(group))
+        ? pending.count(group)
         : addPending(new HashCounter(form), pending, group).size();
   }
 }

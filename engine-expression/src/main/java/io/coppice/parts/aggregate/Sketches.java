@@ -20,12 +20,11 @@ import org.apache.arrow.vector.FieldVector;
  * wait in a plain list, so that a small group has a sketch only while its result is computed.
  */
 final class Sketches extends Aggregator {
-  private static final int MAX_PENDING = 256;
-
   private final QuantileLevels levels;
   private final Optional<DataType> weight;
   private final Supplier<Sketch> empty;
   private final OrderedValues incoming;
+  private final int maxPendingLongs;
 
   /** Null for a group whose values are pending. */
   private Sketch[] sketches = new Sketch[0];
@@ -42,6 +41,7 @@ final class Sketches extends Aggregator {
     this.levels = levels;
     this.weight = weight;
     this.empty = empty;
+    this.maxPendingLongs = empty.get().maxPending() * (weight.isPresent() ? 2 : 1);
     this.incoming = new OrderedValues(levels.argument());
   }
 
@@ -77,8 +77,7 @@ final class Sketches extends Aggregator {
   }
 
   private boolean hasRoom(int group, int longs) {
-    return sketches[group] == null
-        && pending.size(group) + longs <= (weight.isPresent() ? 2 : 1) * MAX_PENDING;
+    return sketches[group] == null && pending.size(group) + longs <= maxPendingLongs;
   }
 
   @Override

@@ -175,6 +175,14 @@ class CollectingAggregatesTest {
   }
 
   @Test
+  void weightsOfManyValuesAddUp() throws IOException {
+    assertThat(
+            sql(
+                "SELECT quantilesExactWeighted(0, 0.5, 1)(number % 90000, 2), round(exp2(entropy(number % 90000))) FROM numbers(180000)"))
+        .isEqualToIgnoringWhitespace("[0,44999,89999]\t90000");
+  }
+
+  @Test
   void theSmallestValuesOutlastTheDroppingOfOthers() throws IOException {
     assertThat(
             sql(

@@ -20,5 +20,10 @@ public interface Sketch {
   /** Reads ClickHouse's bytes into a sketch that is empty. */
   void read(ByteReader from);
 
+  /** How many values may wait in a list, which then takes about the memory of their sketch. */
+  default int maxPending() {
+    return 256;
+  }
+
   long heapBytes();
 }

@@ -73,44 +73,52 @@ public final class TDigest implements Sketch {
   private void sort() {
     long[] keys = Heap.longs(size);
     for (int i = 0; i < size; i++) {
-      int bits = Float.floatToRawIntBits(means[i]);
-      keys[i] = (long) (bits ^ (bits >> 31 & Integer.MAX_VALUE)) << 32 | i;
+      keys[i] = (long) ordered(Float.floatToRawIntBits(means[i])) << 32 | i;
     }
     if (size < FEWEST_FOR_RADIX) {
       Arrays.sort(keys);
     } else {
       sortByHighHalves(keys);
     }
-    float[] oldMeans = Arrays.copyOf(means, size);
     float[] oldWeights = Arrays.copyOf(weights, size);
     for (int i = 0; i < size; i++) {
-      means[i] = oldMeans[(int) keys[i]];
+      means[i] = Float.intBitsToFloat(ordered((int) (keys[i] >> 32)));
       weights[i] = oldWeights[(int) keys[i]];
     }
   }
 
-  /** A stable radix sort, a byte at a time. */
-  private static void sortByHighHalves(long[] keys) {
-    long[] spare = Heap.longs(keys.length);
-    int[] starts = new int[256];
-    sortByByte(keys, spare, starts, 32, 0);
-    sortByByte(spare, keys, starts, 40, 0);
-    sortByByte(keys, spare, starts, 48, 0);
-    sortByByte(spare, keys, starts, 56, 0x80);
+  /** The bits of a float as an int in the same order; its own inverse. */
+  private static int ordered(int bits) {
+    return bits ^ (bits >> 31 & Integer.MAX_VALUE);
   }
 
-  private static void sortByByte(long[] from, long[] to, int[] starts, int shift, int sign) {
-    Arrays.fill(starts, 0);
-    for (long key : from) {
-      starts[((int) (key >>> shift) ^ sign) & 0xFF]++;
+  /** A stable radix sort, a byte at a time. One pass counts all four bytes. */
+  private static void sortByHighHalves(long[] keys) {
+    int[] starts = new int[4 * 256];
+    for (long key : keys) {
+      int high = (int) (key >>> 32) ^ Integer.MIN_VALUE;
+      starts[high & 0xFF]++;
+      starts[256 + (high >>> 8 & 0xFF)]++;
+      starts[512 + (high >>> 16 & 0xFF)]++;
+      starts[768 + (high >>> 24)]++;
     }
-    for (int digit = 0, next = 0; digit < starts.length; digit++) {
+    long[] spare = Heap.longs(keys.length);
+    sortByByte(keys, spare, starts, 0);
+    sortByByte(spare, keys, starts, 1);
+    sortByByte(keys, spare, starts, 2);
+    sortByByte(spare, keys, starts, 3);
+  }
+
+  private static void sortByByte(long[] from, long[] to, int[] starts, int place) {
+    int first = 256 * place;
+    for (int digit = first, next = 0; digit < first + 256; digit++) {
       int count = starts[digit];
       starts[digit] = next;
       next += count;
     }
+    int shift = 32 + 8 * place;
     for (long key : from) {
-      to[starts[((int) (key >>> shift) ^ sign) & 0xFF]++] = key;
+      to[starts[first + ((int) ((key ^ Long.MIN_VALUE) >>> shift) & 0xFF)]++] = key;
     }
   }
 
@@ -237,6 +245,11 @@ public final class TDigest implements Sketch {
       addCentroid(mean, weight);
     }
     loose = 0;
+  }
+
+  @Override
+  public int maxPending() {
+    return MAX_LOOSE;
   }
 
   @Override

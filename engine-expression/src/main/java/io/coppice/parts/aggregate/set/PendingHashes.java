@@ -48,6 +48,11 @@ public final class PendingHashes {
         && count(group) > MAX_DISTINCT;
   }
 
+  /** How many distinct hashes a group is known to have, without a look at its list. */
+  public int minCount(int group) {
+    return distinct[group];
+  }
+
   /** How many distinct hashes a group has. */
   public int count(int group) {
     if (lists.size(group) > distinct[group]) {

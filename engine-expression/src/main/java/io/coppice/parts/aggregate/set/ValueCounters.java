@@ -20,6 +20,12 @@ public final class ValueCounters {
   /** Tables below this size grow fourfold. */
   private static final int SMALL_TABLE = 256;
 
+  /** Tables of up to so many bytes stay in a core's cache. */
+  private static final long CACHED_BYTES = 1 << 19;
+
+  /** Rows whose slots are read ahead at once. */
+  private static final int AHEAD = 64;
+
   private final ValueLongs encoding;
   private final int counters;
   private final LongArena entries = new LongArena();
@@ -28,6 +34,10 @@ public final class ValueCounters {
   private final LongArena tables = new LongArena();
 
   private int[] sizes = new int[0];
+
+  /** Written so that the JIT keeps the reads of {@link #touch}. */
+  @SuppressWarnings("UnusedVariable") // the write is its use
+  private long touched;
 
   /** Each value has so many counters. */
   public ValueCounters(ValueLongs encoding, int counters) {
@@ -169,9 +179,32 @@ public final class ValueCounters {
 
   /** Adds the weights of all rows, given as to {@link #countKnown}. */
   public void countAll(int[] groups, long[] values, long[] weights, int rows) {
-    for (int row = 0; (row = countKnown(groups, values, weights, row, rows)) < rows; row++) {
-      count(groups[row], values, encoding.start(row), weights == null ? 1 : weights[row]);
+    boolean large = tables.heapBytes() > CACHED_BYTES;
+    for (int from = 0, to; from < rows; from = to) {
+      to = large ? Math.min(rows, from + AHEAD) : rows;
+      if (large) {
+        touch(groups, values, from, to);
+      }
+      for (int row = from; (row = countKnown(groups, values, weights, row, to)) < to; row++) {
+        int group = groups[row];
+        int at = encoding.start(row);
+        int entry = tables.size(group) > 0 ? add(group, values, at) : enter(group, values, at);
+        array(group)[entry] += weights == null ? 1 : weights[row];
+      }
     }
+  }
+
+  /** Reads the slots that come next: their cache misses overlap, which those of a search do not. */
+  private void touch(int[] groups, long[] values, int from, int to) {
+    long seen = 0;
+    for (int row = from; row < to; row++) {
+      int group = groups[row];
+      if (group >= 0 && tables.size(group) > 0) {
+        int slot = encoding.hash(values, encoding.start(row)) & tables.size(group) - 1;
+        seen += tables.array(group)[tables.start(group) + slot];
+      }
+    }
+    touched = seen;
   }
 
   /** Adds to the first counter of a value, which is added if it is new. */
