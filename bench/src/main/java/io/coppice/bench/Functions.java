@@ -32,8 +32,9 @@ import java.util.stream.Collectors;
 
 /**
  * Times every signature of every declared function beside chDB, in each {@link FunctionCase.Form},
- * and prints the worst first. A query reads the arguments from one merged part and makes the column
- * of results. The answers for the first rows must equal chDB's.
+ * and prints the worst first. Meanwhile each case goes to the standard error. A query reads the
+ * arguments from one merged part and makes the column of results. The answers for the first rows
+ * must equal chDB's.
  *
  * <pre>
  * bench/run Functions [--rows 2000000] [--threads 2] [--warm-up 0.06] [--rounds 2]
@@ -208,6 +209,7 @@ public final class Functions {
     }
     chdbMillis.setProperty(sql, Double.toString(times.chdb()));
     timings.add(new Timing(one, first, times));
+    System.err.println(times.row(one.label()));
     String few = one.query(COMPARED_ROWS) + " SETTINGS max_threads = 1";
     if (peer != null
         && withAnswers

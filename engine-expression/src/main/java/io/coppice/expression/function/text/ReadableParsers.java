@@ -53,12 +53,12 @@ public final class ReadableParsers {
         "parseReadableSize('1.5 KiB') => 1536",
         ReadableParsers::size);
     family.add(
-        "parseReadableSizeOrNull(word)",
+        "parseReadableSizeOrNull(size)",
         "As `parseReadableSize`, but invalid text gives NULL.",
         "parseReadableSizeOrNull('x') => NULL",
         ReadableParsers::size);
     family.add(
-        "parseReadableSizeOrZero(word)",
+        "parseReadableSizeOrZero(size)",
         "As `parseReadableSize`, but invalid text gives 0.",
         "parseReadableSizeOrZero('x') => 0",
         ReadableParsers::size);
