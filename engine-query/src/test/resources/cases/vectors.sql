@@ -64,3 +64,8 @@ SELECT groupArray(if(number > 0, rowNumberInBlock() + intDiv(0, number), 9)) FRO
 SELECT sum(length(range(if(n = 1, 400000000, n)))) FROM (SELECT number % 2 * 2 AS n FROM numbers(8000) LIMIT 8000);
 -- expect:
 -- 8000
+
+-- case positions_of_strings_and_maps: release ba281d02 takes them, although ClickHouse does not
+SELECT arrayEnumerate(materialize('abc')), arrayEnumerate(map('a', 1, 'b', 2)), arrayEnumerate([7]);
+-- expect:
+-- [1,2,3]	[1,2]	[1]

@@ -10,6 +10,7 @@ import io.coppice.expression.call.Family;
 import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.compare.DistinctElements;
 import io.coppice.expression.convert.Conversions;
+import io.coppice.expression.function.Formulas;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.Concatenation;
@@ -149,9 +150,12 @@ public final class ArrayFunctions {
     return new Values.Longs(NumberBuffer.of(numbers, offsets[offsets.length - 1]), null);
   }
 
-  /** The position of each element, from 1. */
+  /** The position of each element, from 1. Unlike ClickHouse, it takes strings and maps too. */
   static Resolved enumerate(Call call) {
-    onlyArray(call);
+    call.requireCount(1, 1);
+    if (!call.type(0).isArray()) {
+      return Formulas.of(call, 1, "range(1, toUInt32(length(a) + 1))");
+    }
     return ofArray(
         new ArrayType(PlainType.UINT32),
         lists ->
