@@ -13,11 +13,22 @@ import java.util.function.UnaryOperator;
  * Generated tables and the queries on them.
  *
  * @param tables the largest first
+ * @param derived statements that create further tables, and fill them from these through views
+ * @param inDuckdb whether DuckDB can run the queries
  */
-record Workload(String name, List<GeneratedTable> tables, List<Query> queries) {
+record Workload(
+    String name,
+    List<GeneratedTable> tables,
+    List<String> derived,
+    List<Query> queries,
+    boolean inDuckdb) {
   private static final String DUCKDB = "  DuckDB: ";
 
   private static final String FLAT = "  flat: ";
+
+  Workload(String name, List<GeneratedTable> tables, List<Query> queries) {
+    this(name, tables, List.of(), queries, !tables.get(0).ofDocuments());
+  }
 
   /**
    * One query; numbers begin with 1.
@@ -35,13 +46,17 @@ record Workload(String name, List<GeneratedTable> tables, List<Query> queries) {
       case "metrics" -> Metrics.workload(rows.orElse(10_000_000));
       case "star" -> Sales.workload(rows.orElse(5_000_000));
       case "layers" -> Sales.inLayers(rows.orElse(5_000_000));
+      case "ticks" -> Ticks.workload(rows.orElse(5_000_000));
+      case "product" -> Actions.analytics(rows.orElse(5_000_000));
+      case "rollup" -> Actions.rollups(rows.orElse(5_000_000));
       case "events" -> Events.workload(false, rows.orElse(2_000_000));
       case "typed-events" -> Events.workload(true, rows.orElse(2_000_000));
       default ->
           throw new IllegalArgumentException(
               "unknown workload "
                   + name
-                  + "; there are web, logs, tokens, metrics, star, layers, events and typed-events");
+                  + "; there are web, logs, tokens, metrics, star, layers, ticks, product, rollup,"
+                  + " events and typed-events");
     };
   }
 

@@ -111,7 +111,7 @@ public final class Workloads {
             .toList();
     try (BufferAllocator allocator = new RootAllocator();
         DuckDbTables duckdb =
-            withDuckdb && !workload.tables().get(0).ofDocuments()
+            withDuckdb && workload.inDuckdb()
                 ? DuckDbTables.open(root.resolve("duckdb"), threads, allocator)
                 : null) {
       load(workload, root, duckdb);
@@ -178,6 +178,7 @@ public final class Workloads {
     }
     double[] load = {Double.NaN, Double.NaN, Double.NaN};
     double[] merge = load.clone();
+    double[] derive = load.clone();
     for (int round = 0; round < (measured ? Math.min(rounds, 3) : 1); round++) {
       if (measured || !Files.exists(root.resolve("coppice"))) {
         BenchData.deleteRecursively(root.resolve("coppice"));
@@ -186,6 +187,7 @@ public final class Workloads {
           millis(creates, session);
           load[0] = least(load[0], millis(inserts, session));
           merge[0] = least(merge[0], millis(merges, session));
+          derive[0] = least(derive[0], millis(workload.derived(), session));
         }
       }
       if (withChdb && (measured || !Files.exists(root.resolve("chdb")))) {
@@ -194,6 +196,7 @@ public final class Workloads {
           millis(creates, peer);
           load[1] = least(load[1], millis(inserts, peer));
           merge[1] = least(merge[1], millis(merges, peer));
+          derive[1] = least(derive[1], millis(workload.derived(), peer));
         }
       }
     }
@@ -206,6 +209,9 @@ public final class Workloads {
     if (measured) {
       print("load", Times.withoutCache(load[0], load[1], load[2]));
       print("merge", Times.withoutCache(merge[0], merge[1], merge[2]));
+      if (!workload.derived().isEmpty()) {
+        print("load through views", Times.withoutCache(derive[0], derive[1], derive[2]));
+      }
     }
   }
 

@@ -93,7 +93,16 @@ class BenchmarksRunTest {
     String options = "--rows 20000 --warm-up 0 --rounds 1 --idle 0";
     new Workloads(
             new PrintStream(out, true, StandardCharsets.UTF_8),
-            List.of("logs", "metrics", "star", "layers", "events", "typed-events"),
+            List.of(
+                "logs",
+                "metrics",
+                "star",
+                "layers",
+                "ticks",
+                "product",
+                "rollup",
+                "events",
+                "typed-events"),
             options.split(" ", -1))
         .run();
     assertThat(out.toString(StandardCharsets.UTF_8))

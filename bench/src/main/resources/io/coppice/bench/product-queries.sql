@@ -1,0 +1,13 @@
+-- The queries of the workload "product", one a line after its name. Each ORDER BY before a LIMIT is total, so that the answers can be compared.
+funnel: SELECT level, count() FROM (SELECT user_id, windowFunnel(86400)(ts, event = 'view', event = 'search', event = 'cart', event = 'purchase') AS level FROM actions GROUP BY user_id) GROUP BY level ORDER BY level
+retention: SELECT sum(r[1]), sum(r[2]), sum(r[3]), sum(r[4]) FROM (SELECT user_id, retention(toDate(ts) = '2024-01-08', toDate(ts) = '2024-01-09', toDate(ts) = '2024-01-15', toDate(ts) = '2024-02-07') AS r FROM actions GROUP BY user_id)
+cohorts: SELECT first, intDiv(toMonday(ts) - first, 7) AS week, uniqExact(a.user_id) FROM actions AS a JOIN (SELECT user_id, toMonday(min(ts)) AS first FROM actions GROUP BY user_id) AS f ON a.user_id = f.user_id GROUP BY first, week ORDER BY first, week
+active users by day: SELECT toDate(ts) AS d, uniqExact(user_id), uniqExactIf(user_id, event = 'purchase'), count() FROM actions GROUP BY d ORDER BY d
+sessions: SELECT count(), avg(steps), max(steps) FROM (SELECT user_id, session, count() AS steps FROM (SELECT user_id, sum(begins) OVER (PARTITION BY user_id ORDER BY ts) AS session FROM (SELECT user_id, ts, ts - lagInFrame(ts) OVER (PARTITION BY user_id ORDER BY ts) > 1800 AS begins FROM actions)) GROUP BY user_id, session)
+paths: SELECT path, count() AS c FROM (SELECT user_id, arraySlice(arrayMap(x -> x.2, arraySort(groupArray((ts, event)))), 1, 3) AS path FROM actions WHERE country = 'C2' GROUP BY user_id) GROUP BY path ORDER BY c DESC, path LIMIT 10
+a sequence: SELECT countIf(found) FROM (SELECT user_id, sequenceMatch('(?1).*(?2)')(ts, event = 'signup', event = 'purchase') AS found FROM actions GROUP BY user_id)
+days of use: SELECT days, count() FROM (SELECT user_id, count() AS days FROM (SELECT DISTINCT user_id, toDate(ts) FROM actions) GROUP BY user_id) GROUP BY days ORDER BY days
+carts without a purchase: SELECT count() FROM (SELECT user_id FROM actions WHERE event = 'cart' EXCEPT DISTINCT SELECT user_id FROM actions WHERE event = 'purchase')
+users of two months: SELECT count() FROM (SELECT user_id FROM actions WHERE toMonth(ts) = 1 INTERSECT DISTINCT SELECT user_id FROM actions WHERE toMonth(ts) = 2)
+time to the first purchase: SELECT country, quantilesExact(0.5, 0.9)(bought - seen) FROM (SELECT user_id, any(country) AS country, min(ts) AS seen, minIf(ts, event = 'purchase') AS bought FROM actions GROUP BY user_id HAVING countIf(event = 'purchase') > 0) GROUP BY country ORDER BY country
+first page of each user: SELECT page, count() AS c FROM (SELECT user_id, page FROM actions ORDER BY user_id, ts, page LIMIT 1 BY user_id) GROUP BY page ORDER BY c DESC, page LIMIT 10
