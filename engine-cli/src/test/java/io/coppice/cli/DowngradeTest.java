@@ -13,6 +13,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
+import io.coppice.fixtures.peer.MinioPeer;
 import io.coppice.keeper.Keeper;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -20,8 +21,10 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,7 +75,8 @@ class DowngradeTest {
     assertThat(withoutUuid(answers))
         .isEqualTo(withoutUuid(Files.readString(make.resolveSibling("answers.tsv"))));
     String restore =
-        "RESTORE TABLE shop.versions AS shop.again FROM File('backup'); SELECT s FROM shop.again FINAL ORDER BY k";
+        "RESTORE TABLE shop.versions AS shop.again FROM File('backup'); SELECT s FROM shop.again"
+            + " FINAL ORDER BY k";
     assertThat(output(old("local", "--path", "data", "-q", restore)))
         .endsWith("RESTORED\nnew\nonly\n");
 
@@ -118,6 +122,48 @@ class DowngradeTest {
           .contains("metadata in ZooKeeper");
       assertThat(joining.waitFor()).isNotZero();
       assertThat(SharedReadPeerTest.znodes(zookeeper.session(), "/t")).isEqualTo(before);
+    }
+  }
+
+  /** There are more parts than {@code max_suspicious_broken_parts} allows to be broken. */
+  @Test
+  @Tag("peer")
+  void theReleaseFetchesThePackedPartsOfASharedTableAgain() throws Exception {
+    String create =
+        "CREATE TABLE t (k UInt32, s String) ENGINE = ReplicatedMergeTree('/t', '%s') PARTITION BY"
+            + " k % 12 ORDER BY k SETTINGS disk = 's3', shared_storage = 1,"
+            + " max_suspicious_broken_parts = 2; ";
+    String insert =
+        "INSERT INTO t SELECT number, hex(SHA256(toString(number))) FROM numbers(6000); ";
+    String totals = "SYSTEM SYNC REPLICA t; SELECT count(), uniqExact(s) FROM t; ";
+    Path keys = Files.write(directory.resolve("keys"), List.of(MinioPeer.KEY, MinioPeer.SECRET));
+    try (MinioPeer minio = MinioPeer.start(directory);
+        Keeper keeper = Keeper.start(directory.resolve("keeper"))) {
+      BiFunction<String, String, ProcessBuilder> replica =
+          (name, sql) ->
+              current(
+                  "local",
+                  "--path",
+                  name,
+                  "--zookeeper",
+                  "127.0.0.1:" + keeper.port(),
+                  "--s3-endpoint",
+                  minio.url("data"),
+                  "--s3-keys-file",
+                  keys,
+                  "-q",
+                  sql.replace("%s", name));
+      output(replica.apply("first", create + insert + "ALTER TABLE t DETACH PARTITION 0"));
+      assertThat(output(replica.apply("second", create + totals))).isEqualTo("5500\t5500\n");
+
+      String broken =
+          "SELECT count() FROM system.detached_parts WHERE reason = 'broken-on-start'; ";
+      String afterDowngrade = totals + broken + "ALTER TABLE t ATTACH PARTITION 0; " + totals;
+      assertThat(output(Release.LAST.of(replica.apply("second", afterDowngrade))))
+          .isEqualTo("5500\t5500\n11\n6000\t6000\n");
+      assertThat(output(replica.apply("second", totals)))
+          .as("after a second upgrade")
+          .isEqualTo("6000\t6000\n");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.simulation;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -11,6 +12,7 @@ import io.coppice.engine.storage.StorageConfig;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 
 /** A bucket that machines of a {@link SimWorld} have as their disk {@code s3}. */
 public final class SimBucket {
@@ -18,6 +20,8 @@ public final class SimBucket {
   private final SimObjectStore objects;
   private final Map<String, SimObjectStore> clients = new HashMap<>();
   private final Map<String, SimObjectStore.Hook> hooks = new HashMap<>();
+
+  private UnaryOperator<Disk> localFiles = UnaryOperator.identity();
 
   /** An empty bucket. */
   public SimBucket(SimWorld world) {
@@ -40,6 +44,11 @@ public final class SimBucket {
     hooks.put(machine, hook);
   }
 
+  /** Puts a decorator around the local files of the disk, from each machine's next start on. */
+  public void decorateLocalFiles(UnaryOperator<Disk> decorator) {
+    localFiles = decorator;
+  }
+
   /** Adds the disk to the configuration of a machine that starts. Each has its own prefix. */
   public EngineConfig configure(String machine, EngineConfig config, SimDisk disk) {
     SimObjectStore client =
@@ -60,6 +69,8 @@ public final class SimBucket {
     return config.withStorage(
         StorageConfig.NONE.withDisk(
             DiskConfig.of(
-                "s3", new ObjectDisk(disk.within("disks/s3"), client, machine + "/", keys))));
+                "s3",
+                new ObjectDisk(
+                    localFiles.apply(disk.within("disks/s3")), client, machine + "/", keys))));
   }
 }

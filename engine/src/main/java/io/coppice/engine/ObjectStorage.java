@@ -150,7 +150,7 @@ public final class ObjectStorage {
       throws IOException {
     Cancellation.current().check();
     try {
-      for (Disk.Entry entry : disk.metadata().list(directory)) {
+      for (Disk.Entry entry : disk.listNow(directory)) {
         String path = DiskPath.join(directory, entry.name());
         if (entry.directory()) {
           addPaths(disk, path, paths);

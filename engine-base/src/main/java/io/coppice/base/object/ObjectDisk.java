@@ -127,7 +127,7 @@ public final class ObjectDisk implements Disk {
     return shared.keys().prefix();
   }
 
-  /** The metadata files of this directory, under the same paths as their files. */
+  /** The local files of this directory. Those that are not packed have the paths of their files. */
   public Disk metadata() {
     return directory.isEmpty() ? shared.root() : shared.root().within(directory);
   }
@@ -178,12 +178,27 @@ public final class ObjectDisk implements Disk {
    */
   public void put(String path, ObjectFile file, boolean sync) throws IOException {
     shared.watches().using(file.keys());
-    try (WritableFile text = shared.root().create(below(path))) {
-      text.write(ByteBuffer.wrap(file.withReferenceCount(0).print()));
-      if (sync) {
-        text.sync();
-      }
+    shared.metadataFiles().write(below(path), file.withReferenceCount(0).print(), sync);
+  }
+
+  /**
+   * As {@link #put} for all files of an empty directory, by their names, as one local file. Only
+   * the directory of a part can be packed, and only if an owner keeps its objects.
+   *
+   * @return false, and there is no file, if these files cannot be packed or are too large
+   */
+  public boolean putPacked(String path, Map<String, ObjectFile> files, boolean sync)
+      throws IOException {
+    List<String> keys = files.values().stream().flatMap(file -> file.keys().stream()).toList();
+    Optional<byte[]> packed =
+        keys.stream().allMatch(this::isShared) ? PackedDirectory.print(files) : Optional.empty();
+    if (packed.isPresent()) {
+      shared.watches().using(keys);
+      shared
+          .metadataFiles()
+          .write(DiskPath.join(at(path), PackedDirectory.NAME), packed.get(), sync);
     }
+    return packed.isPresent();
   }
 
   /**
@@ -237,7 +252,7 @@ public final class ObjectDisk implements Disk {
   private void copyObjects(ObjectFile file, String path, Runnable done) throws IOException {
     WritableFile text;
     try {
-      text = shared.root().create(path);
+      text = shared.metadataFiles().create(path);
     } catch (IOException | RuntimeException e) {
       done.run();
       throw e;
@@ -397,7 +412,7 @@ public final class ObjectDisk implements Disk {
   @Override
   public WritableFile create(String path) throws IOException {
     String full = below(path);
-    return new ObjectWriter(this, full, shared.root().create(full));
+    return new ObjectWriter(this, full, shared.metadataFiles().create(full));
   }
 
   @Override
@@ -408,7 +423,7 @@ public final class ObjectDisk implements Disk {
       boolean kept = false;
       try {
         // A deletion between the first look and the use would have taken the objects.
-        kept = file(path).keys().equals(file.keys());
+        kept = file.objects().isEmpty() || file(path).keys().equals(file.keys());
         if (kept) {
           return new ObjectReader(
               store, shared.readAhead(), file, done, e -> shared.lost().add(at(path), file, e));
@@ -423,8 +438,9 @@ public final class ObjectDisk implements Disk {
 
   @Override
   public byte[] readAll(String path, int limitBytes) throws IOException {
+    ObjectFile file = file(path);
     Optional<byte[]> known =
-        store.executor().isEmpty() ? Optional.empty() : shared.writeCache().take(file(path));
+        file.objects().isEmpty() ? Optional.of(file.inlineBytes()) : shared.writeCache().take(file);
     return known.isPresent() && known.get().length <= limitBytes
         ? known.get()
         : ObjectReader.readAll(this, path, limitBytes);
@@ -452,7 +468,7 @@ public final class ObjectDisk implements Disk {
 
   @Override
   public boolean exists(String path) throws IOException {
-    return shared.root().exists(at(path));
+    return shared.metadataFiles().exists(at(path));
   }
 
   @Override
@@ -469,29 +485,17 @@ public final class ObjectDisk implements Disk {
   public List<Entry> list(String path, Predicate<String> wanted) throws IOException {
     String full = at(path);
     shared.uploads().awaitIn(full);
-    List<Entry> entries = new ArrayList<>();
-    for (Entry entry : shared.root().list(full, wanted)) {
-      try {
-        entries.add(
-            entry.directory()
-                ? entry
-                : new Entry(
-                    entry.name(),
-                    false,
-                    shared
-                        .metadataFiles()
-                        .readLeniently(DiskPath.join(full, entry.name()))
-                        .sizeBytes()));
-      } catch (NoSuchFileException e) {
-        // It went meanwhile.
-      }
-    }
-    return entries;
+    return shared.metadataFiles().list(full, wanted);
+  }
+
+  /** As {@link #list}, without a wait for uploads. A file that is being written has no bytes. */
+  public List<Entry> listNow(String path) throws IOException {
+    return shared.metadataFiles().list(at(path), name -> true);
   }
 
   @Override
   public void createDirectories(String path) throws IOException {
-    shared.root().createDirectories(at(path));
+    shared.metadataFiles().createDirectories(at(path));
   }
 
   @Override
@@ -525,7 +529,7 @@ public final class ObjectDisk implements Disk {
 
   @Override
   public OptionalInt linkCount(String path) throws IOException {
-    return shared.root().linkCount(below(path));
+    return shared.root().linkCount(shared.metadataFiles().localPath(below(path)));
   }
 
   @Override
@@ -541,7 +545,7 @@ public final class ObjectDisk implements Disk {
   @Override
   public void deleteRecursively(String path) throws IOException {
     String full = below(path);
-    if (shared.root().exists(full)) {
+    if (shared.metadataFiles().exists(full)) {
       delete(full, shared.metadataFiles().isDirectory(full));
     }
   }
@@ -567,8 +571,9 @@ public final class ObjectDisk implements Disk {
     // A symbolic link goes at once, and is not followed.
     while (!deleteIfEmpty(full)) {
       try {
+        shared.metadataFiles().deletePacked(full, keys::addAll);
         List<Entry> entries = shared.root().list(full);
-        if (entries.isEmpty()) { // it has only links to nothing
+        if (entries.isEmpty()) { // it was packed, or has only links to nothing
           shared.root().deleteRecursively(full);
         }
         List<String> files = new ArrayList<>();
@@ -605,7 +610,7 @@ public final class ObjectDisk implements Disk {
 
   @Override
   public OptionalLong modifiedMillis(String path) throws IOException {
-    return shared.root().modifiedMillis(at(path));
+    return shared.root().modifiedMillis(shared.metadataFiles().localPath(at(path)));
   }
 
   /** A store has no limit; this is small enough to be added to others. */

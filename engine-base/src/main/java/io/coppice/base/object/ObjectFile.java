@@ -48,7 +48,15 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
     objects = List.copyOf(objects);
     Check.argument(referenceCount >= 0, "reference count %d", referenceCount);
     Check.argument(objects.isEmpty() || inline.isEmpty(), "a file has objects and inline data");
-    Check.argument(inline.chars().allMatch(c -> c <= 0xff), "inline data is not bytes");
+    Check.argument(isBytes(inline), "inline data is not bytes");
+  }
+
+  private static boolean isBytes(String text) {
+    int bits = 0;
+    for (int i = 0; i < text.length(); i++) {
+      bits |= text.charAt(i);
+    }
+    return bits <= 0xff;
   }
 
   /** A file of these objects. */
@@ -72,7 +80,11 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
 
   /** The size of the file that this stands for. */
   public long sizeBytes() {
-    return inline.length() + objects.stream().mapToLong(Piece::sizeBytes).sum();
+    long sizeBytes = inline.length();
+    for (Piece object : objects) {
+      sizeBytes += object.sizeBytes();
+    }
+    return sizeBytes;
   }
 
   public List<String> keys() {
@@ -193,17 +205,24 @@ public record ObjectFile(List<Piece> objects, int referenceCount, boolean readOn
     }
 
     String line() {
-      StringBuilder bytes = new StringBuilder();
-      for (char c = next(); c != '\n'; c = next()) {
-        if (c == '\\') {
+      // A newline in the data is escaped, so the first one ends the line.
+      int stop = at;
+      while (stop < end && text[stop] != '\n') {
+        stop++;
+      }
+      byte[] bytes = new byte[stop - at];
+      int size = 0;
+      while (at < stop) {
+        byte next = text[at++];
+        if (next == '\\') {
           int special = ESCAPES.indexOf(next());
           expect(special >= 0, "an escape sequence");
-          bytes.append(ESCAPED.charAt(special));
-        } else {
-          bytes.append(c);
+          next = (byte) ESCAPED.charAt(special);
         }
+        bytes[size++] = next;
       }
-      return bytes.toString();
+      next();
+      return new String(bytes, 0, size, ISO_8859_1);
     }
 
     void expect(boolean found, String what) {

@@ -133,7 +133,12 @@ public final class SharedHolds {
     boolean whole = false;
     try {
       disk.createDirectories(directory);
-      manifest.unpack(shared.files(directory), replica.local().durable());
+      if (entry.state() == State.DETACHED) {
+        // Nothing fetches a detached part again, so every release must be able to read its files.
+        manifest.unpack(shared.files(directory), replica.local().durable());
+      } else {
+        manifest.putPacked(shared.files(directory), replica.local().durable());
+      }
       whole = true;
       return directory;
     } finally {

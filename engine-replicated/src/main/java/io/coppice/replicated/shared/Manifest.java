@@ -15,6 +15,7 @@ import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -23,7 +24,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
@@ -189,24 +189,43 @@ public record Manifest(NavigableMap<String, ObjectFile> files) {
     return files.values().stream().flatMap(file -> file.keys().stream()).distinct().toList();
   }
 
-  /** Creates the files in an empty directory, without a request. */
+  /** Creates the files in an empty directory, without a request. Each has a local file. */
   public void unpack(ObjectDisk part, boolean sync) throws IOException {
-    Set<String> directories = new TreeSet<>(Comparator.reverseOrder());
-    for (Map.Entry<String, ObjectFile> file : files.entrySet()) {
-      if (directories.add(DiskPath.parent(file.getKey()))) {
-        part.createDirectories(DiskPath.parent(file.getKey()));
+    createFiles(part, sync, false);
+  }
+
+  /** As {@link #unpack}, with one local file for the part and one for each of its projections. */
+  public void putPacked(ObjectDisk part, boolean sync) throws IOException {
+    createFiles(part, sync, true);
+  }
+
+  private void createFiles(ObjectDisk part, boolean sync, boolean packing) throws IOException {
+    Map<String, Map<String, ObjectFile>> directories = new TreeMap<>(Comparator.reverseOrder());
+    files.forEach(
+        (path, file) ->
+            directories
+                .computeIfAbsent(DiskPath.parent(path), any -> new TreeMap<>())
+                .put(DiskPath.name(path), file));
+    List<String> separate = new ArrayList<>();
+    for (Map.Entry<String, Map<String, ObjectFile>> one : directories.entrySet()) {
+      String directory = one.getKey();
+      if (!directory.isEmpty()) {
+        part.createDirectories(directory);
+      }
+      if (!packing || !part.putPacked(directory, one.getValue(), sync)) {
+        one.getValue().keySet().forEach(name -> separate.add(DiskPath.join(directory, name)));
       }
     }
     // Syncs that wait side by side share the flushes of the file system.
     ParallelRequests.map(
         part.store(),
-        List.copyOf(files.keySet()),
+        separate,
         sync ? SYNCS_AT_ONCE : 1,
         path -> {
           part.put(path, files.get(path), sync);
           return path;
         });
-    for (String directory : sync ? directories : Set.<String>of()) {
+    for (String directory : sync ? directories.keySet() : Set.<String>of()) {
       part.syncDirectory(directory);
     }
   }

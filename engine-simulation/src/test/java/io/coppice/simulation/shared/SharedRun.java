@@ -203,6 +203,9 @@ final class SharedRun {
     replica.crash();
     pause(10);
     replica.start();
+    assertThat(world.logged())
+        .as("parts that a power cut has torn")
+        .noneMatch(line -> line.contains("broken-on-start"));
   }
 
   private void cut(SimReplica replica) {

@@ -3,6 +3,8 @@ package io.coppice.simulation.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.ForwardingCoordinator;
@@ -49,9 +51,15 @@ class SharedStorageSimulationTest {
           Probe.IN_DOUBT_NOT_COMMITTED);
 
   private void run(LongStream seeds, UnaryOperator<Coordinator> fault) {
+    run(seeds, fault, UnaryOperator.identity());
+  }
+
+  private void run(
+      LongStream seeds, UnaryOperator<Coordinator> fault, UnaryOperator<Disk> localFiles) {
     for (var next = seeds.iterator(); next.hasNext(); ) {
       long seed = next.nextLong();
       try (SharedWorld shared = new SharedWorld(seed, fault)) {
+        shared.store.decorateLocalFiles(localFiles);
         new SharedRun(shared).run();
         unseen.removeIf(probe -> shared.world.hits(probe) > 0);
       } catch (AssertionError | RuntimeException e) {
@@ -120,6 +128,20 @@ class SharedStorageSimulationTest {
               }
             },
         "the newest copy of the part list");
+  }
+
+  @Test
+  void aPackedPartThatIsNotSyncedIsCaught() {
+    UnaryOperator<Disk> forgetful =
+        disk ->
+            new FaultyDisk(disk).skipSyncs(path -> path.matches(".*/tmp-fetch.*/checksums.txt"));
+    assertThatThrownBy(
+            () ->
+                run(
+                    LongStream.range(FIRST, FIRST + SEEDS_TO_CATCH),
+                    UnaryOperator.identity(),
+                    forgetful))
+        .hasMessageContaining("parts that a power cut has torn");
   }
 
   private void requireCaught(UnaryOperator<Coordinator> fault, String finding) {
