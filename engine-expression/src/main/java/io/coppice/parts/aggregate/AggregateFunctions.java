@@ -12,7 +12,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.FilteredRows.FirstByte;
-import io.coppice.parts.aggregate.values.MapKeys;
+import io.coppice.parts.aggregate.set.KeyedCounters;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.function.FunctionDeclaration;
@@ -112,12 +112,12 @@ public final class AggregateFunctions {
    */
   public static Resolved resolve(
       String name, List<? extends Number> parameters, List<DataType> types) {
-    return resolve(name, parameters, types, false);
+    return resolve(name, parameters, types, StateUse.NONE);
   }
 
   /** Resolves a function whose parameters are numbers or strings. */
   public static Resolved withParameters(String name, List<?> parameters, List<DataType> types) {
-    return resolve(name, parameters, types, false);
+    return resolve(name, parameters, types, StateUse.NONE);
   }
 
   /** The parameter that a literal is: a number or a string. */
@@ -167,7 +167,11 @@ public final class AggregateFunctions {
 
   /** The function that turns the states of a type, its only argument, into results. */
   public static Resolved ofStates(AggregateType type) {
-    Resolved of = resolve(type.function(), parameters(type), type.arguments(), true);
+    return ofStates(type, StateUse.READ);
+  }
+
+  private static Resolved ofStates(AggregateType type, StateUse use) {
+    Resolved of = resolve(type.function(), parameters(type), type.arguments(), use);
     return new Resolved(
         of.name() + "Merge",
         of.type(),
@@ -176,23 +180,24 @@ public final class AggregateFunctions {
 
   /** An aggregator that gives states of a type, its only argument, as they are written again. */
   static Aggregator rewriting(AggregateType type, BufferAllocator allocator) {
-    return new StateCombinator(restoring(type, allocator), type);
+    return new StateCombinator(restoring(type, StateUse.WRITTEN, allocator), type);
   }
 
   /** States of a type of no groups, which take and give their bytes. */
   static Aggregator states(AggregateType type, BufferAllocator allocator) {
-    return resolve(type.function(), parameters(type), type.arguments(), true).create(allocator);
+    return resolve(type.function(), parameters(type), type.arguments(), StateUse.WRITTEN)
+        .create(allocator);
   }
 
   /** An aggregator that takes one state of a type for each group, and gives their results. */
-  static Aggregator restoring(AggregateType type, BufferAllocator allocator) {
-    Resolved of = resolve(type.function(), parameters(type), type.arguments(), true);
+  static Aggregator restoring(AggregateType type, StateUse use, BufferAllocator allocator) {
+    Resolved of = resolve(type.function(), parameters(type), type.arguments(), use);
     return new MergeCombinator(of.create(allocator), of.name(), true);
   }
 
   /** The function that merges states of a type, its only argument, into one. */
   public static Resolved merging(AggregateType type) {
-    Resolved of = ofStates(type);
+    Resolved of = ofStates(type, StateUse.WRITTEN);
     return new Resolved(
         of.name() + "State", type, allocator -> new StateCombinator(of.create(allocator), type));
   }
@@ -215,12 +220,12 @@ public final class AggregateFunctions {
     return name.endsWith(combinator) && known(without(name, combinator));
   }
 
-  static Resolved resolve(String name, List<?> parameters, List<DataType> types, boolean states) {
+  static Resolved resolve(String name, List<?> parameters, List<DataType> types, StateUse states) {
     if (FunctionCatalog.aggregate(name).isEmpty()) {
-      if (!states && name.matches(".+IfOr(Null|Default)")) {
+      if (states == StateUse.NONE && name.matches(".+IfOr(Null|Default)")) {
         // A group whose rows all fail the condition has none.
         String reordered = name.replaceFirst("If(Or[A-Za-z]+)$", "$1If");
-        Resolved of = resolve(reordered, parameters, types, false);
+        Resolved of = resolve(reordered, parameters, types, StateUse.NONE);
         return new Resolved(name, of.type(), of.maker());
       }
       if (ends(name, "If")) {
@@ -230,14 +235,14 @@ public final class AggregateFunctions {
         return simpleState(without(name, "SimpleState"), parameters, types);
       }
       if (ends(name, "MergeState")) {
-        merge(without(name, "MergeState"), parameters, types);
+        merge(without(name, "MergeState"), parameters, types, states);
         return merging(statesOf(without(name, "MergeState"), types));
       }
       if (ends(name, "State")) {
         return state(without(name, "State"), parameters, types);
       }
       if (ends(name, "Merge")) {
-        return merge(without(name, "Merge"), parameters, types);
+        return merge(without(name, "Merge"), parameters, types, states);
       }
     }
     List<DataType> plain = new ArrayList<>();
@@ -285,7 +290,7 @@ public final class AggregateFunctions {
   }
 
   private static Resolved plain(
-      String name, List<?> parameters, List<DataType> types, boolean states) {
+      String name, List<?> parameters, List<DataType> types, StateUse states) {
     boolean arrays = !types.isEmpty() && !types.get(0).isMap();
     if (arrays && MAPS.contains(name)) {
       return BaseFunctions.resolve(name, parameters, types, states);
@@ -338,9 +343,9 @@ public final class AggregateFunctions {
   }
 
   private static Resolved byMapKey(
-      String name, List<?> parameters, DataType.MapType map, boolean states) {
+      String name, List<?> parameters, DataType.MapType map, StateUse states) {
     DataType key = map.key().withoutLowCardinality();
-    if (!MapKeys.takes(key)) {
+    if (!KeyedCounters.takes(key)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s: keys of type %s are not supported", name, key.text());
     }
@@ -352,7 +357,7 @@ public final class AggregateFunctions {
   }
 
   private static Resolved conditional(
-      String name, List<?> parameters, List<DataType> types, boolean states) {
+      String name, List<?> parameters, List<DataType> types, StateUse states) {
     if (types.isEmpty()) {
       throw BaseFunctions.wrongCount(name, types, "one or more");
     }
@@ -390,7 +395,7 @@ public final class AggregateFunctions {
   // States
 
   private static Resolved state(String name, List<?> parameters, List<DataType> types) {
-    Resolved of = resolve(name, parameters, types, true);
+    Resolved of = resolve(name, parameters, types, StateUse.WRITTEN);
     AggregateType type =
         AggregateType.created(
             of.name(),
@@ -412,7 +417,7 @@ public final class AggregateFunctions {
   }
 
   private static Resolved simpleState(String name, List<?> parameters, List<DataType> types) {
-    Resolved of = resolve(name, parameters, types, false);
+    Resolved of = resolve(name, parameters, types, StateUse.NONE);
     String given = parameters.isEmpty() ? "" : "(" + String.join(", ", texts(parameters)) + ")";
     DataType type = new DataType.SimpleAggregateType(of.name() + given, of.type());
     return new Resolved(
@@ -454,7 +459,8 @@ public final class AggregateFunctions {
                 .equals(other.replaceFirst("quantiles", "quantile"));
   }
 
-  private static Resolved merge(String name, List<?> parameters, List<DataType> types) {
+  private static Resolved merge(
+      String name, List<?> parameters, List<DataType> types, StateUse states) {
     AggregateType type = statesOf(name, types);
     if (!name.startsWith("quantile")
         && !name.startsWith("median")
@@ -467,7 +473,9 @@ public final class AggregateFunctions {
           texts(parameters),
           type.parameters());
     }
-    Resolved of = resolve(name, parameters, type.arguments(), true);
+    Resolved of =
+        resolve(
+            name, parameters, type.arguments(), states == StateUse.NONE ? StateUse.READ : states);
     return new Resolved(
         of.name() + "Merge",
         of.type(),

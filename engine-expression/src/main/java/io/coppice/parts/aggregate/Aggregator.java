@@ -122,6 +122,23 @@ public abstract class Aggregator implements AutoCloseable {
   /** Lets it work on these threads when it is finished or compacted. */
   public void use(Threads given) {}
 
+  /** Shows it the states of all functions of its aggregation, for {@link SharedStates}. */
+  @Internal
+  public void linkTo(List<Aggregator> all) {}
+
+  /**
+   * Takes the states of another function as its own, if its results follow from them. Afterwards it
+   * may only be written. The other function has the same last arguments, and no NULL in the rest.
+   */
+  boolean borrow(Aggregator other) {
+    return false;
+  }
+
+  /** The number of rows in each group, if the states have it; else null. */
+  long[] rowCounts() {
+    return null;
+  }
+
   /** Frees memory that was taken to put work off. The results stay the same. */
   public void compact() {}
 
@@ -202,6 +219,9 @@ public abstract class Aggregator implements AutoCloseable {
   void restore(int group, ByteReader from) {
     load(group, from);
   }
+
+  /** Follows a batch of states that were loaded or restored, before the states are used. */
+  void endLoading() {}
 
   private EngineException stateless() {
     return EngineException.of(

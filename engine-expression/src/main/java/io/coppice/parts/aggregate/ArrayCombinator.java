@@ -34,4 +34,9 @@ final class ArrayCombinator extends Combinator {
   void restore(int group, ByteReader from) {
     of.restore(group, from);
   }
+
+  @Override
+  boolean borrow(Aggregator other) {
+    return other instanceof ArrayCombinator theirs && of.borrow(theirs.of);
+  }
 }

@@ -24,7 +24,7 @@ final class BaseFunctions {
   }
 
   /** The arguments of {@link #resolve}. */
-  record Call(String name, List<?> given, List<DataType> types, boolean states) {
+  record Call(String name, List<?> given, List<DataType> types, StateUse states) {
     /** The parameters, which must be numbers. */
     List<Number> parameters() {
       if (!given.stream().allMatch(Number.class::isInstance)) {
@@ -273,13 +273,8 @@ final class BaseFunctions {
     return FUNCTIONS.values().stream().map(Entry::declaration).toList();
   }
 
-  /**
-   * The function of that name for arguments that have no NULL.
-   *
-   * @param states whether its states are read or merged. Then they are kept as ClickHouse keeps
-   *     them, which takes longer
-   */
-  static Resolved resolve(String name, List<?> parameters, List<DataType> types, boolean states) {
+  /** The function of that name for arguments that have no NULL. */
+  static Resolved resolve(String name, List<?> parameters, List<DataType> types, StateUse states) {
     Entry entry = FUNCTIONS.get(name);
     if (entry == null) {
       throw EngineException.of(
@@ -324,7 +319,8 @@ final class BaseFunctions {
     if (type.contains(DataType::isVariantOrDynamic)) {
       throw EngineException.of(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "aggregate function %s does not order values of %s; use a subcolumn of one type, as j.a.:Int64, or convert them",
+          "aggregate function %s does not order values of %s; use a subcolumn of one type, as"
+              + " j.a.:Int64, or convert them",
           name,
           type.text());
     }
@@ -332,20 +328,27 @@ final class BaseFunctions {
 
   private static Resolved uniqExact(Call call) {
     List<DataType> types = some(call.name(), call.types());
-    return new Resolved(
-        call.name(),
-        PlainType.UINT64,
-        call.states()
-            ? allocator -> new ExactSets(types)
-            : types.stream().allMatch(DistinctValues::takes)
-                ? allocator -> new DistinctValues(types)
-                : allocator -> new DistinctCombinator(new Counts(), types, allocator));
+    int keyBytes = ExactSets.keyBytes(types);
+    AggregateFunctions.Maker maker;
+    if (call.states() == StateUse.NONE) {
+      maker =
+          types.stream().allMatch(DistinctValues::takes)
+              ? allocator -> new DistinctValues(types)
+              : allocator -> new DistinctCombinator(new Counts(), types, allocator);
+    } else if (call.states() == StateUse.READ && keyBytes <= 2 * Long.BYTES) {
+      maker = allocator -> new DistinctKeys(keyBytes);
+    } else {
+      maker = allocator -> new ExactSets(types);
+    }
+    return new Resolved(call.name(), PlainType.UINT64, maker);
   }
 
   private static Resolved uniq(Call call) {
     List<DataType> types = some(call.name(), call.types());
     return new Resolved(
-        call.name(), PlainType.UINT64, allocator -> new Uniques(types, call.states()));
+        call.name(),
+        PlainType.UINT64,
+        allocator -> new Uniques(types, call.states() == StateUse.WRITTEN));
   }
 
   private static Resolved sumCount(Call call) {
@@ -444,12 +447,14 @@ final class BaseFunctions {
   }
 
   private static Resolved counted(
-      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+      String name, List<? extends Number> parameters, List<DataType> types, StateUse states) {
     List<DataType> arguments = some(name, types);
     if (name.equals("uniqHLL12")) {
       int bytes = types.size() > 1 ? 8 : StateLayout.estimatedBytes(types.get(0));
       return new Resolved(
-          name, PlainType.UINT64, allocator -> HashCounts.estimated(arguments, bytes, states));
+          name,
+          PlainType.UINT64,
+          allocator -> HashCounts.estimated(arguments, bytes, states == StateUse.WRITTEN));
     }
     int precision = parameters.isEmpty() ? 17 : parameters.get(0).intValue();
     if (precision < 12 || precision > 20) {
@@ -461,7 +466,8 @@ final class BaseFunctions {
     return new Resolved(
         name,
         PlainType.UINT64,
-        allocator -> HashCounts.combined(arguments, precision, hashBits, states));
+        allocator ->
+            HashCounts.combined(arguments, precision, hashBits, states == StateUse.WRITTEN));
   }
 
   private static Resolved few(

@@ -6,15 +6,24 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.set.Bitmap;
+import io.coppice.parts.aggregate.set.PendingHashes;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowsByGroup;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
-/** {@code groupBitmap}: how many distinct integers there are. A state is a {@link Bitmap}. */
+/**
+ * {@code groupBitmap}: how many distinct integers there are. A state is a {@link Bitmap}. A group
+ * with few integers keeps a plain list instead.
+ */
 final class Bitmaps extends Aggregator {
   private final DataType argument;
+
+  /** Null for a group whose integers are pending. */
   private Bitmap[] numbers = new Bitmap[0];
+
+  private final PendingHashes pending = new PendingHashes(PendingHashes.MAX_DISTINCT);
   private final RowsByGroup order = new RowsByGroup();
   private long[] longs = new long[0];
   private long bitmapBytes;
@@ -26,6 +35,7 @@ final class Bitmaps extends Aggregator {
 
   @Override
   void grow(int groups) {
+    pending.grow(groups);
     if (groups > numbers.length) {
       numbers = Heap.copyOf(numbers, capacity(numbers.length, groups));
     }
@@ -33,11 +43,32 @@ final class Bitmaps extends Aggregator {
 
   private Bitmap numbers(int group) {
     if (numbers[group] == null) {
-      numbers[group] = new Bitmap();
+      numbers[group] = listed(group);
+      pending.remove(group);
       Heap.taking(numbers[group].heapBytes());
       bitmapBytes += numbers[group].heapBytes();
     }
     return numbers[group];
+  }
+
+  /** A new bitmap of a group's pending integers. */
+  private Bitmap listed(int group) {
+    Bitmap bitmap = new Bitmap();
+    for (int i = 0, size = pending.size(group); i < size; i++) {
+      bitmap.add(pending.get(group, i));
+    }
+    return bitmap;
+  }
+
+  private void add(int group, long value) {
+    Bitmap bitmap = numbers[group];
+    if (bitmap != null) {
+      long before = bitmap.heapBytes();
+      bitmap.add(value);
+      bitmapBytes += bitmap.heapBytes() - before;
+    } else if (pending.add(group, value)) {
+      numbers(group);
+    }
   }
 
   @Override
@@ -47,12 +78,10 @@ final class Bitmaps extends Aggregator {
     }
     columns.get(0).numbers(argument).read(0, longs, rows);
     long mask = Bitmap.stored(argument, -1);
-    for (int i = 0, taken = order.sort(groups, rows, numbers.length); i < taken; i++) {
+    int objects = bitmapBytes == 0 ? 0 : numbers.length; // pending integers need no order
+    for (int i = 0, taken = order.sort(groups, rows, objects); i < taken; i++) {
       int row = order.row(i);
-      Bitmap bitmap = numbers(groups[row]);
-      long before = bitmap.heapBytes();
-      bitmap.add(longs[row] & mask);
-      bitmapBytes += bitmap.heapBytes() - before;
+      add(groups[row], longs[row] & mask);
     }
   }
 
@@ -70,17 +99,25 @@ final class Bitmaps extends Aggregator {
       if (groups[i] >= 0 && theirs.numbers[i] != null) {
         addAll(groups[i], theirs.numbers[i]);
       }
+      for (int at = 0; groups[i] >= 0 && at < theirs.pending.size(i); at++) {
+        add(groups[i], theirs.pending.get(i, at));
+      }
     }
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    numbers(group).write(argument, to);
+    (numbers[group] != null ? numbers[group] : listed(group)).write(argument, to);
   }
 
   @Override
   void load(int group, ByteReader from) {
-    addAll(group, Bitmap.read(argument, from));
+    Bitmap read = Bitmap.read(argument, from);
+    if (read.isListed()) {
+      read.forEachListed(value -> add(group, value));
+    } else {
+      addAll(group, read);
+    }
   }
 
   @Override
@@ -91,20 +128,27 @@ final class Bitmaps extends Aggregator {
   }
 
   @Override
+  public boolean clear() {
+    Arrays.fill(numbers, null);
+    bitmapBytes = 0;
+    return pending.clear();
+  }
+
+  @Override
   public boolean commutative() {
     return true;
   }
 
   @Override
   public long heapBytes() {
-    return 8L * numbers.length + bitmapBytes;
+    return 8L * numbers.length + bitmapBytes + pending.heapBytes();
   }
 
   @Override
   void write(FieldVector to, int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
-      counts[i] = numbers[i] == null ? 0 : numbers[i].size();
+      counts[i] = numbers[i] == null ? pending.count(i) : numbers[i].size();
     }
     NumberVectors.write(counts, groups, to);
   }

@@ -26,6 +26,8 @@ import org.apache.arrow.vector.FieldVector;
  * <p>A batch is searched for the winning row of each group first. Only those rows are copied.
  */
 final class ChosenValues extends Aggregator {
+  private static final int MAX_LOADED = 8192;
+
   /** Which row of a group counts. */
   enum Choice {
     FIRST,
@@ -61,7 +63,11 @@ final class ChosenValues extends Aggregator {
   private int[] changed = new int[0];
 
   private int changedCount;
-  private final int[] oneGroup = new int[1];
+
+  /** The groups of the values that were loaded and are not yet taken. */
+  private int[] loaded = new int[0];
+
+  private int loadedCount;
 
   private ChosenValues(
       DataType type, DataType decidingType, Choice choice, KeptValues result, KeptValues deciding) {
@@ -276,13 +282,31 @@ final class ChosenValues extends Aggregator {
 
   @Override
   void load(int group, ByteReader from) {
-    boolean any = result.read(from);
+    boolean any = result.read(from, loadedCount);
     if (deciding != result) {
-      any &= deciding.read(from);
+      any &= deciding.read(from, loadedCount);
     }
     if (any) {
-      oneGroup[0] = group;
-      takeVectors(List.of(result.incoming(), deciding.incoming()), oneGroup, 1);
+      if (loadedCount == loaded.length) {
+        loaded = Heap.copyOf(loaded, capacity(loadedCount, loadedCount + 1));
+      }
+      loaded[loadedCount++] = group;
+    }
+    if (loadedCount == MAX_LOADED) {
+      endLoading();
+    }
+  }
+
+  @Override
+  void endLoading() {
+    int count = loadedCount;
+    loadedCount = 0;
+    if (count > 0) {
+      FieldVector values = result.incoming(count);
+      takeVectors(
+          deciding == result ? List.of(values) : List.of(values, deciding.incoming(count)),
+          loaded,
+          count);
     }
   }
 

@@ -73,6 +73,11 @@ abstract class Combinator extends Aggregator {
   }
 
   @Override
+  void endLoading() {
+    of.endLoading();
+  }
+
+  @Override
   void write(FieldVector to, int groups) {
     of.write(to, groups);
   }

@@ -60,6 +60,18 @@ final class Counts extends BlockAggregator {
   }
 
   @Override
+  boolean borrow(Aggregator other) {
+    long[] theirs = other.rowCounts();
+    counts = theirs == null ? counts : theirs;
+    return theirs != null;
+  }
+
+  @Override
+  long[] rowCounts() {
+    return counts;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     long[] theirs = ((Counts) other).counts;
     for (int i = 0; i < groups.length; i++) {

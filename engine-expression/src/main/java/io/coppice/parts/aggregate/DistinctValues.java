@@ -5,17 +5,15 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
-import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.ValueWords;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code uniqExact} of numbers and strings. A row is the {@link ValueWords} of its argument, or 128
  * bits that are mixed from those of several.
  */
-final class DistinctValues extends Aggregator {
+final class DistinctValues extends PairCounts {
   private final List<DataType> arguments;
   private final boolean wide;
   private final long[] low = new long[KeyColumns.BLOCK];
@@ -25,27 +23,25 @@ final class DistinctValues extends Aggregator {
   private final long[] ownLow;
 
   private final long[] ownHigh;
-  private final PairSet pairs;
-  private Threads threads = Threads.NONE;
 
   DistinctValues(List<DataType> arguments) {
-    super(PlainType.UINT64);
+    super(needTwoWords(arguments));
     boolean several = arguments.size() > 1;
     this.arguments = arguments;
-    this.wide = several || ValueWords.needTwo(arguments.get(0));
+    this.wide = needTwoWords(arguments);
     this.high = wide || arguments.get(0).isFixedString() ? new long[KeyColumns.BLOCK] : null;
     this.ownLow = several ? new long[KeyColumns.BLOCK] : null;
     this.ownHigh = several ? new long[KeyColumns.BLOCK] : null;
-    this.pairs = new PairSet(wide);
+  }
+
+  private static boolean needTwoWords(List<DataType> arguments) {
+    return arguments.size() > 1 || ValueWords.needTwo(arguments.get(0));
   }
 
   /** Whether values of a type can be counted so. */
   static boolean takes(DataType type) {
     return type == PlainType.STRING || type.widthBytes() > 0;
   }
-
-  @Override
-  void grow(int groups) {}
 
   @Override
   boolean ignoresRepeats() {
@@ -91,41 +87,5 @@ final class DistinctValues extends Aggregator {
       high[i] = right ^ IntHash.murmurFinalizer(left + 2);
       low[i] = left;
     }
-  }
-
-  @Override
-  void absorb(Aggregator other, int[] groups) {
-    pairs.add(((DistinctValues) other).pairs, groups);
-  }
-
-  @Override
-  public void use(Threads given) {
-    threads = given;
-  }
-
-  @Override
-  public void compact() {
-    pairs.compact(threads);
-  }
-
-  @Override
-  public boolean clear() {
-    pairs.clear();
-    return true;
-  }
-
-  @Override
-  public boolean ordered() {
-    return false;
-  }
-
-  @Override
-  public long heapBytes() {
-    return pairs.heapBytes();
-  }
-
-  @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.write(pairs.counts(groups, threads), groups, to);
   }
 }

@@ -72,6 +72,21 @@ final class DoubleSums extends BlockAggregator {
   }
 
   @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof DoubleSums theirs && (theirs.average || !average)) {
+      sums = theirs.sums;
+      counts = theirs.counts;
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  long[] rowCounts() {
+    return average ? counts : null;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     DoubleSums theirs = (DoubleSums) other;
     for (int i = 0; i < groups.length; i++) {

@@ -36,7 +36,7 @@ final class Events extends BlockAggregator {
   private final Measure measure;
   private final boolean wide;
   private final ConditionSets conditions;
-  private final LongArena rows = new LongArena();
+  private LongArena rows = new LongArena();
 
   private final long[] blockTimes = new long[KeyColumns.BLOCK];
   private long[] blockSets;
@@ -136,6 +136,17 @@ final class Events extends BlockAggregator {
     array[at] = set;
     array[at + 1] = time;
     return at + 2;
+  }
+
+  @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof Events theirs
+        && theirs.kind == kind
+        && theirs.conditionCount == conditionCount) {
+      rows = theirs.rows;
+      return true;
+    }
+    return false;
   }
 
   @Override

@@ -10,7 +10,7 @@ import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.set.NumberSet;
+import io.coppice.parts.aggregate.set.NumberSets;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
@@ -32,36 +32,40 @@ final class ExactSets extends Aggregator {
   private final int width;
   private final RowHashes hashes;
   private final Hash128Slot hash = new Hash128Slot();
-  private NumberSet[] sets = new NumberSet[0];
+  private final NumberSets sets;
+  private final long[] key;
+  private int groupCount;
   private long[] longs = new long[0];
   private final RowsByGroup order = new RowsByGroup();
-  private long setBytes;
 
   ExactSets(List<DataType> arguments) {
     super(PlainType.UINT64);
     this.arguments = arguments;
     this.hashes = new RowHashes(arguments);
-    this.hashed = arguments.size() > 1 || !StateLayout.keptInSets(arguments.get(0));
-    this.width = hashed ? 16 : arguments.get(0).widthBytes();
+    this.hashed = hashed(arguments);
+    this.width = keyBytes(arguments);
+    this.key = new long[(width + 7) / 8];
+    this.sets =
+        new NumberSets(
+            hashed ? NumberSets.Hashing.OWN : NumberSets.Hashing.CHECKSUM,
+            width,
+            hashed ? 8 : 16,
+            false);
+  }
+
+  private static boolean hashed(List<DataType> arguments) {
+    return arguments.size() > 1 || !StateLayout.keptInSets(arguments.get(0));
+  }
+
+  /** The size of a key in a state. */
+  static int keyBytes(List<DataType> arguments) {
+    return hashed(arguments) ? 16 : arguments.get(0).widthBytes();
   }
 
   @Override
   void grow(int groups) {
-    if (groups > sets.length) {
-      sets = Heap.copyOf(sets, capacity(sets.length, groups));
-    }
-  }
-
-  private NumberSet empty() {
-    return new NumberSet(
-        hashed ? NumberSet.Hashing.OWN : NumberSet.Hashing.CHECKSUM, width, hashed ? 3 : 4, false);
-  }
-
-  private NumberSet set(int group) {
-    if (sets[group] == null) {
-      sets[group] = empty();
-    }
-    return sets[group];
+    sets.grow(groups);
+    groupCount = Math.max(groupCount, groups);
   }
 
   @Override
@@ -76,28 +80,25 @@ final class ExactSets extends Aggregator {
         longs = Heap.longs(rows);
       }
       NumberVectors.bits(columns.get(0), arguments.get(0), rows, longs);
-      for (int i = 0, taken = order.sort(groups, rows, sets.length); i < taken; i++) {
+      for (int i = 0, taken = order.sort(groups, rows, groupCount); i < taken; i++) {
         int row = order.row(i);
-        set(groups[row]).add(longs[row]);
+        sets.add(groups[row], longs[row]);
       }
     } else {
       ObjIntConsumer<long[]> keys = hashed ? hashesOf(columns) : wordsOf(columns.get(0));
       for (int row = 0; row < rows; row++) {
         if (groups[row] >= 0) {
-          keys.accept(set(groups[row]).key(), row);
-          sets[groups[row]].add();
+          keys.accept(key, row);
+          sets.add(groups[row], key, 0);
         }
       }
-    }
-    if (isRecountDue(rows, sets.length)) {
-      count();
     }
   }
 
   /** Puts the words of a row's value into a key. */
   private ObjIntConsumer<long[]> wordsOf(BatchColumn column) {
     Values.Strings bytes = RawBytes.of(column.values(arguments.get(0)), arguments.get(0));
-    return (key, row) -> Arrays.setAll(key, word -> RawBytes.word(bytes, row, word));
+    return (to, row) -> Arrays.setAll(to, word -> RawBytes.word(bytes, row, word));
   }
 
   /** Puts the hash of a row into a key. That of one string is of its bytes alone. */
@@ -110,10 +111,10 @@ final class ExactSets extends Aggregator {
         only != null && only.values() instanceof Values.Strings strings
             ? row -> hash(strings, only.place(row))
             : hashes.exact(columns);
-    return (key, row) -> {
+    return (to, row) -> {
       Hash128Slot found = ofRow.apply(row);
-      key[0] = found.low();
-      key[1] = found.high();
+      to[0] = found.low();
+      to[1] = found.high();
     };
   }
 
@@ -122,47 +123,41 @@ final class ExactSets extends Aggregator {
     return hash;
   }
 
-  private void count() {
-    setBytes = 0;
-    for (NumberSet set : sets) {
-      setBytes += set == null ? 0 : set.heapBytes();
-    }
-  }
-
   @Override
   void absorb(Aggregator other, int[] groups) {
-    ExactSets theirs = (ExactSets) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0 && theirs.sets[i] != null) {
-        set(groups[i]).merge(theirs.sets[i]);
+      if (groups[i] >= 0) {
+        sets.merge(groups[i], ((ExactSets) other).sets, i, Long.MAX_VALUE);
       }
     }
-    count();
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    set(group).save(to);
+    sets.save(group, to);
   }
 
   @Override
   void load(int group, ByteReader from) {
-    NumberSet read = empty();
-    read.read(from);
-    setBytes += read.heapBytes();
-    set(group).merge(read);
+    sets.load(group, from, Long.MAX_VALUE);
+  }
+
+  @Override
+  public boolean clear() {
+    groupCount = 0;
+    return sets.clear();
   }
 
   @Override
   public long heapBytes() {
-    return 8L * sets.length + setBytes;
+    return sets.heapBytes();
   }
 
   @Override
   void write(FieldVector to, int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
-      counts[i] = sets[i] == null ? 0 : sets[i].size();
+      counts[i] = sets.size(i);
     }
     NumberVectors.write(counts, groups, to);
   }

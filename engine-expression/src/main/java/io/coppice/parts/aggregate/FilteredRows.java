@@ -165,6 +165,15 @@ final class FilteredRows extends Combinator {
   }
 
   @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof FilteredRows theirs && theirs.condition == condition) {
+      seen = theirs.seen;
+      return of.borrow(theirs.of);
+    }
+    return false;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     FilteredRows theirs = (FilteredRows) other;
     for (int i = 0; i < groups.length; i++) {

@@ -8,10 +8,10 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.ArrayArguments;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,9 @@ final class ForEachCombinator extends Combinator {
   private final Intervals intervals;
 
   /** For each group, the function's group at each position. */
-  private final List<int[]> positions = new ArrayList<>();
+  private final LongArena positions = new LongArena();
+
+  private int groupCount;
 
   private int innerCount;
 
@@ -58,24 +60,29 @@ final class ForEachCombinator extends Combinator {
 
   @Override
   void grow(int groups) {
-    while (positions.size() < groups) {
-      positions.add(new int[0]);
-      widen(positions.size() - 1, intervals == null ? 0 : intervals.count());
+    positions.grow(groups);
+    for (; groupCount < groups; groupCount++) {
+      widen(groupCount, intervals == null ? 0 : intervals.count());
     }
     of.grow(innerCount);
   }
 
-  private int[] widen(int group, int size) {
-    int[] own = positions.get(group);
-    if (own.length < size) {
-      int[] more = Heap.copyOf(own, size);
-      for (int i = own.length; i < size; i++) {
-        more[i] = innerCount;
+  /** Gives a group at least so many positions. */
+  private void widen(int group, int size) {
+    int more = size - positions.size(group);
+    if (more > 0) {
+      int at = positions.extend(group, more);
+      long[] array = positions.array(group);
+      for (int i = 0; i < more; i++) {
+        array[at + i] = innerCount;
         innerCount = Math.addExact(innerCount, 1);
       }
-      positions.set(group, more);
     }
-    return positions.get(group);
+  }
+
+  /** The function's group at a position of a group. */
+  private int inner(int group, int position) {
+    return (int) positions.array(group)[positions.start(group) + position];
   }
 
   @Override
@@ -95,7 +102,7 @@ final class ForEachCombinator extends Combinator {
         inner[row] =
             groups[row] < 0 || !inside
                 ? -1
-                : positions.get(groups[row])[(int) ((key - intervals.start()) / intervals.step())];
+                : inner(groups[row], (int) ((key - intervals.start()) / intervals.step()));
       }
       of.addColumns(columns.subList(0, last), inner, rows, innerCount);
     }
@@ -108,7 +115,10 @@ final class ForEachCombinator extends Combinator {
     for (int row = 0; row < rows; row++) {
       int size = offsets[row + 1] - offsets[row];
       if (groups[row] >= 0) {
-        System.arraycopy(widen(groups[row], size), 0, inner, offsets[row], size);
+        widen(groups[row], size);
+        for (int i = 0; i < size; i++) {
+          inner[offsets[row] + i] = inner(groups[row], i);
+        }
       }
     }
     if (inner.length > 0) {
@@ -122,9 +132,11 @@ final class ForEachCombinator extends Combinator {
     int[] inner = Heap.ints(theirs.innerCount);
     Arrays.fill(inner, -1);
     for (int group = 0; group < groups.length; group++) {
-      int[] from = theirs.positions.get(group);
-      for (int i = 0; i < from.length && groups[group] >= 0; i++) {
-        inner[from[i]] = widen(groups[group], from.length)[i];
+      if (groups[group] >= 0) {
+        widen(groups[group], theirs.positions.size(group));
+        for (int i = 0; i < theirs.positions.size(group); i++) {
+          inner[theirs.inner(group, i)] = inner(groups[group], i);
+        }
       }
     }
     of.merge(theirs.of, inner, innerCount);
@@ -137,7 +149,7 @@ final class ForEachCombinator extends Combinator {
 
   @Override
   public long heapBytes() {
-    return of.heapBytes() + 4L * innerCount + 24L * positions.size();
+    return of.heapBytes() + positions.heapBytes();
   }
 
   @Override
@@ -148,18 +160,20 @@ final class ForEachCombinator extends Combinator {
   @Override
   void save(int group, ByteWriter to) {
     if (intervals == null) {
-      to.u64(positions.get(group).length);
+      to.u64(positions.size(group));
     }
-    Arrays.stream(positions.get(group)).forEach(inner -> of.save(inner, to));
+    for (int i = 0; i < positions.size(group); i++) {
+      of.save(inner(group, i), to);
+    }
   }
 
   @Override
   void load(int group, ByteReader from) {
     int size = intervals == null ? NumberVectors.count(from) : intervals.count();
-    int[] own = widen(group, size);
+    widen(group, size);
     of.grow(innerCount);
     for (int i = 0; i < size; i++) {
-      of.load(own[i], from);
+      of.load(inner(group, i), from);
     }
   }
 
@@ -170,9 +184,9 @@ final class ForEachCombinator extends Combinator {
     int count = 0;
     Memory.putInt(Vectors.offsets(to), 0);
     for (int group = 0; group < groups; group++) {
-      int[] own = positions.get(group);
-      System.arraycopy(own, 0, order, count, own.length);
-      count += own.length;
+      for (int i = 0; i < positions.size(group); i++) {
+        order[count++] = inner(group, i);
+      }
       Memory.putInt(Vectors.offsets(to) + 4L * (group + 1), count);
     }
     try (FieldVector results = of.finish("results", innerCount, allocator)) {

@@ -13,6 +13,7 @@ import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
 import io.coppice.parts.aggregate.values.ValueHashes;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -24,13 +25,13 @@ final class HashCounts extends Aggregator {
   private final boolean values;
   private final RowHashes hashes;
 
-  /** Whether no keys are pending, because their order or their repeats may show. */
-  private final boolean direct;
+  /** Whether the states are written, so that the order of their keys shows. */
+  private final boolean states;
 
   /** Null for a group whose keys are pending. */
   private HashCounter[] counters = new HashCounter[0];
 
-  private final PendingHashes pending = new PendingHashes();
+  private final PendingHashes pending;
   private long[] longs = new long[0];
   private final RowsByGroup order = new RowsByGroup();
   private long counterBytes;
@@ -41,8 +42,10 @@ final class HashCounts extends Aggregator {
     this.arguments = arguments;
     this.form = form;
     this.values = values;
-    this.direct =
-        states || (form.mostInSet() > 0 && form.mostInSet() <= 4 * PendingHashes.MAX_DISTINCT);
+    this.states = states;
+    // A repeat turns a full set into an estimate, so pending keys must be too few to fill one.
+    int most = form.mostInSet() > 0 ? form.mostInSet() / 8 : PendingHashes.MAX_DISTINCT;
+    this.pending = new PendingHashes(Math.min(most, PendingHashes.MAX_DISTINCT));
     this.rows = arguments.size() > 1 || !ValueHashes.takes(arguments.get(0));
     this.hashes = new RowHashes(arguments);
   }
@@ -59,7 +62,7 @@ final class HashCounts extends Aggregator {
 
   @Override
   void grow(int groups) {
-    pending.grow(direct ? 0 : groups);
+    pending.grow(groups);
     if (groups > counters.length) {
       counters = Heap.copyOf(counters, capacity(counters.length, groups));
     }
@@ -69,10 +72,8 @@ final class HashCounts extends Aggregator {
   private HashCounter counter(int group) {
     if (counters[group] == null) {
       counters[group] = new HashCounter(form);
-      if (!direct) {
-        addPending(counters[group], pending, group);
-        pending.remove(group);
-      }
+      addPending(counters[group], pending, group);
+      pending.remove(group);
     }
     return counters[group];
   }
@@ -85,7 +86,7 @@ final class HashCounts extends Aggregator {
   }
 
   private void add(int group, long key) {
-    if (direct || counters[group] != null) {
+    if (counters[group] != null) {
       counter(group).add(key);
     } else if (pending.add(group, key)) {
       counter(group);
@@ -157,9 +158,9 @@ final class HashCounts extends Aggregator {
       }
       if (theirs.counters[i] != null) {
         counter(group).merge(theirs.counters[i]);
-      } else if (!direct && counters[group] != null) {
+      } else if (counters[group] != null) {
         addPending(counters[group], theirs.pending, i);
-      } else if (!direct && pending.addAll(group, theirs.pending, i)) {
+      } else if (pending.addAll(group, theirs.pending, i)) {
         counter(group);
       }
     }
@@ -168,14 +169,24 @@ final class HashCounts extends Aggregator {
 
   @Override
   void save(int group, ByteWriter to) {
-    counter(group).save(to);
+    (counters[group] != null ? counters[group] : addPending(new HashCounter(form), pending, group))
+        .save(to);
   }
 
   @Override
   void load(int group, ByteReader from) {
-    HashCounter read = HashCounter.read(form, from);
-    counterBytes += read.heapBytes();
-    counter(group).merge(read);
+    long before = counters[group] == null ? 0 : counters[group].heapBytes();
+    if (!HashCounter.readKeys(form, from, states, key -> add(group, key))) {
+      counter(group).merge(HashCounter.read(form, from));
+    }
+    counterBytes += counters[group] == null ? 0 : counters[group].heapBytes() - before;
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(counters, null);
+    counterBytes = 0;
+    return pending.clear();
   }
 
   @Override
@@ -198,7 +209,7 @@ final class HashCounts extends Aggregator {
   void write(FieldVector to, int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
-      counts[i] = counters[i] != null ? counters[i].size() : direct ? 0 : pendingCount(i);
+      counts[i] = counters[i] != null ? counters[i].size() : pendingCount(i);
     }
     NumberVectors.write(counts, groups, to);
   }

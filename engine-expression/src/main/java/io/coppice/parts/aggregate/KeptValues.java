@@ -18,7 +18,6 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -234,41 +233,34 @@ final class KeptValues implements AutoCloseable {
     to.u32(size + 1).bytes(Vectors.data(store) + begin, size).u8(0);
   }
 
-  /** Reads a value of a state, if there is one there, to {@link #incoming}. */
-  boolean read(ByteReader from) {
+  /** Reads a value of a state, if there is one there, to the next row of {@link #incoming}. */
+  boolean read(ByteReader from, int row) {
     if (incoming == null) {
       incoming = empty();
+    } else if (row == 0 && !KeyColumns.flat(incoming)) {
+      incoming.reset();
     }
-    if (type == PlainType.STRING) {
-      int size = from.u32();
-      if (size < 0) {
-        return false;
-      }
-      int length = Math.max(0, size - 1); // a zero byte is after the string
-      byte[] bytes = from.bytes(size);
-      Vectors.reserve(incoming, 1);
-      Vectors.reserveBytes((BaseVariableWidthVector) incoming, length, "a state");
-      Memory.putInt(Vectors.offsets(incoming), 0);
-      Memory.putInt(Vectors.offsets(incoming) + 4, length);
-      Memory.copy(bytes, 0, Vectors.data(incoming), length);
-    } else {
+    if (type != PlainType.STRING) {
       if (from.u8() == 0) {
         return false;
-      }
-      if (!(incoming instanceof BaseFixedWidthVector)) {
-        incoming.reset();
       }
       if (incomingSingle == null) {
         incomingSingle = SingleValue.of(type, incoming);
       }
-      incomingSingle.read(from, 0);
+      incomingSingle.read(from, row);
+      return true;
     }
-    Vectors.finish(incoming, 1);
+    int size = from.u32();
+    if (size < 0) {
+      return false;
+    }
+    Vectors.putBytes(from.bytes(size), 0, Math.max(0, size - 1), incoming, row); // without its zero
     return true;
   }
 
-  /** A vector whose only row is the value that was read last. */
-  FieldVector incoming() {
+  /** A vector of the values that were read, which are so many. */
+  FieldVector incoming(int count) {
+    Vectors.finish(incoming, count);
     return incoming;
   }
 

@@ -3,7 +3,6 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
@@ -12,7 +11,9 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.MapKeys;
+import io.coppice.parts.aggregate.set.KeyedCounters;
+import io.coppice.parts.aggregate.set.ValueCounters;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.column.Vectors;
@@ -20,12 +21,8 @@ import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.IntFunction;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * {@code sumMap}, {@code minMap} and {@code maxMap} of arrays: the first has keys, the others have
@@ -41,24 +38,35 @@ final class KeyedFolds extends Aggregator {
     GREATEST
   }
 
-  private static final int MAP_BYTES = 64;
-  private static final int ENTRY_BYTES = 96;
-
   private final Fold fold;
   private final List<DataType> arguments;
-  private final MapKeys keys;
+  private final DataType key;
   private final List<DataType> values;
+  private final boolean[] floats;
+  private final boolean[] signed;
   private final boolean tuple;
-  private final List<TreeMap<Object, long[]>> maps = new ArrayList<>();
-  private long entryBytes;
+  private final KeyedCounters maps;
+  private final ValueCounters entries;
+
+  /** The values that are folded in next. */
+  private final long[] next;
 
   private KeyedFolds(Fold fold, List<DataType> arguments, List<DataType> elements, boolean tuple) {
     super(type(fold, elements));
     this.fold = fold;
     this.arguments = arguments;
-    this.keys = new MapKeys(elements.get(0));
+    this.key = elements.get(0);
     this.values = elements.subList(1, elements.size());
     this.tuple = tuple;
+    this.maps = new KeyedCounters(key, values.size());
+    this.entries = maps.entries();
+    this.next = new long[values.size()];
+    this.floats = new boolean[next.length];
+    this.signed = new boolean[next.length];
+    for (int i = 0; i < next.length; i++) {
+      floats[i] = values.get(i).isFloat();
+      signed[i] = TypePredicates.signed(values.get(i));
+    }
   }
 
   /** The states for arguments; empty if there is a type among them that is not supported. */
@@ -78,7 +86,7 @@ final class KeyedFolds extends Aggregator {
     }
     boolean served =
         elements.size() > 1
-            && MapKeys.takes(elements.get(0))
+            && KeyedCounters.takes(elements.get(0))
             && elements.stream().skip(1).allMatch(t -> TypePredicates.integer(t) || t.isFloat());
     return served
         ? Optional.of(new KeyedFolds(fold, arguments, elements, tuple))
@@ -98,10 +106,7 @@ final class KeyedFolds extends Aggregator {
 
   @Override
   void grow(int groups) {
-    while (maps.size() < groups) {
-      Heap.taking(MAP_BYTES);
-      maps.add(new TreeMap<>(keys));
-    }
+    entries.grow(groups);
   }
 
   @Override
@@ -116,16 +121,18 @@ final class KeyedFolds extends Aggregator {
     if (!anyKeys(arrays, groups, rows)) {
       return;
     }
-    IntFunction<Object> keyAt = keys.of(arrays[0].elements);
+    int count = arrays[0].offsets[rows];
+    maps.read(given.get(0).part(arrays[0].elements, key, count), count);
     long[][] folded = new long[values.size()][];
     Arrays.setAll(folded, i -> longs(arrays[i + 1].elements));
-    long[] next = new long[folded.length];
+
     for (int row = 0; row < rows; row++) {
       for (int i = 0; groups[row] >= 0 && i < arrays[0].length(row); i++) {
         for (int v = 0; v < next.length; v++) {
           next[v] = folded[v][arrays[v + 1].from(row) + i];
         }
-        put(groups[row], keyAt.apply(arrays[0].from(row) + i), next);
+        int before = entries.size(groups[row]);
+        put(groups[row], maps.enterRow(groups[row], arrays[0].from(row) + i), before);
       }
     }
   }
@@ -156,23 +163,17 @@ final class KeyedFolds extends Aggregator {
         .values();
   }
 
-  /** Folds values, which are borrowed, into those of a key. */
-  private void put(int group, Object at, long[] next) {
-    long[] now = maps.get(group).get(at);
-    if (now == null) {
-      maps.get(group).put(at, next.clone());
-      int sizeBytes = ENTRY_BYTES + 8 * next.length + MapKeys.heapBytes(at);
-      entryBytes += sizeBytes;
-      Heap.taking(sizeBytes);
-      return;
-    }
-    for (int i = 0; i < now.length; i++) {
-      now[i] = folded(values.get(i), now[i], next[i]);
+  /** Folds the {@link #next} values into an entry. It is new if the group had fewer before. */
+  private void put(int group, int entry, int sizeBefore) {
+    long[] array = entries.array(group);
+    boolean fresh = entries.size(group) > sizeBefore;
+    for (int i = 0; i < next.length; i++) {
+      array[entry + i] = fresh ? next[i] : folded(i, array[entry + i], next[i]);
     }
   }
 
-  private long folded(DataType type, long a, long b) {
-    if (type.isFloat()) {
+  private long folded(int value, long a, long b) {
+    if (floats[value]) {
       double x = Double.longBitsToDouble(a);
       double y = Double.longBitsToDouble(b);
       return switch (fold) {
@@ -181,7 +182,7 @@ final class KeyedFolds extends Aggregator {
         case GREATEST -> y > x ? b : a;
       };
     }
-    int compared = TypePredicates.signed(type) ? Long.compare(b, a) : Long.compareUnsigned(b, a);
+    int compared = signed[value] ? Long.compare(b, a) : Long.compareUnsigned(b, a);
     return switch (fold) {
       case SUM -> a + b;
       case LEAST -> compared < 0 ? b : a;
@@ -191,50 +192,56 @@ final class KeyedFolds extends Aggregator {
 
   @Override
   void absorb(Aggregator other, int[] groups) {
-    KeyedFolds theirs = (KeyedFolds) other;
+    ValueCounters theirs = ((KeyedFolds) other).entries;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0) {
-        int group = groups[i];
-        theirs.maps.get(i).forEach((at, next) -> put(group, at, next));
+      long[] array = theirs.array(i);
+      for (int at = theirs.start(i);
+          groups[i] >= 0 && at < theirs.end(i);
+          at = theirs.next(array, at)) {
+        System.arraycopy(array, at, next, 0, next.length);
+        int before = entries.size(groups[i]);
+        put(groups[i], maps.enterLike(groups[i], array, at), before);
       }
     }
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    to.varUInt(maps.get(group).size());
-    maps.get(group)
-        .forEach(
-            (at, folds) -> {
-              keys.save(at, to);
-              for (long value : folds) {
-                to.u64(value);
-              }
-            });
-  }
-
-  @Override
-  void load(int group, ByteReader from) {
-    int count = from.count("keys of a state", from.remaining());
-    for (int i = 0; i < count; i++) {
-      Object at = keys.load(from);
-      long[] next = new long[values.size()];
-      for (int v = 0; v < next.length; v++) {
-        next[v] = from.u64();
+    to.varUInt(entries.size(group));
+    long[] array = entries.array(group);
+    for (int entry : maps.sorted(group)) {
+      maps.saveKey(array, entry, to);
+      for (int i = 0; i < next.length; i++) {
+        to.u64(array[entry + i]);
       }
-      put(group, at, next);
     }
   }
 
   @Override
-  public long heapBytes() {
-    return (long) MAP_BYTES * maps.size() + entryBytes;
+  void load(int group, ByteReader from) {
+    for (int left = from.count("keys of a state", from.remaining()); left > 0; left--) {
+      int before = entries.size(group);
+      int entry = maps.enterStored(group, from);
+      for (int i = 0; i < next.length; i++) {
+        next[i] = from.u64();
+      }
+      put(group, entry, before);
+    }
   }
 
-  private boolean told(long[] folds) {
-    for (int i = 0; i < folds.length; i++) {
-      boolean zero = values.get(i).isFloat() ? folds[i] << 1 == 0 : folds[i] == 0;
-      if (!zero) {
+  @Override
+  public boolean clear() {
+    return entries.clear();
+  }
+
+  @Override
+  public long heapBytes() {
+    return maps.heapBytes();
+  }
+
+  private boolean isInResult(long[] array, int entry) {
+    for (int i = 0; i < next.length; i++) {
+      if (array[entry + i] << (floats[i] ? 1 : 0) != 0) {
         return true;
       }
     }
@@ -243,30 +250,36 @@ final class KeyedFolds extends Aggregator {
 
   @Override
   void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
-    List<Map.Entry<Object, long[]>> all = new ArrayList<>();
-    int[] ends = Heap.ints(groups + 1);
+    LongArena keys = LongArena.ofOne();
+    LongArena folds = new LongArena(); // a list for each array of values
+    folds.grow(next.length);
+    int[] sizes = Heap.ints(groups);
     for (int group = 0; group < groups; group++) {
-      maps.get(group).entrySet().stream().filter(e -> told(e.getValue())).forEach(all::add);
-      ends[group + 1] = all.size();
-    }
-    List<FieldVector> lists = to.getChildrenFromFields();
-    for (int i = 0; i < lists.size(); i++) {
-      NumberVectors.begin(lists.get(i), groups);
-      for (int group = 0; group <= groups; group++) {
-        Memory.putInt(Vectors.offsets(lists.get(i)) + group * 4L, ends[group]);
+      long[] array = entries.array(group);
+      for (int entry : maps.sorted(group)) {
+        if (isInResult(array, entry)) {
+          sizes[group]++;
+          maps.copyKey(array, entry, keys);
+          for (int i = 0; i < next.length; i++) {
+            folds.add(i, array[entry + i]);
+          }
+        }
       }
-      FieldVector elements = ((ListVector) lists.get(i)).getDataVector();
-      int value = i - 1;
-      if (i == 0) {
-        keys.write(all.stream().map(Map.Entry::getKey).toList(), elements);
-      } else if (values.get(value).isFloat()) {
-        double[] doubles =
-            all.stream().mapToDouble(e -> Double.longBitsToDouble(e.getValue()[value])).toArray();
-        NumberVectors.write(doubles, all.size(), elements);
+    }
+    NumberVectors.begin(to, groups);
+    List<FieldVector> lists = to.getChildrenFromFields();
+    maps.writeKeys(keys, NumberVectors.beginArrays(lists.get(0), groups, group -> sizes[group]));
+    for (int i = 0; i < next.length; i++) {
+      FieldVector elements =
+          NumberVectors.beginArrays(lists.get(i + 1), groups, group -> sizes[group]);
+      long[] bits = Arrays.copyOfRange(folds.array(i), folds.start(i), folds.end(i));
+      if (floats[i]) {
+        NumberVectors.write(
+            Arrays.stream(bits).mapToDouble(Double::longBitsToDouble).toArray(),
+            bits.length,
+            elements);
       } else {
-        long[] longs = all.stream().mapToLong(e -> e.getValue()[value]).toArray();
-        NumberVectors.write(longs, all.size(), elements);
+        NumberVectors.write(bits, bits.length, elements);
       }
     }
     Vectors.finish(to, groups);

@@ -102,6 +102,21 @@ final class LongSums extends BlockAggregator {
   }
 
   @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof LongSums theirs && (theirs.average || !average)) {
+      sums = theirs.sums;
+      counts = theirs.counts;
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  long[] rowCounts() {
+    return average ? counts : null;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     LongSums theirs = (LongSums) other;
     for (int i = 0; i < groups.length; i++) {

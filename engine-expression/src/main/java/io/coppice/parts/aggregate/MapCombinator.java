@@ -3,62 +3,54 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.MapType;
-import io.coppice.parts.aggregate.values.MapKeys;
+import io.coppice.parts.aggregate.set.KeyedCounters;
+import io.coppice.parts.aggregate.set.ValueCounters;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Values;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.TreeMap;
-import java.util.function.IntFunction;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * The combinator Map: a function of the values under each key of maps. Each key of a group is one
  * group of that function. A state is the number of keys, then each key with the function's state.
  */
 final class MapCombinator extends Aggregator {
-  private static final int MAP_BYTES = 64;
-  private static final int ENTRY_BYTES = 96;
-
   private final MapType argument;
   private final Aggregator function;
-  private final MapKeys keys;
-  private final List<TreeMap<Object, Integer>> maps = new ArrayList<>();
-  private int entries;
-  private long entryBytes;
+
+  /** The counter of a key is one more than its group in the function. */
+  private final KeyedCounters maps;
+
+  private final ValueCounters entries;
+  private int innerCount;
 
   MapCombinator(MapType argument, DataType key, Aggregator function) {
     super(new MapType(key, function.type()));
     this.argument = argument;
     this.function = function;
-    this.keys = new MapKeys(key);
+    this.maps = new KeyedCounters(key, 1);
+    this.entries = maps.entries();
   }
 
   @Override
   void grow(int groups) {
-    while (maps.size() < groups) {
-      Heap.taking(MAP_BYTES);
-      maps.add(new TreeMap<>(keys));
-    }
+    entries.grow(groups);
   }
 
-  private int entry(int group, Object key) {
-    return maps.get(group)
-        .computeIfAbsent(
-            key,
-            added -> {
-              Heap.taking(ENTRY_BYTES);
-              entryBytes += ENTRY_BYTES + MapKeys.heapBytes(added);
-              return entries++;
-            });
+  /** The function's group for an entry, which gets one if it is new. */
+  private int inner(int group, int entry) {
+    long[] array = entries.array(group);
+    if (array[entry] == 0) {
+      array[entry] = ++innerCount;
+    }
+    return (int) array[entry] - 1;
   }
 
   @Override
@@ -70,81 +62,83 @@ final class MapCombinator extends Aggregator {
     }
     List<BatchColumn> pair =
         columns.get(0).part(map.elements, argument.entry(), count).elements(argument.entry());
-    IntFunction<Object> keyAt = keys.of(pair.get(0).values(argument.key()));
+    maps.read(pair.get(0), count);
     int[] inner = Heap.ints(count);
     for (int row = 0; row < rows; row++) {
+      int group = groups[row];
       for (int i = map.offsets[row]; i < map.offsets[row + 1]; i++) {
-        inner[i] = groups[row] < 0 ? -1 : entry(groups[row], keyAt.apply(i));
+        inner[i] = group < 0 ? -1 : inner(group, maps.enterRow(group, i));
       }
     }
-    function.addColumns(pair.subList(1, 2), inner, count, entries);
+    function.addColumns(pair.subList(1, 2), inner, count, innerCount);
   }
 
   @Override
   void absorb(Aggregator other, int[] groups) {
     MapCombinator theirs = (MapCombinator) other;
-    int[] inner = Heap.ints(theirs.entries);
+    ValueCounters from = theirs.entries;
+    int[] inner = Heap.ints(theirs.innerCount);
     Arrays.fill(inner, -1);
     for (int i = 0; i < groups.length; i++) {
       int group = groups[i];
-      if (group >= 0) {
-        theirs.maps.get(i).forEach((key, entry) -> inner[entry] = entry(group, key));
+      long[] array = from.array(i);
+      for (int at = from.start(i); group >= 0 && at < from.end(i); at = from.next(array, at)) {
+        inner[(int) array[at] - 1] = inner(group, maps.enterLike(group, array, at));
       }
     }
-    function.merge(theirs.function, inner, entries);
+    function.merge(theirs.function, inner, innerCount);
   }
 
   @Override
   void arrange(int groups) {
-    function.grow(entries);
-    function.arrange(entries);
+    function.grow(innerCount);
+    function.arrange(innerCount);
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    to.varUInt(maps.get(group).size());
-    maps.get(group)
-        .forEach(
-            (key, entry) -> {
-              keys.save(key, to);
-              function.save(entry, to);
-            });
+    to.varUInt(entries.size(group));
+    for (int entry : maps.sorted(group)) {
+      maps.saveKey(entries.array(group), entry, to);
+      function.save(inner(group, entry), to);
+    }
   }
 
   @Override
   void load(int group, ByteReader from) {
     for (int left = from.count("keys of a state", from.remaining()); left > 0; left--) {
-      int entry = entry(group, keys.load(from));
-      function.grow(entries);
-      function.load(entry, from);
+      int inner = inner(group, maps.enterStored(group, from));
+      function.grow(innerCount);
+      function.load(inner, from);
     }
+  }
+
+  @Override
+  void endLoading() {
+    function.endLoading();
   }
 
   @Override
   public long heapBytes() {
-    return (long) MAP_BYTES * maps.size() + entryBytes + function.heapBytes();
+    return maps.heapBytes() + function.heapBytes();
   }
 
   @Override
   void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
-    List<Object> all = new ArrayList<>();
-    int[] order = Heap.ints(entries);
-    Memory.putInt(Vectors.offsets(to), 0);
+    LongArena keys = LongArena.ofOne();
+    int[] order = Heap.ints(innerCount);
+    int count = 0;
     for (int group = 0; group < groups; group++) {
-      maps.get(group)
-          .forEach(
-              (key, entry) -> {
-                order[all.size()] = entry;
-                all.add(key);
-              });
-      Memory.putInt(Vectors.offsets(to) + (group + 1) * 4L, all.size());
+      for (int entry : maps.sorted(group)) {
+        maps.copyKey(entries.array(group), entry, keys);
+        order[count++] = inner(group, entry);
+      }
     }
-    FieldVector pairs = ((ListVector) to).getDataVector();
-    NumberVectors.begin(pairs, all.size());
-    keys.write(all, pairs.getChildrenFromFields().get(0));
-    try (FieldVector results = function.finish("values", entries, to.getAllocator())) {
-      Gather.append(results, order, 0, all.size(), pairs.getChildrenFromFields().get(1), 0);
+    FieldVector pairs = NumberVectors.beginArrays(to, groups, entries::size);
+    NumberVectors.begin(pairs, count);
+    maps.writeKeys(keys, pairs.getChildrenFromFields().get(0));
+    try (FieldVector results = function.finish("values", innerCount, to.getAllocator())) {
+      Gather.append(results, order, 0, count, pairs.getChildrenFromFields().get(1), 0);
     }
     Vectors.finish(to, groups);
   }

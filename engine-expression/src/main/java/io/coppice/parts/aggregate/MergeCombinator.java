@@ -56,5 +56,11 @@ final class MergeCombinator extends Combinator {
             reader.remaining());
       }
     }
+    of.endLoading();
+  }
+
+  @Override
+  boolean borrow(Aggregator other) {
+    return other instanceof MergeCombinator theirs && of.borrow(theirs.of);
   }
 }

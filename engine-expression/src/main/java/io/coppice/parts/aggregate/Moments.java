@@ -123,6 +123,21 @@ final class Moments extends BlockAggregator {
   }
 
   @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof Moments theirs && theirs.measure.arguments == measure.arguments) {
+      sums = theirs.sums;
+      counts = theirs.counts;
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  long[] rowCounts() {
+    return counts;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     Moments theirs = (Moments) other;
     for (int i = 0; i < groups.length; i++) {

@@ -18,7 +18,7 @@ final class OuterCombinators {
 
   /** The function for arguments without NULL; empty if its name ends in none of these. */
   static Optional<Resolved> resolve(
-      String name, List<?> parameters, List<DataType> types, boolean states) {
+      String name, List<?> parameters, List<DataType> types, StateUse states) {
     for (String combinator :
         List.of("OrNull", "OrDefault", "ForEach", "Resample", "ArgMin", "ArgMax")) {
       if (AggregateFunctions.ends(name, combinator)) {
@@ -51,7 +51,7 @@ final class OuterCombinators {
   }
 
   private static Resolved forEach(
-      String name, List<?> parameters, List<DataType> types, boolean states) {
+      String name, List<?> parameters, List<DataType> types, StateUse states) {
     List<DataType> elements = new ArrayList<>();
     for (DataType type : types) {
       if (!(type instanceof DataType.ArrayType array)) {
@@ -76,7 +76,7 @@ final class OuterCombinators {
   }
 
   private static Resolved resample(
-      String name, List<?> parameters, List<DataType> types, boolean states) {
+      String name, List<?> parameters, List<DataType> types, StateUse states) {
     int own = parameters.size() - 3;
     if (own < 0 || !parameters.stream().skip(own).allMatch(Number.class::isInstance)) {
       throw EngineException.of(
@@ -114,7 +114,8 @@ final class OuterCombinators {
       throw BaseFunctions.illegal(name + (greatest ? "ArgMax" : "ArgMin"), key);
     }
     Resolved of =
-        AggregateFunctions.resolve(name, parameters, types.subList(0, types.size() - 1), false);
+        AggregateFunctions.resolve(
+            name, parameters, types.subList(0, types.size() - 1), StateUse.NONE);
     return new Resolved(
         of.name(),
         of.type(),

@@ -26,7 +26,7 @@ final class QuantileFunctions {
   }
 
   static Resolved resolve(
-      String name, List<? extends Number> parameters, List<DataType> types, boolean states) {
+      String name, List<? extends Number> parameters, List<DataType> types, StateUse states) {
     String method = method(name);
     boolean weighted = method.endsWith("Weighted");
     if (types.size() != (weighted ? 2 : 1)) {
@@ -70,10 +70,13 @@ final class QuantileFunctions {
           allocator ->
               weighted
                   ? new WeightedValues(types.get(1), levels)
-                  : states && method.isEmpty() ? new Reservoirs(levels) : new Quantiles(levels));
+                  : states != StateUse.NONE && method.isEmpty()
+                      ? new Reservoirs(levels)
+                      : new Quantiles(levels));
     }
     boolean digest = method.startsWith("TDigest");
     Supplier<Sketch> empty = digest ? TDigest::new : RoundedCounts::new;
+    String kind = method + (method.equals("DD") ? accuracy(name, numbers) : "");
     if (method.equals("DD")) {
       double accuracy = accuracy(name, numbers);
       empty = () -> new LogarithmicBins(accuracy);
@@ -84,7 +87,8 @@ final class QuantileFunctions {
     QuantileLevels levels =
         new QuantileLevels(type, result, levels(name, numbers), Choice.BETWEEN, several);
     Supplier<Sketch> sketches = empty;
-    return new Resolved(name, levels.type(), allocator -> new Sketches(levels, weight, sketches));
+    return new Resolved(
+        name, levels.type(), allocator -> new Sketches(levels, weight, sketches, kind, states));
   }
 
   private static double accuracy(String name, List<Double> parameters) {

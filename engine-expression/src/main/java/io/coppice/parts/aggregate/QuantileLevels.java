@@ -67,12 +67,11 @@ record QuantileLevels(
     int count = levels.size();
     long[] whole = Heap.longs(Math.multiplyExact(groups, count));
     double[] fractions = Heap.doubles(groups * count);
-    int stripes = Math.min(groups, threads.count() * 8);
-    threads.forEach(
-        stripes,
-        stripe -> {
+    threads.forRanges(
+        groups,
+        (first, end) -> {
           RankSelection selection = new RankSelection();
-          for (int group = stripe; group < groups; group += stripes) {
+          for (int group = first; group < end; group++) {
             long size = selection.among(valuesOf.apply(group));
             Cancellation.spend(size);
             for (int i = 0; i < count; i++) {

@@ -5,8 +5,8 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.aggregate.quantile.LongSegment;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -17,26 +17,19 @@ import org.apache.arrow.vector.FieldVector;
  * how many values, and the values as they came.
  */
 final class Quantiles extends BlockAggregator {
-  private static final int FIRST_VALUES = 2;
-  private static final int MAX_VALUES = 1 << 14;
-
-  /** A segment and the header of its array. */
-  private static final int SEGMENT_BYTES = 40;
-
-  /** Fewer values are selected from sooner than another thread wakes up. */
-  private static final long PARALLEL_BYTES = 1 << 19;
-
-  private static final long[] NONE = new long[0];
+  /** A list of this size is sealed. It is not copied again, neither to grow nor to be merged. */
+  private static final int MAX_OPEN = 1 << 12;
 
   private final QuantileLevels levels;
   private final OrderedValues incoming;
 
-  /** For each group the array that is being filled, how much of it is, and what came before. */
-  private long[][] open = new long[0][];
+  /** For each group its latest values. */
+  private LongArena open = new LongArena();
 
-  private int[] sizes = new int[0];
-  private LongSegment[] earlier = new LongSegment[0];
-  private long valueBytes;
+  /** For each group its sealed lists, or null. The array ends after the last group that has any. */
+  private LongSegment[] sealed = new LongSegment[0];
+
+  private long sealedBytes;
   private boolean blockHasNaN;
   private Threads threads = Threads.NONE;
 
@@ -48,14 +41,7 @@ final class Quantiles extends BlockAggregator {
 
   @Override
   void grow(int groups) {
-    int before = open.length;
-    if (groups > before) {
-      int size = capacity(before, groups);
-      open = Heap.copyOf(open, size);
-      Arrays.fill(open, before, size, NONE);
-      sizes = Heap.copyOf(sizes, size);
-      earlier = Heap.copyOf(earlier, size);
-    }
+    open.grow(groups);
   }
 
   @Override
@@ -66,17 +52,13 @@ final class Quantiles extends BlockAggregator {
 
   @Override
   void addRun(int group, int from, int to) {
-    for (int i = from; i < to; ) {
-      if (blockHasNaN || sizes[group] == open[group].length) {
-        if (!incoming.isNaN(i)) {
-          add(group, incoming.get(i));
-        }
-        i++;
-      } else {
-        int count = Math.min(to - i, open[group].length - sizes[group]);
-        System.arraycopy(incoming.all(), i, open[group], sizes[group], count);
-        sizes[group] += count;
-        i += count;
+    if (!blockHasNaN) {
+      addAll(group, incoming.all(), from, to);
+      return;
+    }
+    for (int i = from; i < to; i++) {
+      if (!incoming.isNaN(i)) {
+        add(group, incoming.get(i));
       }
     }
   }
@@ -92,40 +74,71 @@ final class Quantiles extends BlockAggregator {
   }
 
   private void add(int group, long value) {
-    if (sizes[group] == open[group].length) {
-      int length = Math.max(FIRST_VALUES, Math.min(MAX_VALUES, 2 * sizes[group]));
+    open.add(group, value);
+    if (open.size(group) == MAX_OPEN) {
       seal(group);
-      open[group] = Heap.longs(length);
-      valueBytes += SEGMENT_BYTES + 8L * length;
     }
-    open[group][sizes[group]++] = value;
+  }
+
+  private void addAll(int group, long[] values, int from, int to) {
+    for (int at = from; at < to; ) {
+      int count = Math.min(to - at, MAX_OPEN - open.size(group));
+      open.addAll(group, values, at, count);
+      at += count;
+      if (open.size(group) == MAX_OPEN) {
+        seal(group);
+      }
+    }
   }
 
   private void seal(int group) {
-    earlier[group] = all(group);
-    open[group] = NONE;
-    sizes[group] = 0;
+    int size = open.size(group);
+    keep(group, open.detach(group), size);
+  }
+
+  private void keep(int group, long[] values, int size) {
+    if (group >= sealed.length) {
+      sealed = Heap.copyOf(sealed, capacity(sealed.length, group + 1));
+    }
+    sealed[group] = new LongSegment(values, 0, size, sealed[group]);
+    sealedBytes += 8L * values.length;
+  }
+
+  private LongSegment sealed(int group) {
+    return group < sealed.length ? sealed[group] : null;
   }
 
   private LongSegment all(int group) {
-    return sizes[group] == 0
-        ? earlier[group]
-        : new LongSegment(open[group], sizes[group], earlier[group]);
+    return LongSegment.of(open, group, sealed(group));
   }
 
-  /** Values are not copied: arrays are shared, as far as they are filled. */
+  @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof Quantiles theirs) {
+      open = theirs.open;
+      sealed = theirs.sealed;
+      sealedBytes = theirs.sealedBytes;
+      return true;
+    }
+    return false;
+  }
+
+  /** Sealed lists are shared, and not copied. */
   @Override
   void absorb(Aggregator other, int[] groups) {
     Quantiles theirs = (Quantiles) other;
     for (int i = 0; i < groups.length; i++) {
       int group = groups[i];
-      if (group >= 0) {
+      if (group < 0) {
+        continue;
+      }
+      if (theirs.sealed(i) != null) {
         seal(group);
-        for (LongSegment segment : LongSegment.inOrder(theirs.all(i))) {
-          earlier[group] = new LongSegment(segment.values(), segment.size(), earlier[group]);
-          valueBytes += SEGMENT_BYTES + 8L * segment.values().length;
+        for (LongSegment segment : LongSegment.inOrder(theirs.sealed(i))) {
+          keep(group, segment.values(), segment.size());
         }
       }
+      addAll(group, theirs.open.array(i), theirs.open.start(i), theirs.open.end(i));
     }
   }
 
@@ -134,7 +147,7 @@ final class Quantiles extends BlockAggregator {
     List<LongSegment> segments = LongSegment.inOrder(all(group));
     to.varUInt(segments.stream().mapToLong(LongSegment::size).sum());
     for (LongSegment segment : segments) {
-      for (int i = 0; i < segment.size(); i++) {
+      for (int i = segment.start(); i < segment.end(); i++) {
         incoming.save(segment.values()[i], to);
       }
     }
@@ -154,17 +167,24 @@ final class Quantiles extends BlockAggregator {
   }
 
   @Override
+  public boolean clear() {
+    sealed = new LongSegment[0];
+    sealedBytes = 0;
+    return open.clear();
+  }
+
+  @Override
   public boolean ordered() {
     return false;
   }
 
   @Override
   public long heapBytes() {
-    return 12L * open.length + valueBytes;
+    return open.heapBytes() + 4L * sealed.length + sealedBytes;
   }
 
   @Override
   void write(FieldVector to, int groups) {
-    levels.write(to, groups, this::all, valueBytes < PARALLEL_BYTES ? Threads.NONE : threads);
+    levels.write(to, groups, this::all, threads.forBytes(heapBytes()));
   }
 }

@@ -7,9 +7,12 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.aggregate.quantile.LongSegment;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -29,83 +32,26 @@ final class Reservoirs extends Aggregator {
   private static final long MULTIPLIER = 6364136223846793005L;
   private static final long FIRST_STATE = 123459;
 
-  /** The sample of one group. */
-  private static final class Sample {
-    long[] values = Heap.longs(8);
-    long total;
-    long state = FIRST_STATE;
-
-    int size() {
-      return (int) Math.min(MAX_SIZE, total);
-    }
-
-    void add(long value) {
-      total++;
-      if (total <= MAX_SIZE) {
-        put((int) total - 1, value);
-        return;
-      }
-      long place = below(total);
-      if (place < MAX_SIZE) {
-        values[(int) place] = value;
-      }
-    }
-
-    private void put(int place, long value) {
-      if (place >= values.length) {
-        values = Heap.copyOf(values, Math.min(MAX_SIZE, 2 * values.length));
-      }
-      values[place] = value;
-    }
-
-    private long below(long limit) {
-      return limit <= 0xFFFFFFFFL
-          ? next() % limit
-          : Long.remainderUnsigned((next() << 32) + next(), limit);
-    }
-
-    /** 32 bits of a congruential generator, whose highest bits say by how much they are shifted. */
-    private long next() {
-      long old = state;
-      state = old * MULTIPLIER;
-      return (old ^ old >>> 22) >>> 22 + (old >>> 61) & 0xFFFFFFFFL;
-    }
-
-    void merge(Sample other) {
-      if (other.total <= MAX_SIZE) {
-        for (int i = 0; i < other.total; i++) {
-          add(other.values[i]);
-        }
-      } else if (total <= MAX_SIZE) {
-        long[] own = values;
-        int count = (int) total;
-        values = other.values.clone();
-        total = other.total;
-        for (int i = 0; i < count; i++) {
-          add(own[i]);
-        }
-      } else {
-        total += other.total;
-        double step = (double) total / other.total;
-        if (step * 2 >= MAX_SIZE) {
-          int place = (int) below((long) step);
-          if (place < MAX_SIZE) {
-            values[place] = other.values[place];
-          }
-          return;
-        }
-        for (double i = 0; i < MAX_SIZE; i += step) {
-          values[(int) i] = other.values[(int) i];
-        }
-      }
-    }
-  }
+  private static final String GENERATOR = MULTIPLIER + " 0 ";
+  private static final String FIRST_GENERATOR = GENERATOR + FIRST_STATE;
 
   private final QuantileLevels levels;
   private final OrderedValues incoming;
-  private Sample[] samples = new Sample[0];
   private final RowsByGroup order = new RowsByGroup();
-  private long valueBytes;
+  private LongArena samples = new LongArena();
+
+  /** For each group, how many values there were. */
+  private long[] totals = new long[0];
+
+  /** For each group, the state of its generator. */
+  private long[] generators = new long[0];
+
+  private Threads threads = Threads.NONE;
+
+  // The state that was read last.
+  private long[] readValues = new long[0];
+  private long readTotal;
+  private long readGenerator;
 
   Reservoirs(QuantileLevels levels) {
     super(levels.type());
@@ -115,108 +61,185 @@ final class Reservoirs extends Aggregator {
 
   @Override
   void grow(int groups) {
-    if (groups > samples.length) {
-      samples = Heap.copyOf(samples, capacity(samples.length, groups));
+    samples.grow(groups);
+    int before = totals.length;
+    if (groups > before) {
+      totals = Heap.copyOf(totals, capacity(before, groups));
+      generators = Heap.copyOf(generators, totals.length);
+      Arrays.fill(generators, before, generators.length, FIRST_STATE);
     }
-  }
-
-  private Sample sample(int group) {
-    if (samples[group] == null) {
-      samples[group] = new Sample();
-    }
-    return samples[group];
   }
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     incoming.read(columns.get(0), rows);
-    for (int i = 0, taken = order.sort(groups, rows, samples.length); i < taken; i++) {
+    for (int i = 0, taken = order.sort(groups, rows, totals.length); i < taken; i++) {
       int row = order.row(i);
       if (!incoming.isNaN(row)) {
-        sample(groups[row]).add(incoming.get(row));
+        add(groups[row], incoming.get(row));
       }
-    }
-    if (isRecountDue(rows, samples.length)) {
-      count();
     }
   }
 
-  private void count() {
-    valueBytes = 0;
-    for (Sample sample : samples) {
-      valueBytes += sample == null ? 0 : 64 + 8L * sample.values.length;
+  private void add(int group, long value) {
+    if (++totals[group] <= MAX_SIZE) {
+      samples.add(group, value);
+      return;
     }
+    long place = below(group, totals[group]);
+    if (place < MAX_SIZE) {
+      samples.array(group)[samples.start(group) + (int) place] = value;
+    }
+  }
+
+  private void addAll(int group, long[] values, int start, int count) {
+    int fitting = Math.min(count, MAX_SIZE - samples.size(group));
+    samples.addAll(group, values, start, fitting);
+    totals[group] += fitting;
+    for (int i = fitting; i < count; i++) {
+      add(group, values[start + i]);
+    }
+  }
+
+  private long below(int group, long limit) {
+    return limit <= 0xFFFFFFFFL
+        ? next(group) % limit
+        : Long.remainderUnsigned((next(group) << 32) + next(group), limit);
+  }
+
+  /** 32 bits of a congruential generator, whose highest bits say by how much they are shifted. */
+  private long next(int group) {
+    long old = generators[group];
+    generators[group] = old * MULTIPLIER;
+    return (old ^ old >>> 22) >>> 22 + (old >>> 61) & 0xFFFFFFFFL;
+  }
+
+  /** Adds a sample of {@code total} values, which begins at an index. */
+  private void merge(int group, long[] values, int start, long total) {
+    if (total <= MAX_SIZE) {
+      addAll(group, values, start, (int) total);
+    } else if (totals[group] <= MAX_SIZE) {
+      long[] own =
+          Arrays.copyOfRange(samples.array(group), samples.start(group), samples.end(group));
+      samples.truncate(group, 0);
+      samples.addAll(group, values, start, MAX_SIZE);
+      totals[group] = total;
+      addAll(group, own, 0, own.length);
+    } else {
+      mergeFull(group, values, start, total);
+    }
+  }
+
+  private void mergeFull(int group, long[] values, int start, long total) {
+    long[] own = samples.array(group);
+    int first = samples.start(group);
+    totals[group] += total;
+    double step = (double) totals[group] / total;
+    if (step * 2 >= MAX_SIZE) {
+      int place = (int) below(group, (long) step);
+      if (place < MAX_SIZE) {
+        own[first + place] = values[start + place];
+      }
+      return;
+    }
+    for (double i = 0; i < MAX_SIZE; i += step) {
+      own[first + (int) i] = values[start + (int) i];
+    }
+  }
+
+  @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof Reservoirs theirs) {
+      samples = theirs.samples;
+      return true;
+    }
+    return false;
   }
 
   @Override
   void absorb(Aggregator other, int[] groups) {
     Reservoirs theirs = (Reservoirs) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] >= 0 && theirs.samples[i] != null) {
-        sample(groups[i]).merge(theirs.samples[i]);
+      if (groups[i] >= 0) {
+        merge(groups[i], theirs.samples.array(i), theirs.samples.start(i), theirs.totals[i]);
       }
     }
-    count();
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    Sample sample = sample(group);
-    String generator = MULTIPLIER + " 0 " + Long.toUnsignedString(sample.state);
-    to.u64(MAX_SIZE).u64(sample.total).string(generator);
-    for (int i = 0; i < sample.size(); i++) {
-      incoming.save(sample.values[i], to);
+    long state = generators[group];
+    to.u64(MAX_SIZE).u64(totals[group]);
+    to.string(state == FIRST_STATE ? FIRST_GENERATOR : GENERATOR + Long.toUnsignedString(state));
+    long[] values = samples.array(group);
+    for (int at = samples.start(group), end = samples.end(group); at < end; at++) {
+      incoming.save(values[at], to);
     }
   }
 
-  private Sample read(ByteReader from) {
+  private void read(ByteReader from) {
     long most = from.u64();
-    Sample read = new Sample();
-    read.total = from.u64();
+    readTotal = from.u64();
     String generator =
-        new String(from.bytes(from.count("bytes of a generator", 100)), StandardCharsets.US_ASCII);
-    String[] words = generator.split(" ", -1);
-    boolean known = words.length == 3 && words[0].equals("" + MULTIPLIER) && words[1].equals("0");
-    if (most != MAX_SIZE || read.total < 0 || !known || !words[2].matches("[0-9]{1,20}")) {
+        new String(
+            from.bytes(from.count("bytes of a generator", 100)), StandardCharsets.ISO_8859_1);
+    boolean first = generator.equals(FIRST_GENERATOR);
+    if (most != MAX_SIZE
+        || readTotal < 0
+        || !(first || generator.matches(GENERATOR + "[0-9]{1,20}"))) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
           "a state of quantile keeps %s values of %s, generator '%s'; expected %d and one with"
               + " multiplier %d",
           Long.toUnsignedString(most),
-          Long.toUnsignedString(read.total),
+          Long.toUnsignedString(readTotal),
           generator,
           MAX_SIZE,
           MULTIPLIER);
     }
-    read.state = new java.math.BigInteger(words[2]).longValue();
-    for (int i = 0; i < read.size(); i++) {
-      read.put(i, incoming.load(from));
+    readGenerator =
+        first ? FIRST_STATE : new BigInteger(generator.substring(GENERATOR.length())).longValue();
+    int size = (int) Math.min(MAX_SIZE, readTotal);
+    if (readValues.length < size) {
+      readValues = Heap.longs(capacity(readValues.length, size));
     }
-    valueBytes += 64 + 8L * read.values.length;
-    return read;
+    for (int i = 0; i < size; i++) {
+      readValues[i] = incoming.load(from);
+    }
   }
 
   @Override
   void load(int group, ByteReader from) {
-    sample(group).merge(read(from));
+    read(from);
+    merge(group, readValues, 0, readTotal);
   }
 
   @Override
   void restore(int group, ByteReader from) {
-    samples[group] = read(from);
+    load(group, from);
+    generators[group] = readGenerator;
+  }
+
+  @Override
+  public void use(Threads given) {
+    threads = given;
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(totals, 0);
+    Arrays.fill(generators, FIRST_STATE);
+    return samples.clear();
   }
 
   @Override
   public long heapBytes() {
-    return 8L * samples.length + valueBytes;
+    return samples.heapBytes() + 16L * totals.length + 8L * readValues.length;
   }
 
   @Override
   void write(FieldVector to, int groups) {
     levels.write(
-        to,
-        groups,
-        group -> new LongSegment(sample(group).values, sample(group).size(), null),
-        Threads.NONE);
+        to, groups, group -> LongSegment.of(samples, group, null), threads.forBytes(heapBytes()));
   }
 }

@@ -95,12 +95,14 @@ final class SeriesFunctions {
         call -> folded(call, FloatFolds.Fold.KAHAN));
     add(
         "avgWeighted(Float64, small)",
-        "The weighted arithmetic mean. As in ClickHouse, its stored states with integer weights drop the values' fractions and have the weights' sign; float weights avoid that.",
+        "The weighted arithmetic mean. As in ClickHouse, its stored states with integer weights"
+            + " drop the values' fractions and have the weights' sign; float weights avoid that.",
         "avgWeighted(number, number) => 3",
         call -> folded(call, FloatFolds.Fold.WEIGHTED));
     add(
         "histogram(5)(Float64)",
-        "At most so many bins (up to 250) that adapt to the values: lower bound, upper bound, height.",
+        "At most so many bins (up to 250) that adapt to the values: lower bound, upper bound,"
+            + " height.",
         "histogram(1)(number) => [(0,4,5)]",
         SeriesFunctions::histogram);
     add(
@@ -125,7 +127,8 @@ final class SeriesFunctions {
         call -> folded(call, FloatFolds.Fold.KURT_SAMP));
     add(
         "windowFunnel(60)(DateTime, condition, condition)",
-        "How many of the conditions hold one after another within a time. Further parameters: 'strict_deduplication', 'strict_order', 'strict_increase'.",
+        "How many of the conditions hold one after another within a time. Further parameters:"
+            + " 'strict_deduplication', 'strict_order', 'strict_increase'.",
         "windowFunnel(2)(number, number = 0, number = 2, number = 3) => 2",
         SeriesFunctions::funnel);
     add(
@@ -135,7 +138,8 @@ final class SeriesFunctions {
         SeriesFunctions::retention);
     add(
         "sequenceMatch('..')(DateTime, condition, condition)",
-        "Whether the events, in the order of their times, hold a pattern of `(?N)`, `.`, `.*` and `(?t<N)`.",
+        "Whether the events, in the order of their times, hold a pattern of `(?N)`, `.`, `.*` and"
+            + " `(?t<N)`.",
         "sequenceMatch('(?1)(?2)')(number, number = 1, number = 3) => 1",
         SeriesFunctions::sequence);
     add(
@@ -280,7 +284,7 @@ final class SeriesFunctions {
     }
     call.types().forEach(type -> requireNumber(call.name(), type, false));
     List<DataType> types = call.types();
-    boolean whole = two && call.states() && !types.get(1).isFloat();
+    boolean whole = two && call.states() != StateUse.NONE && !types.get(1).isFloat();
     return new Resolved(
         call.name(),
         PlainType.FLOAT64,

@@ -10,6 +10,7 @@ import io.coppice.parts.aggregate.quantile.Sketch;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -26,22 +27,36 @@ final class Sketches extends Aggregator {
   private final OrderedValues incoming;
   private final int maxPendingLongs;
 
+  /** Whether pending values have weights. Those of states that are read have. */
+  private final boolean weighted;
+
+  /** The functions of one kind have equal states. */
+  private final String kind;
+
   /** Null for a group whose values are pending. */
   private Sketch[] sketches = new Sketch[0];
 
   /** The bits of each value, followed by its weight if there are weights. */
-  private final LongArena pending = new LongArena();
+  private LongArena pending = new LongArena();
 
   private final RowsByGroup order = new RowsByGroup();
   private long sketchBytes;
+  private Threads threads = Threads.NONE;
 
   /** With a weight, the function has a second argument of that type. */
-  Sketches(QuantileLevels levels, Optional<DataType> weight, Supplier<Sketch> empty) {
+  Sketches(
+      QuantileLevels levels,
+      Optional<DataType> weight,
+      Supplier<Sketch> empty,
+      String kind,
+      StateUse states) {
     super(levels.type());
     this.levels = levels;
     this.weight = weight;
     this.empty = empty;
-    this.maxPendingLongs = empty.get().maxPending() * (weight.isPresent() ? 2 : 1);
+    this.kind = kind;
+    this.weighted = weight.isPresent() || states != StateUse.NONE;
+    this.maxPendingLongs = empty.get().maxPending() * (weighted ? 2 : 1);
     this.incoming = new OrderedValues(levels.argument());
   }
 
@@ -71,7 +86,7 @@ final class Sketches extends Aggregator {
     Cancellation.spend(from.size(group));
     long[] array = from.array(group);
     for (int at = from.start(group), end = from.end(group); at < end; ) {
-      to.add(Double.longBitsToDouble(array[at++]), weight.isPresent() ? array[at++] : 1);
+      to.add(Double.longBitsToDouble(array[at++]), weighted ? array[at++] : 1);
     }
     return to;
   }
@@ -88,21 +103,25 @@ final class Sketches extends Aggregator {
     int objects = sketchBytes == 0 ? 0 : sketches.length; // pending values need no order
     for (int i = 0, taken = order.sort(groups, rows, objects); i < taken; i++) {
       int row = order.row(i);
-      if (incoming.isNaN(row)) {
-        continue;
-      }
-      double value = incoming.number(incoming.get(row));
-      if (!hasRoom(groups[row], 1)) {
-        sketch(groups[row]).add(value, weights == null ? 1 : weights[row]);
-      } else {
-        pending.add(groups[row], Double.doubleToRawLongBits(value));
-        if (weights != null) {
-          pending.add(groups[row], weights[row]);
-        }
+      if (!incoming.isNaN(row)) {
+        add(groups[row], incoming.number(incoming.get(row)), weights == null ? 1 : weights[row]);
       }
     }
     if (isRecountDue(rows, sketches.length)) {
       count();
+    }
+  }
+
+  private void add(int group, double value, long count) {
+    if (!hasRoom(group, 1)) {
+      sketch(group).add(value, count);
+      return;
+    }
+    int at = pending.extend(group, weighted ? 2 : 1);
+    long[] array = pending.array(group);
+    array[at] = Double.doubleToRawLongBits(value);
+    if (weighted) {
+      array[at + 1] = count;
     }
   }
 
@@ -111,6 +130,19 @@ final class Sketches extends Aggregator {
     for (Sketch sketch : sketches) {
       sketchBytes += sketch == null ? 0 : sketch.heapBytes();
     }
+  }
+
+  @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof Sketches theirs
+        && theirs.kind.equals(kind)
+        && theirs.weighted == weighted) {
+      sketches = theirs.sketches;
+      pending = theirs.pending;
+      sketchBytes = theirs.sketchBytes;
+      return true;
+    }
+    return false;
   }
 
   @Override
@@ -140,18 +172,36 @@ final class Sketches extends Aggregator {
   private Sketch read(ByteReader from) {
     Sketch read = empty.get();
     read.read(from);
-    sketchBytes += read.heapBytes();
+
     return read;
   }
 
   @Override
   void load(int group, ByteReader from) {
-    sketch(group).merge(read(from));
+    long before = sketches[group] == null ? 0 : sketches[group].heapBytes();
+    Sketch read = read(from);
+    if (sketches[group] != null || !read.giveValues((value, count) -> add(group, value, count))) {
+      sketch(group).merge(read);
+    }
+    sketchBytes += sketches[group] == null ? 0 : sketches[group].heapBytes() - before;
   }
 
   @Override
   void restore(int group, ByteReader from) {
     sketches[group] = read(from);
+    sketchBytes += sketches[group].heapBytes();
+  }
+
+  @Override
+  public void use(Threads given) {
+    threads = given;
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(sketches, null);
+    sketchBytes = 0;
+    return pending.clear();
   }
 
   @Override
@@ -164,14 +214,20 @@ final class Sketches extends Aggregator {
     int count = levels.levels().size();
     double[] results = Heap.doubles(groups * count);
     long[] whole = Heap.longs(groups * count);
-    for (int group = 0; group < groups; group++) {
-      Sketch sketch = current(group);
-      for (int i = 0; i < count; i++) {
-        double value = sketch.quantile(levels.levels().get(i));
-        results[group * count + i] = value;
-        whole[group * count + i] = (long) value;
-      }
-    }
+    threads
+        .forBytes(heapBytes())
+        .forRanges(
+            groups,
+            (first, end) -> {
+              for (int group = first; group < end; group++) {
+                Sketch sketch = current(group);
+                for (int i = 0; i < count; i++) {
+                  double value = sketch.quantile(levels.levels().get(i));
+                  results[group * count + i] = value;
+                  whole[group * count + i] = (long) value;
+                }
+              }
+            });
     levels.write(to, groups, whole, results);
   }
 }

@@ -81,6 +81,7 @@ public final class StateMerger implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       states.load(groups[i], reader);
     }
+    states.endLoading();
     if (reader.remaining() > 0) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,

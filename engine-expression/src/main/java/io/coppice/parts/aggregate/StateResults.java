@@ -31,7 +31,7 @@ public final class StateResults {
   /** The result of each state; those given are borrowed, the vector is the caller's. */
   public static FieldVector of(FieldVector states, AggregateType type, BufferAllocator allocator) {
     int rows = states.getValueCount();
-    try (Aggregator each = AggregateFunctions.restoring(type, allocator)) {
+    try (Aggregator each = AggregateFunctions.restoring(type, StateUse.READ, allocator)) {
       each.add(List.of(states), IntStream.range(0, rows).toArray(), rows, rows);
       return each.finish(states.getName(), rows, allocator);
     }

@@ -41,7 +41,7 @@ final class Timings extends BlockAggregator {
    * For each group its values, or its counters. A further counter takes the values from {@link
    * #MAX_VALUE} on.
    */
-  private final LongArena lists = new LongArena();
+  private LongArena lists = new LongArena();
 
   private boolean[] counted = new boolean[0];
 
@@ -169,6 +169,17 @@ final class Timings extends BlockAggregator {
   }
 
   @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof Timings theirs && theirs.arguments.size() == arguments.size()) {
+      lists = theirs.lists;
+      counted = theirs.counted;
+      totals = theirs.totals;
+      return true;
+    }
+    return false;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     Timings theirs = (Timings) other;
     for (int i = 0; i < groups.length; i++) {
@@ -201,14 +212,12 @@ final class Timings extends BlockAggregator {
     int count = levels.levels().size();
     double[] results = Heap.doubles(Math.multiplyExact(groups, count));
     RankSelection selection = new RankSelection();
-    long[] kept = new long[0];
+
     for (int group = 0; group < groups; group++) {
       int size = lists.size(group);
       Cancellation.spend((long) size * count);
       if (!counted[group]) {
-        kept = kept.length < size ? Heap.longs(capacity(kept.length, size)) : kept;
-        System.arraycopy(lists.array(group), lists.start(group), kept, 0, size);
-        selection.among(new LongSegment(kept, size, null));
+        selection.among(LongSegment.of(lists, group, null));
       }
       for (int i = 0; i < count; i++) {
         double level = levels.levels().get(i);

@@ -3,78 +3,65 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.set.BytesSet;
-import io.coppice.parts.aggregate.set.NumberSet;
+import io.coppice.parts.aggregate.set.BytesSets;
+import io.coppice.parts.aggregate.set.NumberSets;
 import io.coppice.parts.aggregate.values.ArrayElement;
+import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.aggregate.values.ValueLongs;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.state.StateLayout;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * {@code groupUniqArray}: the distinct values of a group, at most so many, in the order of
  * ClickHouse's hash tables. Numbers are in sets of numbers, other values in sets of their bytes.
  */
 final class UniqueArrays extends Aggregator {
-  private static final int FIRST_DEGREE = 4;
+  private static final int FIRST_SLOTS = 16;
 
   private final DataType element;
   private final long most;
-  private final boolean plain;
   private final int width;
   private final ArrayElement bytesOf;
   private final ByteWriter writer = new ByteWriter();
-  private NumberSet[] numbers = new NumberSet[0];
-  private BytesSet[] strings = new BytesSet[0];
+
+  // One of the two is null.
+  private final NumberSets numbers;
+  private final BytesSets strings;
+
   private long[] longs = new long[0];
-  private long setBytes;
 
   UniqueArrays(DataType element, long most) {
     super(new ArrayType(element));
     this.element = element;
     this.most = most;
-    this.plain = StateLayout.keptPlain(element);
     this.width = element.widthBytes();
     this.bytesOf = ArrayElement.of(element);
+    boolean folded = element == PlainType.UINT128 || element == PlainType.UINT256;
+    NumberSets.Hashing hashing = folded ? NumberSets.Hashing.FOLDED : NumberSets.Hashing.MIXED;
+    boolean plain = StateLayout.keptPlain(element);
+    this.numbers = plain ? new NumberSets(hashing, width, FIRST_SLOTS, false) : null;
+    this.strings = plain ? null : new BytesSets();
   }
 
   @Override
   void grow(int groups) {
-    if (plain && groups > numbers.length) {
-      numbers = Heap.copyOf(numbers, capacity(numbers.length, groups));
-    } else if (!plain && groups > strings.length) {
-      strings = Heap.copyOf(strings, capacity(strings.length, groups));
+    if (numbers != null) {
+      numbers.grow(groups);
+    } else {
+      strings.grow(groups);
     }
-  }
-
-  private NumberSet empty() {
-    boolean folded = element == PlainType.UINT128 || element == PlainType.UINT256;
-    NumberSet.Hashing hashing = folded ? NumberSet.Hashing.FOLDED : NumberSet.Hashing.MIXED;
-    return new NumberSet(hashing, width, FIRST_DEGREE, false);
-  }
-
-  private NumberSet numbers(int group) {
-    if (numbers[group] == null) {
-      numbers[group] = empty();
-    }
-    return numbers[group];
-  }
-
-  private BytesSet strings(int group) {
-    if (strings[group] == null) {
-      strings[group] = new BytesSet();
-    }
-    return strings[group];
   }
 
   @Override
@@ -84,50 +71,60 @@ final class UniqueArrays extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
+    if (rows == 0) {
+      return;
+    }
     BatchColumn values = columns.get(0);
-    Values.Strings wide = plain && width > 8 ? RawBytes.of(values.values(element), element) : null;
-    MemoryBytes members = plain ? null : bytesOf.members(values);
-    if (plain && width <= 8) {
-      if (longs.length < rows) {
-        longs = Heap.longs(rows);
-      }
+    if (element == PlainType.STRING) {
+      takeStrings(values.indexedValues(element), groups, rows);
+    } else if (numbers == null) {
+      takeMembers(bytesOf.members(values), groups, rows);
+    } else if (width > Long.BYTES) {
+      takeWide(RawBytes.of(values.values(element), element), groups, rows);
+    } else {
+      longs = longs.length < rows ? Heap.longs(rows) : longs;
       NumberVectors.bits(values, element, rows, longs);
-    }
-    for (int row = 0; row < rows; row++) {
-      if (groups[row] < 0) {
-        continue;
-      }
-      if (plain) {
-        NumberSet set = numbers(groups[row]);
-        if (set.size() >= most) {
-          continue;
-        }
-        if (width <= 8) {
-          set.add(longs[row]);
-        } else {
-          for (int word = 0; word < width / 8; word++) {
-            set.key()[word] = RawBytes.word(wide, row, word);
-          }
-          set.add();
-        }
-      } else if (strings(groups[row]).size() < most) {
-        writer.clear();
-        members.write(row, writer);
-        strings[groups[row]].add(writer.array(), 0, writer.size());
-      }
-    }
-    if (isRecountDue(rows, numbers.length + strings.length)) {
-      count();
+      takeWords(longs, groups, rows);
     }
   }
 
-  private void count() {
-    setBytes = 0;
-    for (NumberSet set : numbers) {
-      setBytes += set == null ? 0 : set.heapBytes();
+  private void takeWords(long[] words, int[] groups, int rows) {
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0 && numbers.size(groups[row]) < most) {
+        numbers.add(groups[row], words[row]);
+      }
     }
-    for (BytesSet set : strings) {
-      setBytes += set == null ? 0 : set.heapBytes();
+  }
+
+  private void takeWide(Values.Strings bytes, int[] groups, int rows) {
+    long[] key = new long[width / Long.BYTES];
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0 && numbers.size(groups[row]) < most) {
+        for (int word = 0; word < key.length; word++) {
+          key[word] = RawBytes.word(bytes, row, word);
+        }
+        numbers.add(groups[row], key, 0);
+      }
+    }
+  }
+
+  private void takeStrings(IndexedValues indexed, int[] groups, int rows) {
+    Values.Strings values = (Values.Strings) indexed.values();
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0 && strings.size(groups[row]) < most) {
+        int at = indexed.place(row);
+        strings.add(groups[row], values.bytes, values.from(at), values.length(at));
+      }
+    }
+  }
+
+  private void takeMembers(MemoryBytes members, int[] groups, int rows) {
+    for (int row = 0; row < rows; row++) {
+      if (groups[row] >= 0 && strings.size(groups[row]) < most) {
+        writer.clear();
+        members.write(row, writer);
+        strings.add(groups[row], writer.array(), 0, writer.size());
+      }
     }
   }
 
@@ -135,80 +132,90 @@ final class UniqueArrays extends Aggregator {
   void absorb(Aggregator other, int[] groups) {
     UniqueArrays theirs = (UniqueArrays) other;
     for (int i = 0; i < groups.length; i++) {
-      if (groups[i] < 0) {
-        continue;
-      }
-      if (plain && theirs.numbers[i] != null) {
-        numbers(groups[i]).merge(theirs.numbers[i], most);
-      } else if (!plain && theirs.strings[i] != null) {
-        strings(groups[i]).merge(theirs.strings[i], most);
+      if (groups[i] >= 0 && numbers != null) {
+        numbers.merge(groups[i], theirs.numbers, i, most);
+      } else if (groups[i] >= 0) {
+        strings.merge(groups[i], theirs.strings, i, most);
       }
     }
-    count();
   }
 
   private int size(int group) {
-    return plain ? numbers(group).size() : strings(group).size();
+    return numbers != null ? numbers.size(group) : strings.size(group);
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    to.varUInt(size(group));
-    if (plain) {
-      numbers[group].saveKeys(to);
+    if (numbers != null) {
+      numbers.save(group, to);
     } else {
-      strings[group].save(to);
+      strings.save(group, to);
     }
   }
 
   @Override
   void load(int group, ByteReader from) {
-    if (plain) {
-      NumberSet read = empty();
-      read.read(from);
-      numbers(group).merge(read, most);
-      setBytes += read.heapBytes();
+    if (numbers != null) {
+      numbers.load(group, from, most);
     } else {
-      BytesSet read = BytesSet.read(from);
-      strings(group).merge(read, most);
-      setBytes += read.heapBytes();
+      strings.load(group, from, most);
     }
   }
 
   @Override
   void restore(int group, ByteReader from) {
-    if (plain) {
-      numbers(group).read(from);
-      setBytes += numbers[group].heapBytes();
+    if (numbers != null) {
+      numbers.restore(group, from);
     } else {
-      strings[group] = BytesSet.read(from);
-      setBytes += strings[group].heapBytes();
+      strings.restore(group, from);
     }
+  }
+
+  @Override
+  public boolean clear() {
+    return numbers != null ? numbers.clear() : strings.clear();
   }
 
   @Override
   public long heapBytes() {
-    return 8L * (numbers.length + strings.length) + setBytes;
+    return numbers != null ? numbers.heapBytes() : strings.heapBytes();
   }
 
   @Override
   void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
-    long offsets = Vectors.offsets(to);
-    FieldVector elements = ((ListVector) to).getDataVector();
-    int end = 0;
-    Memory.putInt(offsets, 0);
+    FieldVector elements = NumberVectors.beginArrays(to, groups, this::size);
+    if (element == PlainType.STRING) {
+      writeStrings(elements, groups);
+    } else if (numbers != null && (element.isFloat() || TypePredicates.integer(element))) {
+      LongArena all = LongArena.ofOne();
+      for (int group = 0; group < groups; group++) {
+        numbers.copyKeys(group, all);
+      }
+      ValueLongs.of(element).write(all, elements);
+    } else {
+      writeMembers(elements, groups);
+    }
+    Vectors.finish(to, groups);
+  }
+
+  private void writeStrings(FieldVector elements, int groups) {
+    int[] next = {0};
+    BytesSets.Sink sink =
+        (bytes, at, size) -> Vectors.putBytes(bytes, at, at + size, elements, next[0]++);
     for (int group = 0; group < groups; group++) {
-      int size = size(group);
+      strings.forEach(group, sink);
+    }
+  }
+
+  private void writeMembers(FieldVector elements, int groups) {
+    int next = 0;
+    for (int group = 0; group < groups; group++) {
       writer.clear();
       save(group, writer);
       ByteReader reader = new ByteReader(writer.array(), 0, writer.size(), "values", 0);
-      reader.varUInt();
-      for (int i = 0; i < size; i++) {
-        bytesOf.readMember(reader, elements, end++);
+      for (long left = reader.varUInt(); left > 0; left--) {
+        bytesOf.readMember(reader, elements, next++);
       }
-      Memory.putInt(offsets + (group + 1) * 4L, end);
     }
-    Vectors.finish(to, groups);
   }
 }

@@ -13,6 +13,7 @@ import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
 import io.coppice.parts.aggregate.values.ValueHashes;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.arrow.vector.FieldVector;
 
@@ -29,10 +30,10 @@ final class Uniques extends Aggregator {
   private final boolean combined;
   private final RowHashes hashes;
 
-  /** Null for a group whose hashes are pending. Where states are wanted, none are. */
+  /** Null for a group whose hashes are pending. */
   private HashSample[] samples = new HashSample[0];
 
-  private final PendingHashes pending = new PendingHashes();
+  private final PendingHashes pending = new PendingHashes(PendingHashes.MAX_DISTINCT);
   private final RowsByGroup order = new RowsByGroup();
   private long slotBytes;
   private long[] longs = new long[0];
@@ -48,7 +49,7 @@ final class Uniques extends Aggregator {
 
   @Override
   void grow(int groups) {
-    pending.grow(states ? 0 : groups);
+    pending.grow(groups);
     if (groups > samples.length) {
       samples = Heap.copyOf(samples, capacity(samples.length, groups));
     }
@@ -100,7 +101,7 @@ final class Uniques extends Aggregator {
   }
 
   private boolean hasSample(int group) {
-    return states || samples[group] != null;
+    return samples[group] != null;
   }
 
   private void add(int group, int hash) {
@@ -121,16 +122,15 @@ final class Uniques extends Aggregator {
 
   private void adopt(int group, HashSample sample) {
     samples[group] = sample;
-    if (!states) {
-      addPending(sample, pending, group);
-      pending.remove(group);
-    }
+    addPending(sample, pending, group);
+    pending.remove(group);
   }
 
-  private static void addPending(HashSample to, PendingHashes from, int group) {
+  private static HashSample addPending(HashSample to, PendingHashes from, int group) {
     for (int i = 0, size = from.size(group); i < size; i++) {
       to.add((int) from.get(group, i));
     }
+    return to;
   }
 
   private void count() {
@@ -152,9 +152,9 @@ final class Uniques extends Aggregator {
         sample(group).merge(theirs.samples[i]);
       } else if (theirs.samples[i] != null) {
         adopt(group, theirs.samples[i].copy());
-      } else if (!states && samples[group] != null) {
+      } else if (samples[group] != null) {
         addPending(samples[group], theirs.pending, i);
-      } else if (!states && pending.addAll(group, theirs.pending, i)) {
+      } else if (pending.addAll(group, theirs.pending, i)) {
         sample(group);
       }
     }
@@ -163,20 +163,54 @@ final class Uniques extends Aggregator {
 
   @Override
   void save(int group, ByteWriter to) {
-    sample(group).save(to);
+    (hasSample(group) ? samples[group] : addPending(new HashSample(0), pending, group)).save(to);
   }
 
   @Override
   void load(int group, ByteReader from) {
-    HashSample read = HashSample.read(from);
-    slotBytes += read.heapBytes();
-    sample(group).merge(read);
+    long before = hasSample(group) ? samples[group].heapBytes() : 0;
+    if (states) {
+      loadInOrder(group, HashSample.read(from));
+    } else {
+      loadInAnyOrder(group, from);
+    }
+    slotBytes += hasSample(group) ? samples[group].heapBytes() - before : 0;
+  }
+
+  /** ClickHouse makes a table of a state, and adds its hashes in the order of that table. */
+  private void loadInOrder(int group, HashSample read) {
+    if (hasSample(group) || read.isThinned()) {
+      sample(group).merge(read);
+    } else {
+      read.forEach(hash -> add(group, hash));
+    }
+  }
+
+  private void loadInAnyOrder(int group, ByteReader from) {
+    int zeroBits = HashSample.readZeroBits(from);
+    int count = HashSample.readCount(from);
+    if (hasSample(group) || zeroBits > 0 || count > PendingHashes.MAX_DISTINCT) {
+      sample(group).addStored(zeroBits, count, from);
+    } else if (pending.addAll(group, from, count)) {
+      sample(group);
+    }
   }
 
   @Override
   void restore(int group, ByteReader from) {
+    if (!states) {
+      load(group, from);
+      return;
+    }
     samples[group] = HashSample.read(from);
     slotBytes += samples[group].heapBytes();
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(samples, null);
+    slotBytes = 0;
+    return pending.clear();
   }
 
   @Override
@@ -193,7 +227,7 @@ final class Uniques extends Aggregator {
   void write(FieldVector to, int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
-      counts[i] = samples[i] != null ? samples[i].estimate() : states ? 0 : pending.count(i);
+      counts[i] = samples[i] != null ? samples[i].estimate() : pending.count(i);
     }
     NumberVectors.write(counts, groups, to);
   }

@@ -22,8 +22,7 @@ final class WeightedValues extends Aggregator {
   private final DataType weight;
   private final QuantileLevels levels;
   private final OrderedValues values;
-  private final ValueCounters weights =
-      new ValueCounters(ValueLongs.ofKeys(List.of(PlainType.INT64)), 1);
+  private ValueCounters weights = new ValueCounters(ValueLongs.ofKeys(List.of(PlainType.INT64)), 1);
   private long[] incoming = new long[0];
 
   /** Null until the states are written. */
@@ -52,6 +51,15 @@ final class WeightedValues extends Aggregator {
     columns.get(1).numbers(weight).read(0, incoming, rows);
     int[] counting = values.withoutNaN(columns.get(0), groups, rows);
     weights.countAll(counting, values.all(), incoming, rows);
+  }
+
+  @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof WeightedValues theirs) {
+      weights = theirs.weights;
+      return true;
+    }
+    return false;
   }
 
   @Override

@@ -215,6 +215,21 @@ final class WideSums extends BlockAggregator {
   }
 
   @Override
+  boolean borrow(Aggregator other) {
+    if (other instanceof WideSums theirs && (theirs.average || !average)) {
+      sums = theirs.sums;
+      counts = theirs.counts;
+      return true;
+    }
+    return false;
+  }
+
+  @Override
+  long[] rowCounts() {
+    return average ? counts : null;
+  }
+
+  @Override
   void absorb(Aggregator other, int[] groups) {
     WideSums theirs = (WideSums) other;
     for (int i = 0; i < groups.length; i++) {

@@ -10,6 +10,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.aggregate.SharedStates;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.context.Context;
@@ -29,6 +30,7 @@ import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,6 +51,10 @@ public final class AggregatePlan {
   private final List<TypedExpression> compiledKeys = new ArrayList<>();
   private final Map<Expression, String> names = new LinkedHashMap<>();
   private final List<GroupRows.Aggregate> aggregates = new ArrayList<>();
+
+  /** The arguments of each aggregate, as they are written. */
+  private final List<List<Expression>> written = new ArrayList<>();
+
   private final Map<String, DataType> types = new LinkedHashMap<>();
 
   /** Names that lambdas around what is rewritten give to elements. */
@@ -172,6 +178,10 @@ public final class AggregatePlan {
     aggregates.add(
         new GroupRows.Aggregate(
             name, function, function.name().equals("count") ? counted(arguments) : arguments));
+    written.add(
+        aggregates.get(aggregates.size() - 1).arguments().isEmpty()
+            ? List.of()
+            : plain.arguments());
     names.put(call, name);
     types.put(name, function.type());
     return name;
@@ -199,6 +209,39 @@ public final class AggregatePlan {
         : arguments;
   }
 
+  /** The aggregates, of which those that can read the states of another keep none. */
+  private List<GroupRows.Aggregate> sharing() {
+    List<GroupRows.Aggregate> shared = new ArrayList<>(aggregates);
+    BitSet owners = new BitSet();
+    BitSet readers = new BitSet();
+    for (int i = aggregates.size() - 1; i >= 0; i--) {
+      for (int owner = 0; owner < aggregates.size() && !owners.get(i) && !readers.get(i); owner++) {
+        if (owner != i && !readers.get(owner) && follows(i, owner)) {
+          GroupRows.Aggregate own = aggregates.get(i);
+          shared.set(
+              i,
+              new GroupRows.Aggregate(
+                  own.name(), SharedStates.reading(own.function(), owner), List.of()));
+          owners.set(owner);
+          readers.set(i);
+        }
+      }
+    }
+    return shared;
+  }
+
+  private boolean follows(int reader, int owner) {
+    List<Expression> all = written.get(owner);
+    int further = all.size() - written.get(reader).size();
+    return further >= 0
+        && all.subList(further, all.size()).equals(written.get(reader))
+        && counted(aggregates.get(owner).arguments().subList(0, further)).isEmpty()
+        && SharedStates.follows(
+            aggregates.get(reader).function(),
+            aggregates.get(owner).function(),
+            context.allocator());
+  }
+
   /** Columns after grouping, those found so far. */
   public Map<String, DataType> types() {
     return types;
@@ -222,8 +265,8 @@ public final class AggregatePlan {
 
   /** The groups of a source's rows for which a condition holds. */
   public Rows open(Source source, Optional<Expression> where) throws IOException {
-    Supplier<GroupStates> states =
-        () -> new GroupStates(compiledKeys, aggregates, context.allocator());
+    List<GroupRows.Aggregate> shared = sharing();
+    Supplier<GroupStates> states = () -> new GroupStates(compiledKeys, shared, context.allocator());
     GroupResources resources = context.groupResources();
     boolean counting = where.isPresent() && onlyCounts();
     Optional<RunStates> runs =
@@ -233,8 +276,8 @@ public final class AggregatePlan {
     GroupRows.States all =
         runs.isPresent()
             ? runs.get()
-            : GroupRows.ofRows(source.open(columns(), where), compiledKeys, aggregates, resources);
-    Rows rows = new GroupRows(all, keyColumns, aggregates);
+            : GroupRows.ofRows(source.open(columns(), where), compiledKeys, shared, resources);
+    Rows rows = new GroupRows(all, keyColumns, shared);
     return counted > 0 ? new AddedCounts(rows, counted) : rows;
   }
 
@@ -248,8 +291,9 @@ public final class AggregatePlan {
       List<List<Integer>> sets,
       UnaryOperator<Rows> repeating)
       throws IOException {
+    List<GroupRows.Aggregate> shared = sharing();
     Subtotals subtotals =
-        new Subtotals(finestKeys, compiledKeys, aggregates, sets, repeating, context.allocator());
+        new Subtotals(finestKeys, compiledKeys, shared, sets, repeating, context.allocator());
     if (!subtotals.merges()) {
       return Optional.empty();
     }
@@ -257,19 +301,20 @@ public final class AggregatePlan {
             sinks -> source.openRuns(List.of(), Optional.empty(), false, sinks),
             subtotals,
             context.groupResources())
-        .map(states -> new GroupRows(states, keyColumns, aggregates));
+        .map(states -> new GroupRows(states, keyColumns, shared));
   }
 
   /** The groups of a table's rows, which are read in the order of some of the keys. */
   public Rows openInOrder(Source source, Optional<Expression> where, ReadOrder order)
       throws IOException {
+    List<GroupRows.Aggregate> shared = sharing();
     List<String> read = columns();
     GroupResources resources = context.groupResources();
     Rows rows = source.openOrdered(read, where, order);
     return new GroupRows(
-        GroupRows.ofSortedRows(rows, order.keysAmong(read), compiledKeys, aggregates, resources),
+        GroupRows.ofSortedRows(rows, order.keysAmong(read), compiledKeys, shared, resources),
         keyColumns,
-        aggregates);
+        shared);
   }
 
   /** The one group of rows of which only the number is asked. */

@@ -69,6 +69,7 @@ public final class GroupStates implements BatchSink {
     for (GroupRows.Aggregate aggregate : grouping.aggregates()) {
       states.add(aggregate.function().create(allocator));
     }
+    states.forEach(state -> state.linkTo(states));
   }
 
   Grouping grouping() {

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate.quantile;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.scalar.Bits;
 import java.util.Arrays;
 
 /**
@@ -9,12 +10,18 @@ import java.util.Arrays;
  * takes linear time for any input. Confined to one thread.
  */
 public final class RankSelection {
-  /** So few values are sorted. */
+  /** So few values are divided by pivots instead. */
   private static final int FEW = 96;
+
+  /** For more ranks than this, few values are sorted. */
+  private static final int MAX_UNSORTED_RANKS = 6;
 
   private static final int MAX_BUCKET_BITS = 12;
 
   private final long[] few = new long[FEW];
+  private final long[] lesser = new long[FEW];
+  private final long[] greater = new long[FEW];
+  private int ranksAsked;
   private LongSegment values;
   private int size;
   private long least;
@@ -41,10 +48,10 @@ public final class RankSelection {
     }
     int at = 0;
     for (LongSegment segment = last; segment != null; segment = segment.before()) {
-      System.arraycopy(segment.values(), 0, few, at, segment.size());
+      System.arraycopy(segment.values(), segment.start(), few, at, segment.size());
       at += segment.size();
     }
-    Arrays.sort(few, 0, size);
+    ranksAsked = 0;
     return size;
   }
 
@@ -53,7 +60,7 @@ public final class RankSelection {
     long high = Long.MIN_VALUE;
     for (LongSegment segment = values; segment != null; segment = segment.before()) {
       long[] array = segment.values();
-      for (int i = 0; i < segment.size(); i++) {
+      for (int i = segment.start(), end = segment.end(); i < end; i++) {
         low = Math.min(low, array[i]);
         high = Math.max(high, array[i]);
       }
@@ -67,7 +74,7 @@ public final class RankSelection {
     Arrays.fill(buckets, 0, 1 << bits, 0);
     for (LongSegment segment = values; segment != null; segment = segment.before()) {
       long[] array = segment.values();
-      for (int i = 0; i < segment.size(); i++) {
+      for (int i = segment.start(), end = segment.end(); i < end; i++) {
         buckets[(int) (array[i] - low >>> by)]++;
       }
     }
@@ -78,7 +85,7 @@ public final class RankSelection {
   /** The value that would be at this place if all were sorted. */
   public long at(long rank) {
     if (size <= FEW) {
-      return few[(int) rank];
+      return ofFew((int) rank);
     }
     int bucket = 0;
     long left = rank;
@@ -96,6 +103,49 @@ public final class RankSelection {
     return within.at(left);
   }
 
+  private long ofFew(int rank) {
+    if (ranksAsked < MAX_UNSORTED_RANKS) {
+      ranksAsked++;
+      return select(rank);
+    }
+    if (ranksAsked == MAX_UNSORTED_RANKS) {
+      ranksAsked++;
+      Arrays.sort(few, 0, size);
+    }
+    return few[rank];
+  }
+
+  /** Hoare's selection, without a branch on the values. */
+  private long select(int rank) {
+    long[] from = few;
+    long[] below = lesser;
+    long[] above = greater;
+    int count = size;
+    int left = rank;
+    while (true) {
+      long pivot = from[left];
+      int belowCount = 0;
+      int aboveCount = 0;
+      for (int i = 0; i < count; i++) {
+        long value = from[i];
+        below[belowCount] = value;
+        above[aboveCount] = value;
+        belowCount += (int) Bits.less(value, pivot);
+        aboveCount += (int) Bits.less(pivot, value);
+      }
+      if (left < belowCount) {
+        from = below;
+        count = belowCount;
+      } else if (left >= count - aboveCount) {
+        from = above;
+        left -= count - aboveCount;
+        count = aboveCount;
+      } else {
+        return pivot;
+      }
+    }
+  }
+
   private LongSegment collect(int bucket) {
     if (bucketValues.length <= counts[bucket]) {
       bucketValues = Heap.longs(counts[bucket] + 1);
@@ -106,11 +156,11 @@ public final class RankSelection {
     int found = 0;
     for (LongSegment segment = values; segment != null; segment = segment.before()) {
       long[] array = segment.values();
-      for (int i = 0; i < segment.size(); i++) {
+      for (int i = segment.start(), end = segment.end(); i < end; i++) {
         to[found] = array[i];
         found += (int) ((array[i] - low >>> by ^ bucket) - 1 >>> 63);
       }
     }
-    return new LongSegment(to, found, null);
+    return new LongSegment(to, 0, found, null);
   }
 }

@@ -40,6 +40,14 @@ public final class RoundedCounts implements Sketch {
   }
 
   @Override
+  public boolean giveValues(WeightedSink sink) {
+    for (int bin : counts.numbers()) {
+      sink.add(value(bin), counts.count(bin));
+    }
+    return true;
+  }
+
+  @Override
   public double quantile(double level) {
     int[] bins = counts.numbers();
     double total =

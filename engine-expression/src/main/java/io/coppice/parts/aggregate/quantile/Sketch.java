@@ -20,6 +20,19 @@ public interface Sketch {
   /** Reads ClickHouse's bytes into a sketch that is empty. */
   void read(ByteReader from);
 
+  /** Takes a number so many times. */
+  interface WeightedSink {
+    void add(double value, long weight);
+  }
+
+  /**
+   * Gives values whose addition to a sketch does just what {@link #merge} does. Returns false, and
+   * gives none, if there are no such values.
+   */
+  default boolean giveValues(WeightedSink sink) {
+    return false;
+  }
+
   /** How many values may wait in a list, which then takes about the memory of their sketch. */
   default int maxPending() {
     return 256;

@@ -58,6 +58,19 @@ public final class TDigest implements Sketch {
     }
   }
 
+  @Override
+  public boolean giveValues(WeightedSink sink) {
+    for (int i = 0; i < size; i++) {
+      if (weights[i] != (float) (long) weights[i]) {
+        return false;
+      }
+    }
+    for (int i = 0; i < size; i++) {
+      sink.add(means[i], (long) weights[i]);
+    }
+    return true;
+  }
+
   private void melt() {
     if (loose > 0 || size > MAX_CENTROIDS) {
       sort();

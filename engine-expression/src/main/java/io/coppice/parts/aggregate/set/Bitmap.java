@@ -153,7 +153,13 @@ public final class Bitmap {
     }
   }
 
-  private void forEachListed(LongConsumer each) {
+  /** Whether it has few integers, as they came. */
+  public boolean isListed() {
+    return set == null;
+  }
+
+  /** Gives the integers if they are listed, else none. */
+  public void forEachListed(LongConsumer each) {
     for (int i = 0; i < count; i++) {
       each.accept(listed[i]);
     }

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import java.util.function.LongConsumer;
 
 /**
  * Counts distinct keys: up to 16 are kept in a list, then some in a set, and of more there is an
@@ -13,7 +14,7 @@ import io.coppice.parts.aggregate.values.NumberVectors;
  */
 public final class HashCounter {
   private static final int MAX_LISTED = 16;
-  private static final int SET_DEGREE = 8;
+  private static final int SET_SLOTS = 256;
 
   /**
    * How keys are counted.
@@ -62,7 +63,10 @@ public final class HashCounter {
   private final Form form;
   private long[] listed = Heap.longs(4);
   private int count;
-  private NumberSet set;
+
+  /** Has one group. */
+  private NumberSets set;
+
   private HyperLogLog ranks;
 
   public HashCounter(Form form) {
@@ -106,22 +110,24 @@ public final class HashCounter {
         return;
       }
     }
-    if (set.size() < form.mostInSet()) {
-      set.add(key);
+    if (set.size(0) < form.mostInSet()) {
+      set.add(0, key);
     } else {
       estimate();
       ranks.add(form.hash(key));
     }
   }
 
-  private NumberSet emptySet() {
-    return new NumberSet(NumberSet.Hashing.OWN, form.keyBytes(), SET_DEGREE, true);
+  private NumberSets emptySet() {
+    NumberSets one = new NumberSets(NumberSets.Hashing.OWN, form.keyBytes(), SET_SLOTS, true);
+    one.grow(1);
+    return one;
   }
 
   private void makeSet() {
     set = emptySet();
     for (int i = 0; i < count; i++) {
-      set.add(listed[i]);
+      set.add(0, listed[i]);
     }
     count = 0;
   }
@@ -133,7 +139,7 @@ public final class HashCounter {
     }
     count = 0;
     if (set != null) {
-      set.forEach(key -> ranks.add(form.hash(key)));
+      set.forEach(0, key -> ranks.add(form.hash(key)));
       set = null;
     }
   }
@@ -148,7 +154,7 @@ public final class HashCounter {
       if (set == null && ranks == null) {
         makeSet();
       }
-      other.set.forEach(this::add);
+      other.set.forEach(0, this::add);
     } else {
       for (int i = 0; i < other.count; i++) {
         add(other.listed[i]);
@@ -160,7 +166,7 @@ public final class HashCounter {
     if (ranks != null) {
       return ranks.estimate(form.sets() && form.precision() == 17);
     }
-    return set != null ? set.size() : count;
+    return set != null ? set.size(0) : count;
   }
 
   public void save(ByteWriter to) {
@@ -172,7 +178,7 @@ public final class HashCounter {
     if (ranks != null) {
       ranks.save(to);
     } else if (set != null) {
-      set.save(to);
+      set.save(0, to);
     } else {
       to.varUInt(count);
       for (int i = 0; i < count; i++) {
@@ -180,6 +186,32 @@ public final class HashCounter {
         to.zeros(Math.max(0, form.keyBytes() - 8));
       }
     }
+  }
+
+  /**
+   * Reads a state that has its keys, and gives each. Returns false and reads nothing if it has an
+   * estimate instead.
+   *
+   * @param inOrder whether the keys must come in the order in which {@link #merge} adds them
+   */
+  public static boolean readKeys(Form form, ByteReader from, boolean inOrder, LongConsumer each) {
+    boolean listed = from.peek() == (form.sets() ? 1 : 0);
+    if (!listed && !(form.sets() && from.peek() == 2)) {
+      return false;
+    }
+    if (inOrder && !listed) {
+      read(form, from).set.forEach(0, each);
+      return true;
+    }
+    from.skip(1);
+    int most = listed ? MAX_LISTED : from.remaining() / form.keyBytes();
+    for (int left = from.count("keys of a state", most); left > 0; left--) {
+      each.accept(NumberVectors.read(from, form.keyBytes(), false));
+      if (form.keyBytes() > Long.BYTES) {
+        from.skip(form.keyBytes() - Long.BYTES);
+      }
+    }
+    return true;
   }
 
   public static HashCounter read(Form form, ByteReader from) {
@@ -193,7 +225,7 @@ public final class HashCounter {
       }
     } else if (kind == 2 && form.sets()) {
       read.set = read.emptySet();
-      read.set.read(from);
+      read.set.restore(0, from);
     } else if (kind == 3 || kind == 2) {
       read.ranks = HyperLogLog.read(form.precision(), form.hashBits(), from);
     } else {

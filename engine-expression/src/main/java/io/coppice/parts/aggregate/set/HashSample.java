@@ -7,10 +7,12 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Crc32c;
 import io.coppice.base.hash.IntHash;
+import java.util.function.IntConsumer;
 
 /**
  * A set of 32-bit hashes that stands for a larger one: once there are more than 65,536, only those
- * are kept that end in a certain number of zero bits.
+ * are kept that end in a certain number of zero bits. The hashes lie in the slots where ClickHouse
+ * has them, as do the keys of {@link NumberSets}.
  *
  * <pre>
  *   1 byte        how many zero bits
@@ -18,41 +20,49 @@ import io.coppice.base.hash.IntHash;
  *   4 bytes each  hashes, in the order of the table
  * </pre>
  */
-public final class HashSample extends OpenHashSet {
+public final class HashSample {
   private static final int MAX_SIZE = 1 << 16;
   private static final int FIRST_DEGREE = 4;
   private static final int LAST_DEGREE = 17;
   private static final int AHEAD = 128;
   private static final double HASHES = 1L << 32;
 
-  private int[] cells = Heap.ints(1 << FIRST_DEGREE);
+  private int[] cells;
   private int zeroBits;
+  private int size;
+
+  /** Whether it has the hash 0, which is in no slot. */
+  private boolean hasZero;
 
   /** An empty sample with room for so many hashes. The room shows in the order of a state. */
   public HashSample(int expected) {
-    super(FIRST_DEGREE, true);
-    reserve(expected);
+
+    cells = Heap.ints(Math.max(1 << FIRST_DEGREE, NumberSets.slotsFor(expected)));
   }
 
   public void add(int hash) {
     if (!kept(hash)) {
       return;
     }
+    int[] table = cells;
     if (hash == 0) {
-      if (addZero() && size() > slots() / 2) {
-        overflow();
-      }
-      return;
-    }
-    int slot = place(hash) & mask();
-    while (cells[slot] != 0) {
-      if (cells[slot] == hash) {
+      if (hasZero) {
         return;
       }
-      slot = slot + 1 & mask();
+      hasZero = true;
+    } else {
+      int slot = place(hash) & table.length - 1;
+      while (table[slot] != 0) {
+        if (table[slot] == hash) {
+          return;
+        }
+        slot = slot + 1 & table.length - 1;
+      }
+      table[slot] = hash;
     }
-    cells[slot] = hash;
-    added();
+    if (++size > table.length / 2) {
+      overflow();
+    }
   }
 
   /** Adds the hashes of the values [from, to), which are overwritten. */
@@ -92,15 +102,51 @@ public final class HashSample extends OpenHashSet {
     return hash >>> zeroBits << zeroBits == hash;
   }
 
-  @Override
-  void overflow() {
-    if (size() <= MAX_SIZE) {
-      super.overflow();
-      return;
+  private void overflow() {
+    if (size <= MAX_SIZE) {
+      resize(2 * cells.length);
     }
-    while (size() > MAX_SIZE) {
+    while (size > MAX_SIZE) {
       thin(zeroBits + 1);
     }
+  }
+
+  private void reserve(int hashes) {
+    if (NumberSets.slotsFor(hashes) > cells.length) {
+      resize(NumberSets.slotsFor(hashes));
+    }
+  }
+
+  private void resize(int slots) {
+    int before = cells.length;
+    cells = Heap.copyOf(cells, slots);
+    settle(before);
+  }
+
+  /**
+   * Moves the hashes of the first slots nearer to where they belong, and then those that follow
+   * without a gap. These may have been pushed round the end of the table.
+   */
+  private void settle(int slots) {
+    int[] table = cells;
+    for (int slot = 0; slot < slots; slot++) {
+      if (table[slot] != 0) {
+        settle(table, slot);
+      }
+    }
+    for (int slot = slots & table.length - 1; slot < table.length && table[slot] != 0; slot++) {
+      settle(table, slot);
+    }
+  }
+
+  private static void settle(int[] table, int slot) {
+    int hash = table[slot];
+    table[slot] = 0;
+    int place = place(hash) & table.length - 1;
+    while (table[place] != 0) {
+      place = place + 1 & table.length - 1;
+    }
+    table[place] = hash;
   }
 
   private void thin(int bits) {
@@ -112,22 +158,41 @@ public final class HashSample extends OpenHashSet {
       cells[slot] &= ~goes;
       gone -= goes;
     }
-    removed(gone);
+    size -= gone;
+    settle(cells.length);
   }
 
   public HashSample copy() {
     HashSample copy = new HashSample(0);
-    copy.sizeOf(this);
+    copy.size = size;
+    copy.hasZero = hasZero;
     copy.cells = Heap.copyOf(cells, cells.length);
     copy.zeroBits = zeroBits;
     return copy;
+  }
+
+  /** Whether it has dropped hashes. */
+  public boolean isThinned() {
+    return zeroBits > 0;
+  }
+
+  /** Gives each hash, in the order of the table. */
+  public void forEach(IntConsumer each) {
+    if (hasZero) {
+      each.accept(0);
+    }
+    for (int hash : cells) {
+      if (hash != 0) {
+        each.accept(hash);
+      }
+    }
   }
 
   public void merge(HashSample other) {
     if (other.zeroBits > zeroBits) {
       thin(other.zeroBits);
     }
-    if (other.hasZero()) {
+    if (other.hasZero) {
       add(0);
     }
     for (int hash : other.cells) {
@@ -138,8 +203,8 @@ public final class HashSample extends OpenHashSet {
   }
 
   public void save(ByteWriter to) {
-    to.u8(zeroBits).varUInt(size());
-    if (hasZero()) {
+    to.u8(zeroBits).varUInt(size);
+    if (hasZero) {
       to.u32(0);
     }
     for (int hash : cells) {
@@ -150,56 +215,54 @@ public final class HashSample extends OpenHashSet {
   }
 
   public static HashSample read(ByteReader from) {
-    HashSample sample = new HashSample(0);
-    sample.zeroBits = from.u8();
-    if (sample.zeroBits > 31) {
+    int zeroBits = readZeroBits(from);
+    int count = readCount(from);
+    HashSample sample = new HashSample(count);
+    sample.addStored(zeroBits, count, from);
+    return sample;
+  }
+
+  /** Reads the first field of a state. */
+  public static int readZeroBits(ByteReader from) {
+    int zeroBits = from.u8();
+    if (zeroBits > 31) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
           "a state of uniq keeps hashes with %d zero bits, expected less than 32",
-          sample.zeroBits);
+          zeroBits);
     }
-    int count = from.count("hashes of a state of uniq", MAX_SIZE);
-    sample.reserve(count);
+    return zeroBits;
+  }
+
+  /** Reads the second field of a state. */
+  public static int readCount(ByteReader from) {
+    return from.count("hashes of a state of uniq", MAX_SIZE);
+  }
+
+  /** Adds the hashes of a state, whose first two fields have been read. */
+  public void addStored(int storedZeroBits, int count, ByteReader from) {
+    if (storedZeroBits > zeroBits) {
+      thin(storedZeroBits);
+    }
+    reserve(count);
     for (int i = 0; i < count; i++) {
-      sample.add(from.u32());
+      add(from.u32());
     }
-    return sample;
   }
 
   /** About how many hashes there were. */
   public long estimate() {
     if (zeroBits == 0) {
-      return size();
+      return size;
     }
     // The low bits are filled up, so that not all numbers are multiples of a power of two.
-    long low = Crc32c.update(-1, size()) & 0xFFFFFFFFL & (1L << zeroBits) - 1;
-    long about = ((long) size() << zeroBits) + low;
+    long low = Crc32c.update(-1, size) & 0xFFFFFFFFL & (1L << zeroBits) - 1;
+    long about = ((long) size << zeroBits) + low;
     // Some values share a hash.
     return Math.round(HASHES * (Math.log(HASHES) - Math.log(HASHES - about)));
   }
 
   public long heapBytes() {
     return 64 + 4L * cells.length;
-  }
-
-  @Override
-  boolean free(int slot) {
-    return cells[slot] == 0;
-  }
-
-  @Override
-  int hash(int slot) {
-    return place(cells[slot]);
-  }
-
-  @Override
-  void move(int from, int to) {
-    cells[to] = cells[from];
-    cells[from] = 0;
-  }
-
-  @Override
-  void grow(int slots) {
-    cells = Heap.copyOf(cells, slots);
   }
 }

@@ -101,25 +101,32 @@ final class HyperLogLog {
   static HyperLogLog read(int precision, int hashBits, ByteReader from) {
     HyperLogLog read = new HyperLogLog(precision, hashBits);
     int width = read.rankBits();
-    for (int i = 0; i < read.ranks.length; i += 8) {
-      long packed = 0;
-      for (int j = 0; j < width; j++) {
-        packed |= (long) from.u8() << j * 8;
-      }
-      for (int j = 0; j < 8; j++) {
-        int rank = (int) (packed >>> j * width) & (1 << width) - 1;
-        if (rank > read.highest()) {
-          throw EngineException.of(
-              ErrorCode.INCORRECT_DATA,
-              "a HyperLogLog with rank %d, expected up to %d",
-              rank,
-              read.highest());
-        }
-        read.ranks[i + j] = (byte) rank;
-      }
+    int size = read.ranks.length / 8 * width;
+    byte[] packed = Heap.bytes(size + Long.BYTES);
+    from.read(packed, 0, size);
+    long excess = (127 - read.highest()) * ByteScans.ONES;
+    long faults = 0;
+    for (int i = 0, at = 0; at < size; i += 8, at += width) {
+      long eight = spread(Memory.getLong(packed, at), width);
+      faults |= eight + excess;
+      Memory.putLong(read.ranks, i, eight);
+    }
+    if ((faults & ByteScans.HIGH_BITS) != 0) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA, "a HyperLogLog with a rank above %d", read.highest());
     }
     from.skip(4L * (read.highest() + 1) + (precision < 16 ? 2 : 4)); // they are counted again
     return read;
+  }
+
+  /** Moves the eight lowest fields of a width to a byte each. */
+  private static long spread(long packed, int width) {
+    long fours = (1L << 4 * width) - 1;
+    long twos = ((1L << 2 * width) - 1) * 0x1_0000_0001L;
+    long ones = ((1L << width) - 1) * 0x1_0001_0001_0001L;
+    long halves = packed & fours | (packed >>> 4 * width & fours) << 32;
+    long quarters = halves & twos | (halves >>> 2 * width & twos) << 16;
+    return quarters & ones | (quarters >>> width & ones) << 8;
   }
 
   /** About how many distinct hashes there were. */

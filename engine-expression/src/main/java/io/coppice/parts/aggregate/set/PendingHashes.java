@@ -1,13 +1,15 @@
 package io.coppice.parts.aggregate.set;
 
+import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.Heap;
 import io.coppice.parts.aggregate.values.LongArena;
 import java.util.Arrays;
 
 /**
  * The hashes of the groups that have few, as plain lists. Such a group needs no sketch of its own,
- * and merging it only appends. Repeated hashes are removed whenever a list has grown fourfold.
- * Confined to one thread.
+ * and merging it only appends. Repeated hashes are removed whenever a list has grown fourfold. The
+ * others keep their order, so a sketch that is made of a list has the bytes that it would have had
+ * all along. Confined to one thread.
  */
 public final class PendingHashes {
   /** A group with more distinct hashes is better off in a sketch. */
@@ -15,6 +17,7 @@ public final class PendingHashes {
 
   private static final int MIN_LIMIT = 32;
 
+  private final int maxDistinct;
   private final LongArena lists = new LongArena();
 
   /** For each group, how many hashes were left when repeats were last removed. */
@@ -22,6 +25,14 @@ public final class PendingHashes {
 
   /** Serves one group at a time. A slot has one more than the place of a hash in the list. */
   private int[] table = new int[0];
+
+  /**
+   * Lists of up to about so many distinct hashes. A list is told to overflow before it has four
+   * times as many, or 64.
+   */
+  public PendingHashes(int maxDistinct) {
+    this.maxDistinct = maxDistinct;
+  }
 
   /** Makes room for so many groups. */
   public void grow(int groups) {
@@ -43,9 +54,19 @@ public final class PendingHashes {
     return overflows(group);
   }
 
+  /** Adds so many hashes of four bytes, with the result of {@link #add}. */
+  public boolean addAll(int group, ByteReader from, int count) {
+    int at = lists.extend(group, count);
+    long[] array = lists.array(group);
+    for (int i = 0; i < count; i++) {
+      array[at + i] = from.u32();
+    }
+    return overflows(group);
+  }
+
   private boolean overflows(int group) {
-    return lists.size(group) >= Math.max(MIN_LIMIT, Math.min(2 * MAX_DISTINCT, 4 * distinct[group]))
-        && count(group) > MAX_DISTINCT;
+    return lists.size(group) >= Math.max(MIN_LIMIT, Math.min(2 * maxDistinct, 4 * distinct[group]))
+        && count(group) > maxDistinct;
   }
 
   /** How many distinct hashes a group is known to have, without a look at its list. */
@@ -97,6 +118,12 @@ public final class PendingHashes {
   public void remove(int group) {
     lists.release(group);
     distinct[group] = 0;
+  }
+
+  /** Forgets all hashes and keeps their room. After false, the instance is of no more use. */
+  public boolean clear() {
+    Arrays.fill(distinct, 0);
+    return lists.clear();
   }
 
   public long heapBytes() {

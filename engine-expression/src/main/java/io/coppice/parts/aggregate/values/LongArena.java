@@ -166,6 +166,22 @@ public final class LongArena {
     Arrays.fill(lists, list, list + FIELDS, 0);
   }
 
+  /**
+   * Empties a list, and returns an array that begins with its values and is the caller's. A long
+   * list is not copied, and keeps as much room in a new array.
+   */
+  public long[] detach(int group) {
+    int list = group * FIELDS;
+    long[] values = array(group);
+    if (lists[list + CAPACITY] > MAX_SLICE && 2L * size(group) > values.length) {
+      newPage(lists[list + PAGE], values.length);
+    } else {
+      values = Arrays.copyOfRange(values, start(group), end(group));
+    }
+    truncate(group, 0);
+    return values;
+  }
+
   private void free(int page, int start, int capacity) {
     if (capacity > MAX_SLICE) {
       newPage(page, 0);

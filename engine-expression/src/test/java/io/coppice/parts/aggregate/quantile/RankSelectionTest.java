@@ -21,7 +21,7 @@ class RankSelectionTest {
       LongSegment last = null;
       for (int from = 0; from < values.length; from += last.size()) {
         int size = 1 + random.nextInt(values.length - from);
-        last = new LongSegment(Arrays.copyOfRange(values, from, from + size + 3), size, last);
+        last = new LongSegment(values, from, from + size, last);
       }
       assertThat(selection.among(last)).isEqualTo(values.length);
       Arrays.sort(values);

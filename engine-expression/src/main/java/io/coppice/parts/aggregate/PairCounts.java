@@ -1,0 +1,56 @@
+package io.coppice.parts.aggregate;
+
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.NumberVectors;
+import org.apache.arrow.vector.FieldVector;
+
+/** Counts the distinct values of each group in a {@link PairSet}. */
+abstract class PairCounts extends Aggregator {
+  final PairSet pairs;
+  private Threads threads = Threads.NONE;
+
+  /** Values have two words if {@code wide}, else one. */
+  PairCounts(boolean wide) {
+    super(PlainType.UINT64);
+    this.pairs = new PairSet(wide);
+  }
+
+  @Override
+  void grow(int groups) {}
+
+  @Override
+  void absorb(Aggregator other, int[] groups) {
+    pairs.add(((PairCounts) other).pairs, groups);
+  }
+
+  @Override
+  public void use(Threads given) {
+    threads = given;
+  }
+
+  @Override
+  public void compact() {
+    pairs.compact(threads);
+  }
+
+  @Override
+  public boolean clear() {
+    pairs.clear();
+    return true;
+  }
+
+  @Override
+  public boolean ordered() {
+    return false;
+  }
+
+  @Override
+  public long heapBytes() {
+    return pairs.heapBytes();
+  }
+
+  @Override
+  void write(FieldVector to, int groups) {
+    NumberVectors.write(pairs.counts(groups, threads), groups, to);
+  }
+}
