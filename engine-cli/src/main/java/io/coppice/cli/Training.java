@@ -1,5 +1,6 @@
 package io.coppice.cli;
 
+import io.coppice.base.check.Check;
 import io.coppice.cli.shell.Shell;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
@@ -19,7 +20,7 @@ import java.util.List;
 /**
  * Runs typical commands, so that the launcher can have the JVM archive the classes that they load.
  * With the argument {@code server} it loads those of a server. Archived classes start faster. It
- * prints nothing.
+ * fails if a command does, because the archive would then lack classes.
  */
 final class Training {
   private static final List<String> STATEMENTS =
@@ -63,8 +64,8 @@ final class Training {
       for (String statement : STATEMENTS) {
         run("local", "--path", data, "--query", statement);
       }
-      run("local", "--query", "SELECT wrong");
-      run("local", "--wrong");
+      status("local", "--query", "SELECT wrong");
+      status("local", "--wrong");
       run(
           "demo",
           "--rows",
@@ -97,11 +98,16 @@ final class Training {
   }
 
   private static void run(String... arguments) {
+    int status = status(arguments);
+    Check.invariant(status == 0, "%s has ended with the status %s", List.of(arguments), status);
+  }
+
+  private static int status(String... arguments) {
     PrintStream errors =
         new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
     Shell shell =
         new Shell(
             new ByteArrayInputStream(new byte[0]), OutputStream.nullOutputStream(), errors, false);
-    Main.run(shell, arguments);
+    return Main.run(shell, arguments);
   }
 }

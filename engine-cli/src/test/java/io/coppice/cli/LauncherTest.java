@@ -7,7 +7,10 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -17,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +61,30 @@ class LauncherTest {
       }
       """;
 
+  /** Counts its runs in the working directory, and ends as the variable TRAINING says. */
+  private static final String TRAINING =
+      """
+      package io.coppice.cli;
+      import java.nio.file.*;
+      public class Training {
+        public static void main(String[] arguments) throws Exception {
+          Files.createTempFile(Path.of(""), "trained", "");
+          String end = String.valueOf(System.getenv("TRAINING"));
+          if (end.equals("throws")) {
+            throw new IllegalStateException();
+          }
+          if (end.equals("dies")) { // while the JVM writes the archive
+            for (String flag : ProcessHandle.current().info().arguments().get()) {
+              if (flag.matches("-XX:(ArchiveClassesAtExit|AOTCacheOutput)=.*")) {
+                Files.writeString(Path.of(flag.split("=", 2)[1]), "half an archive");
+              }
+            }
+            Runtime.getRuntime().halt(137);
+          }
+        }
+      }
+      """;
+
   @TempDir Path directory;
 
   private Path launcher;
@@ -70,17 +98,26 @@ class LauncherTest {
     Files.writeString(home.resolve("pom.xml"), "<project/>");
     Path source = Files.createDirectories(directory.resolve("source/io/coppice/cli"));
     Files.writeString(source.resolve("Main.java"), ECHO);
+    Path training = Files.writeString(source.resolve("Training.java"), TRAINING);
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
     assertThat(
             compiler.run(
-                null, null, null, "--release", "17", source.resolve("Main.java").toString()))
+                null,
+                null,
+                null,
+                "--release",
+                "17",
+                source.resolve("Main.java").toString(),
+                training.toString()))
         .isZero();
     Path jar = home.resolve("echo.jar");
     try (OutputStream out = Files.newOutputStream(jar);
         JarOutputStream entries = new JarOutputStream(out)) {
-      entries.putNextEntry(new JarEntry("io/coppice/cli/Main.class"));
-      entries.write(Files.readAllBytes(source.resolve("Main.class")));
-      entries.closeEntry();
+      for (String name : List.of("Main.class", "Training.class")) {
+        entries.putNextEntry(new JarEntry("io/coppice/cli/" + name));
+        entries.write(Files.readAllBytes(source.resolve(name)));
+        entries.closeEntry();
+      }
     }
     Files.createDirectories(home.resolve(".coppice"));
     Files.writeString(home.resolve(".coppice/classpath"), jar.toString());
@@ -226,5 +263,40 @@ class LauncherTest {
             Map.of("LC_ALL", "C.UTF-8", "COPPICE_CLASSES", classes));
     assertThat(fine.status()).as(fine.err()).isEqualTo(1);
     assertThat(fine.err()).contains("no such file or directory: " + directory.resolve("Zürich"));
+  }
+
+  @Test
+  void aFailedTrainingLeavesNoArchiveAndIsTriedAgainLater() throws Exception {
+    Path unpacked = Files.createDirectories(directory.resolve("unpacked/bin")).resolve("coppice");
+    Files.copy(launcher, unpacked, StandardCopyOption.COPY_ATTRIBUTES);
+    Path lib = Files.createDirectories(directory.resolve("unpacked/lib"));
+    Files.copy(launcher.resolveSibling("echo.jar"), lib.resolve("echo.jar"));
+    for (Path command : List.of(launcher, unpacked)) {
+      Path work = Files.createTempDirectory(directory, "work");
+      int trainings = 0;
+      for (String end : List.of("throws", "dies", "well")) {
+        Map<String, String> environment =
+            Map.of("TRAINING", end, "XDG_CACHE_HOME", directory.resolve("cache").toString());
+        for (int start = 0; start < 2; start++) {
+          assertThat(run(command, work, environment, "x")).isEqualTo(new Ran(0, hex("x"), ""));
+        }
+        assertThat(files(work, "trained")).as("after a training that %s", end).hasSize(++trainings);
+        List<Path> kept = files(directory, ".jsa");
+        assertThat(kept).singleElement().asString().endsWith(end.equals("well") ? ".jsa" : ".none");
+        if (end.equals("well")) {
+          Files.delete(kept.get(0));
+        } else {
+          Files.setLastModifiedTime(kept.get(0), FileTime.from(Instant.now().minusSeconds(4000)));
+          // The file of a start that was killed. No process has this id.
+          Files.writeString(Path.of(kept.get(0).toString().replace(".none", ".99999999")), "half");
+        }
+      }
+    }
+  }
+
+  private static List<Path> files(Path under, String inName) throws IOException {
+    try (Stream<Path> all = Files.walk(under)) {
+      return all.filter(file -> file.getFileName().toString().contains(inName)).toList();
+    }
   }
 }
