@@ -50,6 +50,16 @@ final class DictionaryBlock {
     return true;
   }
 
+  /** Goes behind the last token, where the entries begin. */
+  void skipTokens() {
+    for (; tokensRead < count; tokensRead++) {
+      if (frontCoded && tokensRead > 0) {
+        in.varUInt();
+      }
+      in.skip(in.count("bytes of a token", in.remaining()));
+    }
+  }
+
   /** The place of the present token in the block. */
   int place() {
     return tokensRead - 1;
@@ -98,6 +108,11 @@ final class DictionaryBlock {
     /** Whether the token that was added last is this one. */
     boolean endsWith(byte[] text, int from, int to) {
       return Arrays.equals(previous.array(), 0, previous.size(), text, from, to);
+    }
+
+    /** Whether a token sorts after the one that was added last, in this block or the one before. */
+    boolean precedes(byte[] text, int from, int to) {
+      return Arrays.compareUnsigned(previous.array(), 0, previous.size(), text, from, to) < 0;
     }
 
     /** The block's bytes, valid until the next call. */

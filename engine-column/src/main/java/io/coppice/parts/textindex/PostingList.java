@@ -7,6 +7,7 @@ import io.coppice.parts.format.RoaringBytes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.roaringbitmap.BatchIterator;
 import org.roaringbitmap.RoaringBitmap;
 import org.roaringbitmap.RoaringBitmapWriter;
 
@@ -24,9 +25,10 @@ import org.roaringbitmap.RoaringBitmapWriter;
  *
  * <p>A block is its offset in the file of postings, its first row and its last.
  *
- * @param embedded the rows, if the entry has them
+ * @param embedded the rows, if the entry has them; else none
  */
-record PostingList(int flags, int rowCount, RoaringBitmap embedded, List<Block> blocks) {
+@SuppressWarnings("ArrayRecordComponent") // lists are never compared
+record PostingList(int flags, int rowCount, int[] embedded, List<Block> blocks) {
   static final int RAW = 1;
   static final int EMBEDDED = 2;
   static final int SINGLE = 4;
@@ -40,26 +42,27 @@ record PostingList(int flags, int rowCount, RoaringBitmap embedded, List<Block> 
   /** Holds the header of any block, and most small blocks whole. */
   private static final int FIRST_READ_BYTES = 512;
 
+  private static final int[] NO_ROWS = {};
+
   record Block(long offset, int first, int last) {}
 
   /** Reads an entry of a part that has so many rows. */
   static PostingList read(ByteReader in, int partRows) {
     int flags = in.count("flags of a token", RAW | EMBEDDED | SINGLE | PACKED);
     int rowCount = in.count("rows of a token", (flags & RAW) != 0 ? MAX_RAW : partRows);
-    RoaringBitmap embedded = new RoaringBitmap();
-    List<Block> blocks = new ArrayList<>();
     if ((flags & EMBEDDED) != 0) {
-      embedded = raw(in, rowCount, partRows - 1);
-    } else {
-      for (int i = (flags & SINGLE) != 0 ? 1 : in.count("blocks", rowCount); i > 0; i--) {
-        blocks.add(
-            new Block(
-                in.varUInt(),
-                in.count("first row", partRows - 1),
-                in.count("last row", partRows - 1)));
-      }
+      return new PostingList(flags, rowCount, raw(in, rowCount, partRows - 1), List.of());
     }
-    return new PostingList(flags, rowCount, embedded, blocks);
+    int blockCount = (flags & SINGLE) != 0 ? 1 : in.count("blocks", rowCount);
+    List<Block> blocks = new ArrayList<>(1);
+    for (int i = 0; i < blockCount; i++) {
+      blocks.add(
+          new Block(
+              in.varUInt(),
+              in.count("first row", partRows - 1),
+              in.count("last row", partRows - 1)));
+    }
+    return new PostingList(flags, rowCount, NO_ROWS, blocks);
   }
 
   /** Goes to the next entry. */
@@ -73,17 +76,17 @@ record PostingList(int flags, int rowCount, RoaringBitmap embedded, List<Block> 
     }
   }
 
-  private static RoaringBitmap raw(ByteReader in, int count, int lastRow) {
-    RoaringBitmap rows = new RoaringBitmap();
+  private static int[] raw(ByteReader in, int count, int lastRow) {
+    int[] rows = new int[Math.min(count, in.remaining() + 1)];
     for (int i = 0; i < count; i++) {
-      rows.add(in.count("row", lastRow));
+      rows[i] = in.count("row", lastRow);
     }
     return rows;
   }
 
   /** The rows of those blocks that may have one of the wanted rows. The caller may change them. */
   RoaringBitmap rows(TextIndexReader.Files files, RoaringBitmap wanted) throws IOException {
-    RoaringBitmap rows = embedded.clone();
+    RoaringBitmap rows = RoaringBitmap.bitmapOf(embedded);
     boolean whole = true;
     for (Block block : blocks) {
       if (block.first <= block.last && !wanted.intersects(block.first, block.last + 1L)) {
@@ -107,16 +110,41 @@ record PostingList(int flags, int rowCount, RoaringBitmap embedded, List<Block> 
   }
 
   private RoaringBitmap read(Block block, TextIndexReader.Files files) throws IOException {
-    ByteReader head = files.postings(block.offset, FIRST_READ_BYTES);
     if ((flags & RAW) != 0) {
-      return raw(head, rowCount, block.last);
+      return RoaringBitmap.bitmapOf(readRaw(block, files));
     }
     if ((flags & PACKED) == 0) {
-      int size = head.count("bytes of a posting list", Integer.MAX_VALUE - 16);
-      return RoaringBytes.read(
-          size <= head.remaining() ? head : files.postings(head.offset(), size),
-          ErrorCode.CORRUPTED_DATA);
+      return readBitmap(block, files);
     }
+    RoaringBitmapWriter<RoaringBitmap> rows = RoaringBitmapWriter.writer().runCompress(false).get();
+    readPacked(
+        block,
+        files,
+        new int[PackedRows.GROUP_ROWS],
+        (group, from, to) -> {
+          for (int i = from; i < to; i++) {
+            rows.add(group[i]);
+          }
+        });
+    return rows.get();
+  }
+
+  private int[] readRaw(Block block, TextIndexReader.Files files) throws IOException {
+    return raw(files.postings(block.offset, FIRST_READ_BYTES), rowCount, block.last);
+  }
+
+  private static RoaringBitmap readBitmap(Block block, TextIndexReader.Files files)
+      throws IOException {
+    ByteReader head = files.postings(block.offset, FIRST_READ_BYTES);
+    int size = head.count("bytes of a posting list", Integer.MAX_VALUE - 16);
+    return RoaringBytes.read(
+        size <= head.remaining() ? head : files.postings(head.offset(), size),
+        ErrorCode.CORRUPTED_DATA);
+  }
+
+  private void readPacked(Block block, TextIndexReader.Files files, int[] group, TokenRun.Rows to)
+      throws IOException {
+    ByteReader head = files.postings(block.offset, FIRST_READ_BYTES);
     if (head.varUInt() != PackedRows.CODEC) {
       throw damaged(files, block, "the codec bitpacking");
     }
@@ -124,17 +152,71 @@ record PostingList(int flags, int rowCount, RoaringBitmap embedded, List<Block> 
     int count = head.count("rows of a block", rowCount);
     int before = head.count("first row", block.last);
     ByteReader in = size <= head.remaining() ? head : files.postings(head.offset(), size);
-    RoaringBitmapWriter<RoaringBitmap> rows = RoaringBitmapWriter.writer().runCompress(false).get();
-    int[] group = new int[PackedRows.GROUP_ROWS];
-    for (int left = count; left > 0; left -= group.length) {
-      int some = Math.min(left, group.length);
+    for (int left = count; left > 0; left -= PackedRows.GROUP_ROWS) {
+      int some = Math.min(left, PackedRows.GROUP_ROWS);
       PackedRows.unpack(in, some, before, group);
-      for (int i = 0; i < some; i++) {
-        rows.add(group[i]);
-      }
       before = group[some - 1];
+      to.add(group, 0, some);
     }
-    return rows.get();
+  }
+
+  /**
+   * Gives all rows in pieces. They are {@link #rowCount} rows of the part, or it throws.
+   *
+   * @param buffer has room for a group of packed rows
+   */
+  void giveRows(TextIndexReader.Files files, int[] buffer, TokenRun.Rows to) throws IOException {
+    if ((flags & EMBEDDED) != 0) {
+      to.add(embedded, 0, embedded.length);
+      return;
+    }
+    CheckedRows checked = new CheckedRows(files, rowCount, to);
+    for (Block block : blocks) {
+      checked.block = block;
+      if ((flags & RAW) != 0) {
+        checked.add(readRaw(block, files), 0, rowCount);
+      } else if ((flags & PACKED) != 0) {
+        readPacked(block, files, buffer, checked);
+      } else {
+        for (BatchIterator rows = readBitmap(block, files).getBatchIterator(); rows.hasNext(); ) {
+          checked.add(buffer, 0, rows.nextBatch(buffer));
+        }
+      }
+    }
+    if (checked.left > 0 && !blocks.isEmpty()) {
+      throw damaged(files, blocks.get(0), rowCount + " rows");
+    }
+  }
+
+  /** Passes on rows that ascend within their blocks, and no more than the entry has. */
+  private static final class CheckedRows implements TokenRun.Rows {
+    private final TextIndexReader.Files files;
+    private final TokenRun.Rows target;
+    private Block block;
+    private int left;
+    private int last = -1;
+
+    CheckedRows(TextIndexReader.Files files, int rowCount, TokenRun.Rows target) {
+      this.files = files;
+      this.left = rowCount;
+      this.target = target;
+    }
+
+    @Override
+    public void add(int[] rows, int from, int to) throws IOException {
+      boolean ascending = true;
+      int before = last;
+      for (int i = from; i < to; i++) {
+        ascending &= rows[i] > before;
+        before = rows[i];
+      }
+      last = before;
+      left -= to - from;
+      if (!ascending || last > block.last || left < 0) {
+        throw damaged(files, block, "its rows in order, up to " + block.last);
+      }
+      target.add(rows, from, to);
+    }
   }
 
   private static EngineException damaged(TextIndexReader.Files files, Block at, String expected) {

@@ -170,7 +170,20 @@ public final class TextIndexReader {
     return new DictionaryBlock(content(number));
   }
 
-  private ByteReader content(int block) throws IOException {
+  int blockCount() {
+    return header.blockCount();
+  }
+
+  int partRows() {
+    return partRows;
+  }
+
+  Files files() {
+    return files;
+  }
+
+  /** The bytes of a block of the dictionary. */
+  ByteReader content(int block) throws IOException {
     Cancellation.current().check();
     long end = files.dictionaryBytes();
     return files.dictionary(header.offset(block, end), header.offset(block + 1, end));

@@ -1,10 +1,8 @@
 package io.coppice.parts.textindex;
 
-import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.disk.Disk;
-import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.table.TextIndexLayout;
 import java.io.Closeable;
 import java.io.IOException;
@@ -163,33 +161,21 @@ public final class TextIndexWriter implements Closeable {
         queue.add(new Ranked(runs.get(rank), rank));
       }
     }
-    TextIndexHeader.Builder header = new TextIndexHeader.Builder();
-    DictionaryBlock.Builder block = new DictionaryBlock.Builder(layout.frontCoding());
-    PostingWriter postings = new PostingWriter(layout, output);
+    TokenWriter writer = new TokenWriter(layout, output);
     while (!queue.isEmpty()) {
-      TokenRun run = queue.peek().run;
-      if (block.count() == 0) {
-        header.firstToken(run.text, run.from, run.to);
-      }
-      block.add(run.text, run.from, run.to);
+      TokenRun.Rows rows = writer.begin(queue.peek().run);
       do {
         Ranked least = queue.poll();
-        least.run.rows(postings);
+        least.run.rows(rows);
         if (least.run.next()) {
           queue.add(least);
         }
-        run = queue.isEmpty() ? null : queue.peek().run;
-      } while (run != null && block.endsWith(run.text, run.from, run.to));
-      postings.finish(block.entries);
-      if (block.count() == layout.dictionaryBlockTokens() || queue.isEmpty()) {
-        Cancellation.current().check();
-        ByteWriter bytes = block.finish();
-        header.offset(output.dictionary(bytes.array(), bytes.size()));
-      }
+      } while (!queue.isEmpty() && writer.isAt(queue.peek().run));
+      writer.end();
     }
-    postings.flush();
+    byte[] header = writer.finish();
     spilled.delete();
-    return header.finish(layout.bitPacking());
+    return header;
   }
 
   /** Gives up the index, and deletes its temporary file. */

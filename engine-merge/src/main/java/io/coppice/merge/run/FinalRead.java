@@ -140,7 +140,7 @@ public final class FinalRead implements BatchStream {
         false,
         RowFold.toRead(table, columns, options),
         Folding.of(table, columns, order, options, surroundings, allocator),
-        Optional.empty(),
+        List.of(),
         allocator);
   }
 

@@ -69,7 +69,7 @@ record MergePlan(boolean vertical, PartAppender.Form form, long rowCount, long u
             && !compact
             && !scope.expires()
             && (options.verticalFromCompact() || parts.stream().noneMatch(LoadedPart::compact))
-            && oneByOne(table.kind())
+            && picksRows(table.kind())
             && others >= options.verticalMinColumns()
             && rows >= options.verticalMinRows()
             && bytes >= options.verticalMinBytes()
@@ -96,7 +96,8 @@ record MergePlan(boolean vertical, PartAppender.Form form, long rowCount, long u
         bytes);
   }
 
-  private static boolean oneByOne(MergingKind kind) {
+  /** Whether each merged row is a row of a source, with its values. */
+  static boolean picksRows(MergingKind kind) {
     return switch (kind) {
       case PLAIN, REPLACING, COLLAPSING, VERSIONED_COLLAPSING -> true;
       case SUMMING, AGGREGATING, COALESCING, GRAPHITE -> false;

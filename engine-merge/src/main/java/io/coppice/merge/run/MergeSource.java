@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt1Vector;
@@ -76,8 +77,18 @@ final class MergeSource implements AutoCloseable {
 
   /** Its rows from the first, a granule at a time. */
   SortedRows rows() {
+    return rows(row -> {});
+  }
+
+  /**
+   * As {@link #rows()}.
+   *
+   * @param deleted takes the number of each row that is left out, before its granule is given
+   */
+  SortedRows rows(LongConsumer deleted) {
     return new SortedRows() {
       private int nextGranule;
+      private long nextRow;
 
       @Override
       public boolean apart() {
@@ -86,9 +97,25 @@ final class MergeSource implements AutoCloseable {
 
       @Override
       public Optional<List<FieldVector>> next(List<ColumnDefinition> columns) throws IOException {
-        return nextGranule < granuleCount()
-            ? Optional.of(read(columns, nextGranule++))
-            : Optional.empty();
+        if (nextGranule == granuleCount()) {
+          return Optional.empty();
+        }
+        int granule = nextGranule++;
+        Optional<int[]> kept = kept(granule);
+        kept.ifPresent(rows -> tellDeleted(rows, part.rowsIn(granule)));
+        nextRow += part.rowsIn(granule);
+        return Optional.of(read(columns, granule, kept));
+      }
+
+      private void tellDeleted(int[] kept, int rowCount) {
+        int place = 0;
+        for (int row = 0; row < rowCount; row++) {
+          if (place < kept.length && kept[place] == row) {
+            place++;
+          } else {
+            deleted.accept(nextRow + row);
+          }
+        }
       }
 
       @Override
@@ -100,7 +127,11 @@ final class MergeSource implements AutoCloseable {
 
   /** The rows of a granule that are left, in columns; the caller closes them. */
   List<FieldVector> read(List<ColumnDefinition> columns, int granule) throws IOException {
-    Optional<int[]> kept = kept(granule);
+    return read(columns, granule, kept(granule));
+  }
+
+  private List<FieldVector> read(List<ColumnDefinition> columns, int granule, Optional<int[]> kept)
+      throws IOException {
     List<FieldVector> vectors = new ArrayList<>();
     boolean done = false;
     try {

@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -77,6 +78,7 @@ public final class MergeTask implements AutoCloseable {
   private final BufferAllocator allocator;
   private final TableKeys keys;
   private final MergePlan plan;
+  private final MergedTextIndexes texts;
 
   private final List<MergeSource> sources = new ArrayList<>();
   private Optional<PartAppender> part = Optional.empty();
@@ -118,7 +120,7 @@ public final class MergeTask implements AutoCloseable {
     NEW,
     /** Rows are merged by the key. */
     ROWS,
-    /** Rows are in order; columns that are left follow one by one, if any. */
+    /** Rows are in order; text indexes and columns that are left follow one by one, if any. */
     COLUMNS,
     /** The part gets its projections. */
     PROJECTIONS,
@@ -196,6 +198,7 @@ public final class MergeTask implements AutoCloseable {
         new TableKeys(scope.read(), ExpressionCompiler.of(schema).in(surroundings).forKeys());
     this.plan = MergePlan.of(this.parts, scope, keys, options);
     this.progress = new Progress(0, 0, 0, plan.vertical());
+    this.texts = new MergedTextIndexes(this.parts, scope, options, allocator);
   }
 
   /** How far it is. Any thread may ask. */
@@ -263,7 +266,11 @@ public final class MergeTask implements AutoCloseable {
 
   private void step() throws IOException {
     switch (state) {
-      case NEW -> begin();
+      case NEW -> {
+        if (!texts.verifySome()) {
+          begin();
+        }
+      }
       case ROWS -> mergeRows();
       case COLUMNS -> gatherColumn();
       case PROJECTIONS -> state = projections.orElseThrow().advance() ? state : State.DONE;
@@ -308,18 +315,25 @@ public final class MergeTask implements AutoCloseable {
     ranges =
         Optional.of(new RowRanges(scope.read(), allocator))
             .filter(all -> scope.fewer() || parts.stream().anyMatch(all::lacksFiles));
+    List<RowTrail> trails = new ArrayList<>();
+    rowSources.ifPresent(trails::add);
+    if (texts.takeOver(part.get())) {
+      trails.add(texts);
+    }
     KeyOrder order = new KeyOrder(scope.read(), keys);
     rows =
         Optional.of(
             new SortedMerge(
-                sources.stream().map(MergeSource::rows).toList(),
+                IntStream.range(0, sources.size())
+                    .mapToObj(i -> sources.get(i).rows(texts.deletedIn(i)))
+                    .toList(),
                 first,
                 order,
                 options.maxBlockRows(),
                 plan.vertical(),
                 RowFold.of(scope.read(), first, options),
                 Folding.of(scope.read(), first, order, options, surroundings, allocator),
-                rowSources,
+                trails,
                 allocator));
     if (!options.distinctIn().isEmpty()) {
       distinct = Optional.of(new DeduplicatedRows(first, options.distinctIn(), order, allocator));
@@ -456,6 +470,9 @@ public final class MergeTask implements AutoCloseable {
 
   private void gatherColumn() throws IOException {
     lanes.check();
+    if (texts.mergeSome(part.orElseThrow())) {
+      return;
+    }
     if (column.isEmpty()) {
       Optional<ColumnDefinition> next = Optional.ofNullable(left.pollFirst()).or(lanes::take);
       if (next.isEmpty()) {
@@ -591,6 +608,7 @@ public final class MergeTask implements AutoCloseable {
     rows.ifPresent(all::add);
     distinct.ifPresent(all::add);
     expiring.ifPresent(all::add);
+    all.add(texts);
     part.ifPresent(all::add);
     all.addAll(sources);
     all.add(allocator);

@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
  * <p>Written once, then read for each column. Confined to one thread; the owner closes it, and the
  * file goes with it.
  */
-final class RowSources implements AutoCloseable {
+final class RowSources implements RowTrail, AutoCloseable {
   /** Most sources that there can be. */
   static final int MAX_SOURCES = 127;
 
@@ -40,13 +40,13 @@ final class RowSources implements AutoCloseable {
     this.file = disk.create(path);
   }
 
-  /** Adds rows of a source. */
-  void add(int source, int count) throws IOException {
+  @Override
+  public void add(int source, int count) throws IOException {
     add((byte) source, count);
   }
 
-  /** Adds a row of a source that does not remain. */
-  void skip(int source) throws IOException {
+  @Override
+  public void skip(int source) throws IOException {
     add((byte) (source | SKIPPED), 1);
   }
 

@@ -31,7 +31,7 @@ final class SortedMerge implements AutoCloseable {
   private final List<ColumnDefinition> columns;
   private final KeyOrder order;
   private final BufferAllocator allocator;
-  private final Optional<RowSources> rowSources;
+  private final List<RowTrail> trails;
   private final Optional<RowFold> fold;
   private final Optional<FoldedRows> made;
   private final GatheredRows gathered;
@@ -46,7 +46,7 @@ final class SortedMerge implements AutoCloseable {
   private static final int STEP_ROWS = 1 << 16;
 
   /** Sources of the rows of the run that is being folded. */
-  private byte[] run = new byte[16];
+  private char[] run = new char[16];
 
   private int runRows;
 
@@ -88,7 +88,7 @@ final class SortedMerge implements AutoCloseable {
    * @param blocksAreGranules whether blocks are to be as large as the granules that they are of
    * @param fold says which rows remain of those with equal keys; all do without one. It is taken
    * @param folding makes one row of several, where {@code fold} is empty. It is taken
-   * @param rowSources gets the source of each row
+   * @param trails get the source of each row, unless there is a {@code folding}
    */
   SortedMerge(
       List<? extends SortedRows> sources,
@@ -98,7 +98,7 @@ final class SortedMerge implements AutoCloseable {
       boolean blocksAreGranules,
       Optional<RowFold> fold,
       Optional<Folding> folding,
-      Optional<RowSources> rowSources,
+      List<RowTrail> trails,
       BufferAllocator allocator) {
     this.sources = List.copyOf(sources);
     this.columns = List.copyOf(columns);
@@ -106,7 +106,7 @@ final class SortedMerge implements AutoCloseable {
     this.allocator = allocator;
     this.fold = fold;
     this.made = folding.map(f -> new FoldedRows(columns, f, maxBlockRows, allocator));
-    this.rowSources = rowSources;
+    this.trails = List.copyOf(trails);
     this.gathered = new GatheredRows(maxBlockRows, blocksAreGranules, allocator);
     this.cursors = new Cursor[sources.size()];
     this.line = new int[sources.size()];
@@ -218,7 +218,7 @@ final class SortedMerge implements AutoCloseable {
     if (runRows == run.length) {
       run = Arrays.copyOf(run, runRows * 2);
     }
-    run[runRows++] = (byte) top.source;
+    run[runRows++] = (char) top.source;
     if (last != top.chunk) {
       top.chunk.hold();
       forgetLast();
@@ -239,12 +239,12 @@ final class SortedMerge implements AutoCloseable {
 
   private void endRun(RowFold folding) throws IOException {
     folding.end(keeping);
-    if (rowSources.isPresent()) {
+    for (RowTrail trail : trails) {
       for (int place = 0; place < runRows; place++) {
         if (kept.get(place)) {
-          rowSources.get().add(run[place], 1);
+          trail.add(run[place], 1);
         } else {
-          rowSources.get().skip(run[place]);
+          trail.skip(run[place]);
         }
       }
     }
@@ -286,8 +286,8 @@ final class SortedMerge implements AutoCloseable {
 
   /** Moves the cursor on top over rows. */
   private void take(Cursor top, int count) throws IOException {
-    if (rowSources.isPresent()) {
-      rowSources.get().add(top.source, count);
+    for (RowTrail trail : trails) {
+      trail.add(top.source, count);
     }
     moveOn(top, count);
   }

@@ -4,12 +4,17 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.disk.ReadableFile;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.FileHash;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.name.FileNames;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.textindex.TextIndexHeader;
 import io.coppice.parts.textindex.TextIndexReader;
 import io.coppice.parts.textindex.TextIndexWriter;
@@ -18,9 +23,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The files of one text index of a part. Confined to one thread; the owner closes it. */
 @Internal
@@ -30,12 +37,27 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
   /** Postings have no frames. Up to this size they are compared with their hash when first read. */
   private static final long CHECKED_BYTES = 256 << 20;
 
+  private static final int VERIFY_STEP_BYTES = 1 << 20;
+
   private final LoadedPart part;
   private final String header;
   private final String dictionary;
   private final String postings;
   private final Decompressor decompressor;
   private final Map<String, ReadableFile> open = new HashMap<>();
+
+  /** Of the files that are being compared with their hashes. */
+  private final Map<String, FileHash> hashes = new HashMap<>();
+
+  private final Set<String> verified = new HashSet<>();
+
+  /** The bytes that were read last of each file. */
+  private final Map<String, Window> windows = new HashMap<>();
+
+  private int readAheadBytes;
+
+  @SuppressWarnings("ArrayRecordComponent") // windows are never compared
+  private record Window(long offset, byte[] bytes) {}
 
   private TextIndexFiles(LoadedPart part, List<String> names, Decompressor decompressor) {
     this.part = part;
@@ -61,6 +83,54 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
             || part.rowCount() > Integer.MAX_VALUE
         ? Optional.empty()
         : Optional.of(new TextIndexFiles(part, names, decompressor));
+  }
+
+  /**
+   * The files, if the part has the index and a search would trust it with the part's present rows.
+   */
+  public static Optional<TextIndexFiles> findCurrent(
+      LoadedPart part, CreateTable.Index index, TableDefinition table, Decompressor decompressor) {
+    Map<String, DataType> types = new HashMap<>();
+    table.columns().forEach(column -> types.put(column.name(), column.type()));
+    return find(part, index.name(), decompressor)
+        .filter(files -> PartPruning.describes(index, part, TableDependencies.of(table), types));
+  }
+
+  /**
+   * Compares the next bytes of the dictionary and the postings with their hashes, whatever their
+   * sizes, and also if a search has done so. Returns whether bytes are left.
+   *
+   * @throws EngineException if a file is damaged
+   */
+  public boolean verifySome() throws IOException {
+    return verifySome(dictionary) || verifySome(postings);
+  }
+
+  private boolean verifySome(String file) throws IOException {
+    if (verified.contains(file)
+        || part.checksums().filter(all -> all.files().containsKey(file)).isEmpty()) {
+      return false;
+    }
+    FileHash hash = hashes.computeIfAbsent(file, any -> new FileHash());
+    long leftBytes = part.files().get(file) - hash.sizeBytes();
+    if (leftBytes == 0) {
+      part.checkHash(file, hashes.remove(file).value());
+      verified.add(file);
+      return false;
+    }
+    byte[] some = read(file, hash.sizeBytes(), (int) Math.min(VERIFY_STEP_BYTES, leftBytes));
+    hash.update(some, 0, some.length);
+    return true;
+  }
+
+  /**
+   * A reader for all tokens in their order; empty if the index is of an unknown version.
+   *
+   * @param aheadBytes are read of each file at once
+   */
+  public Optional<TextIndexReader> sequentialReader(int aheadBytes) throws IOException {
+    readAheadBytes = aheadBytes;
+    return readHeader().map(this::reader);
   }
 
   /**
@@ -113,7 +183,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
       throw outside(header, dictionary, from);
     }
     String name = dictionary + ", block at " + from;
-    byte[] frames = read(dictionary, from, (int) (to - from));
+    byte[] frames = readAhead(dictionary, from, (int) (to - from)).bytes((int) (to - from));
     return new ByteReader(decompressor.decompressAll(frames, 0, name, LIMIT_BYTES), name);
   }
 
@@ -123,16 +193,22 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
     if (offset < 0 || offset >= sizeBytes) {
       throw outside(dictionary, postings, offset);
     }
-    if (sizeBytes <= CHECKED_BYTES && part.hashIsToBeChecked(postings)) {
-      FileHash hash = new FileHash();
-      for (long at = 0; at < sizeBytes; at = hash.sizeBytes()) {
-        byte[] some = read(postings, at, (int) Math.min(1 << 16, sizeBytes - at));
-        hash.update(some, 0, some.length);
-      }
-      part.checkHash(postings, hash.value());
+    while (sizeBytes <= CHECKED_BYTES && part.hashIsToBeChecked(postings) && verifySome(postings)) {
+      Cancellation.current().check();
     }
-    byte[] bytes = read(postings, offset, (int) Math.min(mostBytes, sizeBytes - offset));
-    return new ByteReader(bytes, 0, bytes.length, postings, offset);
+    return readAhead(postings, offset, (int) Math.min(mostBytes, sizeBytes - offset));
+  }
+
+  private ByteReader readAhead(String name, long offset, int sizeBytes) throws IOException {
+    Window window = windows.get(name);
+    if (window == null
+        || offset < window.offset
+        || offset + sizeBytes > window.offset + window.bytes.length) {
+      long aheadBytes = Math.min(readAheadBytes, part.files().get(name) - offset);
+      window = new Window(offset, read(name, offset, (int) Math.max(sizeBytes, aheadBytes)));
+      windows.put(name, window);
+    }
+    return new ByteReader(window.bytes, (int) (offset - window.offset), sizeBytes, name, offset);
   }
 
   @Override
@@ -171,8 +247,12 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
     return bytes.array();
   }
 
+  /** Closes the files. A later read opens them again. */
   @Override
   public void close() throws IOException {
-    Closing.all(new ArrayList<AutoCloseable>(open.values()));
+    List<AutoCloseable> files = new ArrayList<>(open.values());
+    open.clear();
+    windows.clear();
+    Closing.all(files);
   }
 }

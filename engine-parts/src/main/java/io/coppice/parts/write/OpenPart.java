@@ -135,6 +135,11 @@ final class OpenPart implements AutoCloseable {
     indexes.addOnly(values, pieces);
   }
 
+  /** Stops building a text index that has no rows yet; empty if there is no such index. */
+  Optional<TextIndexOutput> takeTextIndex(String name) {
+    return indexes.takeText(name);
+  }
+
   /** Adds rows to skip indexes. Borrows the vectors. */
   void addIndexes(List<SkipIndexes.Values> values, List<Granules.Piece> pieces) throws IOException {
     indexes.add(values, pieces);

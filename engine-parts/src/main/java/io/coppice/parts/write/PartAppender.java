@@ -1,6 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Encoding;
@@ -17,8 +18,10 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.table.TableSettings.Profile;
+import io.coppice.parts.textindex.TextIndexTarget;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -69,6 +72,11 @@ public final class PartAppender implements AutoCloseable {
   private final TableKeys keys;
   private final List<TableKeys.Key> primary;
   private final SkipIndexes indexes;
+
+  /** The indexes that are built from the rows. */
+  private SkipIndexes built;
+
+  private final Map<String, TextIndexOutput> givenTexts = new HashMap<>();
   private final List<Integer> first = new ArrayList<>();
   private final List<Integer> left = new ArrayList<>();
   private final List<Optional<WrittenInfo>> infos = new ArrayList<>();
@@ -181,6 +189,7 @@ public final class PartAppender implements AutoCloseable {
     this.keys = new TableKeys(table, compiler);
     this.primary = keys.sorting().subList(0, table.primaryKeySize());
     this.indexes = SkipIndexes.buildable(table, compiler);
+    this.built = indexes;
     this.granules = new Granules(table.settings(), form.compact(), form.granuleRows());
     this.counting =
         table.settings().sparseRatio() < 1 && table.settings().profile() == Profile.MODERN;
@@ -231,6 +240,28 @@ public final class PartAppender implements AutoCloseable {
   /** The columns that come one by one, in the order of the table. */
   public List<ColumnDefinition> left() {
     return left.stream().map(definitions::get).toList();
+  }
+
+  /**
+   * Leaves a text index to the caller, who writes it through {@link #openTextIndex}. Before the
+   * first rows.
+   *
+   * @return false if the part gets no such index
+   */
+  @Internal
+  public boolean leaveTextIndex(String name) {
+    Check.argument(rowCount == 0, "index %s has rows already", name);
+    part.takeTextIndex(name).ifPresent(output -> givenTexts.put(name, output));
+    built = indexes.without(givenTexts.keySet());
+    return givenTexts.containsKey(name);
+  }
+
+  /**
+   * Creates the files of a text index that was left to the caller, who finishes and closes them.
+   */
+  @Internal
+  public TextIndexTarget openTextIndex(String name) throws IOException {
+    return givenTexts.get(name).openFiles();
   }
 
   /** Rows added so far. */
@@ -334,7 +365,7 @@ public final class PartAppender implements AutoCloseable {
       throws IOException {
     part.add(first, block, pieces);
     try (TableKeys.Evaluated key = keys.evaluate(primary, block, rows, allocator);
-        SkipIndexes.Inputs inputs = indexes.evaluate(block, rows, allocator)) {
+        SkipIndexes.Inputs inputs = built.evaluate(block, rows, allocator)) {
       List<PartWriter.KeyColumn> columns = new ArrayList<>();
       for (int i = 0; i < primary.size(); i++) {
         columns.add(
@@ -373,7 +404,7 @@ public final class PartAppender implements AutoCloseable {
 
   /** Whether a column that is left shares nothing with others: no Nested, no skip index. */
   public boolean independent(ColumnDefinition column) {
-    return part.alone(definitions.indexOf(column)) && !indexes.reads(column.name());
+    return part.alone(definitions.indexOf(column)) && !built.reads(column.name());
   }
 
   /**
@@ -423,7 +454,7 @@ public final class PartAppender implements AutoCloseable {
       if (own.isPresent()) {
         return;
       }
-      try (SkipIndexes.Inputs inputs = indexes.evaluate(List.of(vector), rows, allocator)) {
+      try (SkipIndexes.Inputs inputs = built.evaluate(List.of(vector), rows, allocator)) {
         part.addIndexes(inputs.values(), pieces);
       }
     }

@@ -124,6 +124,11 @@ final class SkipIndexes {
     return declared;
   }
 
+  /** These indexes without some. */
+  SkipIndexes without(Set<String> names) {
+    return new SkipIndexes(declared.stream().filter(one -> !names.contains(one.name())).toList());
+  }
+
   /** Names of the indexes that need no other columns than these. */
   Set<String> over(Set<String> columns) {
     Set<String> names = new HashSet<>();
@@ -289,6 +294,13 @@ final class SkipIndexes {
                 ? new TextIndexOutput(index.text().get(), texts, files, settings, format, tools)
                 : new Open(index.blocks().orElseThrow()));
       }
+    }
+
+    /** Stops building a text index that has no rows yet; empty if there is no such index. */
+    Optional<TextIndexOutput> takeText(String name) {
+      return open.get(name) instanceof TextIndexOutput text && open.remove(name, text)
+          ? Optional.of(text)
+          : Optional.empty();
     }
 
     /** Adds the next rows of some indexes, cut into these pieces. Borrows the vectors. */

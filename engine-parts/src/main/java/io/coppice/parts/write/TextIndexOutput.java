@@ -1,12 +1,12 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.parts.format.MarkFile;
 import io.coppice.parts.format.MarkFormat;
 import io.coppice.parts.format.PackedFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.table.TableSettings;
+import io.coppice.parts.textindex.TextIndexTarget;
 import io.coppice.parts.textindex.TextIndexWriter;
 import java.io.IOException;
 import java.util.List;
@@ -24,7 +24,7 @@ final class TextIndexOutput implements SkipIndexes.OpenIndex {
   private final TableSettings settings;
   private final MarkFormat format;
   private final PartTools tools;
-  private final List<String> stems;
+  private final TextIndex index;
   private final TextIndexWriter writer;
   private long rowCount;
 
@@ -42,14 +42,14 @@ final class TextIndexOutput implements SkipIndexes.OpenIndex {
     this.settings = settings;
     this.format = format;
     this.tools = tools;
-    this.stems = stems(index.name(), settings);
+    this.index = index;
     this.writer =
         new TextIndexWriter(
             index.tokenizer(),
             index.layout(settings),
             Math.max(MIN_MEMORY_BYTES, MEMORY_BYTES / indexCount),
             files.disk(),
-            stems.get(0) + ".tmp");
+            stems(index.name(), settings).get(0) + ".tmp");
   }
 
   /** The names of the header, the dictionary and the postings, without their extensions. */
@@ -80,45 +80,14 @@ final class TextIndexOutput implements SkipIndexes.OpenIndex {
       writer.discard(); // a part without the index only costs queries time
       return;
     }
-    int frameBytes = (int) Math.min(1 << 30, settings.maxCompressBlockSize());
-    String dictionaryName = stems.get(1) + ".idx";
-    byte[] header;
-    try (CompressedSink.FrameFile frames =
-            new CompressedSink.FrameFile(
-                files.disk(), dictionaryName, tools.compressor(), tools.frame());
-        CompressedSink dictionary =
-            new CompressedSink(
-                frames,
-                settings.defaultCodec(),
-                new CompressedSink.Buffering(frameBytes, frameBytes));
-        NewPartFiles.Growing postings = files.begin(stems.get(2) + ".idx")) {
-      header =
-          writer.finish(
-              new TextIndexWriter.Output() {
-                @Override
-                public long dictionary(byte[] bytes, int size) throws IOException {
-                  long offset = dictionary.frameOffset();
-                  dictionary.write(bytes, 0, size);
-                  dictionary.flush();
-                  return offset;
-                }
+    try (TextIndexTarget target = openFiles()) {
+      target.finish(writer.finish(target));
+    }
+  }
 
-                @Override
-                public void postings(byte[] bytes, int size) throws IOException {
-                  postings.write(bytes, size);
-                }
-              });
-      files.finish(
-          dictionaryName, frames, dictionary.uncompressedBytes(), dictionary.uncompressedHash());
-      postings.finish();
-    }
-    files.writeCompressed(stems.get(0) + ".idx", header, settings.defaultCodec(), frameBytes);
-    MarkFile.Builder marks = MarkFile.builder(format, 1);
-    marks.place(0, 0).end(1);
-    byte[] mark = marks.build().content();
-    for (String stem : stems) {
-      Marks.write(files, stem + format.extension(), mark, settings);
-    }
+  /** Creates the files. A merge that has the postings writes them there, and adds no rows. */
+  TextIndexTarget openFiles() throws IOException {
+    return new TextIndexFilesWriter(index, files, settings, format, tools);
   }
 
   @Override
