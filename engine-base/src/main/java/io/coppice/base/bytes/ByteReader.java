@@ -133,10 +133,10 @@ public final class ByteReader {
    * @param what is counted, for the message, in the plural
    */
   public int count(String what, int most) {
-    Check.argument(most >= 0, "limit %d", most);
     long offset = offset();
     long value = varUInt();
     if (value < 0 || value > most) {
+      Check.argument(most >= 0, "limit %d", most);
       throw EngineException.of(
           ErrorCode.TOO_LARGE_ARRAY_SIZE,
           "%s: %s %s at offset %d, at most %d are possible",

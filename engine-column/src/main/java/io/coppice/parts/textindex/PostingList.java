@@ -7,7 +7,8 @@ import io.coppice.parts.format.RoaringBytes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.roaringbitmap.BatchIterator;
+import org.roaringbitmap.Container;
+import org.roaringbitmap.ContainerPointer;
 import org.roaringbitmap.RoaringBitmap;
 import org.roaringbitmap.RoaringBitmapWriter;
 
@@ -163,7 +164,7 @@ record PostingList(int flags, int rowCount, int[] embedded, List<Block> blocks) 
   /**
    * Gives all rows in pieces. They are {@link #rowCount} rows of the part, or it throws.
    *
-   * @param buffer has room for a group of packed rows
+   * @param buffer has room for {@link RoaringBytes#MAX_LISTED} rows
    */
   void giveRows(TextIndexReader.Files files, int[] buffer, TokenRun.Rows to) throws IOException {
     if ((flags & EMBEDDED) != 0) {
@@ -178,13 +179,28 @@ record PostingList(int flags, int rowCount, int[] embedded, List<Block> blocks) 
       } else if ((flags & PACKED) != 0) {
         readPacked(block, files, buffer, checked);
       } else {
-        for (BatchIterator rows = readBitmap(block, files).getBatchIterator(); rows.hasNext(); ) {
-          checked.add(buffer, 0, rows.nextBatch(buffer));
-        }
+        giveBitmap(readBitmap(block, files), buffer, checked);
       }
     }
     if (checked.left > 0 && !blocks.isEmpty()) {
       throw damaged(files, blocks.get(0), rowCount + " rows");
+    }
+  }
+
+  private static void giveBitmap(RoaringBitmap bitmap, int[] buffer, TokenRun.Rows to)
+      throws IOException {
+    for (ContainerPointer at = bitmap.getContainerPointer();
+        at.getContainer() != null;
+        at.advance()) {
+      Container container = at.getContainer();
+      if (container.getCardinality() > RoaringBytes.MAX_LISTED) {
+        long[] words = new long[TokenRun.Rows.CONTAINER_WORDS];
+        container.toBitmapContainer().toLongBuffer().rewind().get(words);
+        to.addBits(at.key() << 16, words);
+      } else {
+        container.fillLeastSignificant16bits(buffer, 0, at.key() << 16);
+        to.add(buffer, 0, container.getCardinality());
+      }
     }
   }
 
@@ -210,12 +226,26 @@ record PostingList(int flags, int rowCount, int[] embedded, List<Block> blocks) 
         ascending &= rows[i] > before;
         before = rows[i];
       }
-      last = before;
-      left -= to - from;
+      check(ascending, before, to - from);
+      target.add(rows, from, to);
+    }
+
+    @Override
+    public void addBits(int firstRow, long[] words) throws IOException {
+      int count = TokenRun.bitCount(words, 0, words.length);
+      check(
+          count > 0 && firstRow > last,
+          count == 0 ? last : TokenRun.lastRowOf(firstRow, words),
+          count);
+      target.addBits(firstRow, words);
+    }
+
+    private void check(boolean ascending, int lastRow, int count) {
+      last = lastRow;
+      left -= count;
       if (!ascending || last > block.last || left < 0) {
         throw damaged(files, block, "its rows in order, up to " + block.last);
       }
-      target.add(rows, from, to);
     }
   }
 

@@ -63,6 +63,23 @@ final class PostingWriter implements TokenRun.Rows {
     rowCount += to - next;
   }
 
+  @Override
+  public void addBits(int firstRow, long[] words) throws IOException {
+    if (layout.bitPacking()) {
+      TokenRun.Rows.super.addBits(firstRow, words);
+      return;
+    }
+    if (rowCount <= firstRows.length) {
+      encode(firstRows, 0, rowCount);
+    }
+    endContainer();
+    int count = TokenRun.bitCount(words, 0, words.length);
+    bitmap.append((char) (firstRow >>> 16), new BitmapContainer(words.clone(), count));
+    rowCount += count;
+    lastRow = TokenRun.lastRowOf(firstRow, words);
+    endRows(count);
+  }
+
   private void encode(int[] rows, int from, int to) throws IOException {
     if (layout.bitPacking()) {
       for (int i = from; i < to; i++) {
@@ -95,8 +112,14 @@ final class PostingWriter implements TokenRun.Rows {
     } else if (lowerCount > 0) {
       bitmap.append((char) upper, new ArrayContainer(Arrays.copyOf(lower, lowerCount)));
     }
-    bitmapRows += lowerCount;
+    int count = lowerCount;
     lowerCount = 0;
+    endRows(count);
+  }
+
+  /** Counts the rows of a container that is whole. */
+  private void endRows(int count) throws IOException {
+    bitmapRows += count;
     if (bitmapRows >= layout.postingBlockRows()) {
       endBitmap();
     }

@@ -13,7 +13,7 @@ public final class RowMap {
   static final int GONE = -1;
 
   private static final int PAGE_BITS = 12;
-  private static final int PAGE_ROWS = 1 << PAGE_BITS;
+  static final int PAGE_ROWS = 1 << PAGE_BITS;
 
   private final int rowCount;
 
@@ -92,6 +92,11 @@ public final class RowMap {
       pages[page] = filling;
       filling = Heap.ints(Math.min(PAGE_ROWS, rowCount - next));
     }
+  }
+
+  /** Whether the rows of the page that has a row stay side by side. */
+  boolean isAdjacent(int row) {
+    return pages[row >>> PAGE_BITS] == null;
   }
 
   /** The row of the merged part, or {@link #GONE}. */

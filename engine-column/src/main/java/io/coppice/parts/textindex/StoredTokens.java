@@ -1,12 +1,13 @@
 package io.coppice.parts.textindex;
 
 import io.coppice.base.bytes.ByteReader;
+import io.coppice.parts.format.RoaringBytes;
 import java.io.IOException;
 
 /** All tokens of a part's index, read from its files from the first to the last. */
 final class StoredTokens extends TokenRun {
   private final TextIndexReader index;
-  private final int[] buffer = new int[2 * PackedRows.GROUP_ROWS];
+  private final int[] buffer;
   private int nextBlock;
 
   /** Two readers of one block, whose entries follow all its tokens. */
@@ -15,8 +16,12 @@ final class StoredTokens extends TokenRun {
   private DictionaryBlock entries;
   private PostingList list;
 
-  StoredTokens(TextIndexReader index) {
+  /**
+   * @param buffer has room for {@link RoaringBytes#MAX_LISTED} rows, and may be shared
+   */
+  StoredTokens(TextIndexReader index, int[] buffer) {
     this.index = index;
+    this.buffer = buffer;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.coppice.parts.textindex;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Check;
+import io.coppice.parts.format.RoaringBytes;
 import io.coppice.parts.table.TextIndexLayout;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,6 +23,8 @@ public final class TextIndexMerger {
 
   private static final int MIN_ARRAY_ROWS = 64;
 
+  private static final int PAGE_WORDS = RowMap.PAGE_ROWS / Long.SIZE;
+
   /** The rows of a step, where each token counts as some. */
   private static final int STEP_ROWS = 1 << 20;
 
@@ -36,7 +39,7 @@ public final class TextIndexMerger {
     private final int rank;
 
     Cursor(Source source, int rank) {
-      this.tokens = new StoredTokens(source.index());
+      this.tokens = new StoredTokens(source.index(), buffer);
       this.map = source.rows();
       this.rank = rank;
       Check.argument(map.rowCount() == source.index().partRows(), "the map of another part");
@@ -63,6 +66,25 @@ public final class TextIndexMerger {
         count++;
       }
     }
+
+    /** Pages whose rows stay side by side move as words. */
+    @Override
+    public void addBits(int firstRow, long[] words) {
+      for (int from = 0; from < words.length; from += PAGE_WORDS) {
+        int pageRow = firstRow + Long.SIZE * from;
+        int rows = TokenRun.bitCount(words, from, from + PAGE_WORDS);
+        if (rows > 0 && common && map.isAdjacent(pageRow)) {
+          shiftIntoBitmap(words, from, map.get(pageRow));
+          count += rows;
+        } else if (rows > 0) {
+          int filled = 0;
+          for (int word = from; word < from + PAGE_WORDS; word++) {
+            filled = TokenRun.rowsOf(words[word], firstRow + Long.SIZE * word, buffer, filled);
+          }
+          add(buffer, 0, filled);
+        }
+      }
+    }
   }
 
   private final TokenWriter writer;
@@ -71,8 +93,17 @@ public final class TextIndexMerger {
   /** The sources that have the present token. */
   private final List<Cursor> having = new ArrayList<>();
 
+  private final int[] buffer = new int[Math.max(RoaringBytes.MAX_LISTED, RowMap.PAGE_ROWS)];
+
+  /** The rows of a rare token. */
   private final int[] array;
+
+  /**
+   * The rows of a common token, in whole containers and with room for a page behind the last row.
+   */
   private final long[] bitmap;
+
+  private final int rowCount;
   private boolean common;
   private int count;
 
@@ -84,7 +115,11 @@ public final class TextIndexMerger {
       throws IOException {
     this.writer = new TokenWriter(layout, output);
     this.array = Heap.ints(Math.max(MIN_ARRAY_ROWS, rowCount / ROWS_PER_COMMON));
-    this.bitmap = Heap.longs((rowCount >>> 6) + 1);
+    this.bitmap =
+        Heap.longs(
+            (((rowCount + RowMap.PAGE_ROWS + Long.SIZE) >>> 16) + 1)
+                * TokenRun.Rows.CONTAINER_WORDS);
+    this.rowCount = rowCount;
     for (int rank = 0; rank < sources.size(); rank++) {
       moveOn(new Cursor(sources.get(rank), rank));
     }
@@ -145,19 +180,34 @@ public final class TextIndexMerger {
     }
   }
 
-  private void drainBitmap(TokenRun.Rows target) throws IOException {
-    int filled = 0;
-    for (int word = 0; word < bitmap.length; word++) {
-      if (filled > array.length - Long.SIZE) {
-        target.add(array, 0, filled);
-        filled = 0;
-      }
-      for (long bits = bitmap[word]; bits != 0; bits &= bits - 1) {
-        array[filled++] = (word << 6) + Long.numberOfTrailingZeros(bits);
-      }
-      bitmap[word] = 0;
+  /** Sets the bits of a page, which begins at {@code from} in the words, from a row on. */
+  private void shiftIntoBitmap(long[] words, int from, int firstRow) {
+    int at = firstRow >>> 6;
+    int shift = firstRow & (Long.SIZE - 1);
+    for (int word = 0; word < PAGE_WORDS; word++) {
+      long bits = words[from + word];
+      bitmap[at + word] |= bits << shift;
+      bitmap[at + word + 1] |= bits >>> 1 >>> (Long.SIZE - 1 - shift);
     }
-    target.add(array, 0, filled);
+  }
+
+  private void drainBitmap(TokenRun.Rows target) throws IOException {
+    int usedWords = (rowCount >>> 6) + 1;
+    for (int from = 0; from < usedWords; from += TokenRun.Rows.CONTAINER_WORDS) {
+      int to = Math.min(usedWords, from + TokenRun.Rows.CONTAINER_WORDS);
+      if (TokenRun.bitCount(bitmap, from, to) > RoaringBytes.MAX_LISTED) {
+        target.addBits(
+            Long.SIZE * from,
+            Arrays.copyOfRange(bitmap, from, from + TokenRun.Rows.CONTAINER_WORDS));
+      } else {
+        int filled = 0;
+        for (int word = from; word < to; word++) {
+          filled = TokenRun.rowsOf(bitmap[word], Long.SIZE * word, buffer, filled);
+        }
+        target.add(buffer, 0, filled);
+      }
+    }
+    Arrays.fill(bitmap, 0, usedWords, 0);
   }
 
   /** Writes the rest, and returns the content of the header. */

@@ -43,6 +43,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
   private final String header;
   private final String dictionary;
   private final String postings;
+  private final long postingsBytes;
   private final Decompressor decompressor;
   private final Map<String, ReadableFile> open = new HashMap<>();
 
@@ -64,6 +65,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
     this.header = names.get(0);
     this.dictionary = names.get(1);
     this.postings = names.get(2);
+    this.postingsBytes = part.files().get(postings);
     this.decompressor = decompressor;
   }
 
@@ -169,7 +171,7 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
 
   /** Bytes of the dictionary and the postings. */
   long sizeBytes() {
-    return dictionaryBytes() + part.files().get(postings);
+    return dictionaryBytes() + postingsBytes;
   }
 
   @Override
@@ -189,14 +191,16 @@ public final class TextIndexFiles implements TextIndexReader.Files, Closeable {
 
   @Override
   public ByteReader postings(long offset, int mostBytes) throws IOException {
-    long sizeBytes = part.files().get(postings);
-    if (offset < 0 || offset >= sizeBytes) {
+    if (offset < 0 || offset >= postingsBytes) {
       throw outside(dictionary, postings, offset);
     }
-    while (sizeBytes <= CHECKED_BYTES && part.hashIsToBeChecked(postings) && verifySome(postings)) {
+    while (postingsBytes <= CHECKED_BYTES
+        && !verified.contains(postings)
+        && part.hashIsToBeChecked(postings)
+        && verifySome(postings)) {
       Cancellation.current().check();
     }
-    return readAhead(postings, offset, (int) Math.min(mostBytes, sizeBytes - offset));
+    return readAhead(postings, offset, (int) Math.min(mostBytes, postingsBytes - offset));
   }
 
   private ByteReader readAhead(String name, long offset, int sizeBytes) throws IOException {
