@@ -64,7 +64,7 @@ final class Answers {
   }
 
   /** The lines in order, fractions cut: float sums depend on the order, which is chDB's own. */
-  private static String whole(String text) {
+  static String whole(String text) {
     return text.lines().sorted().toList().toString().replaceAll("\\.\\d+", "");
   }
 

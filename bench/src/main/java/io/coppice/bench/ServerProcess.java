@@ -101,6 +101,10 @@ final class ServerProcess implements AutoCloseable {
     }
   }
 
+  URI address() {
+    return address;
+  }
+
   /** Sends a statement and reads its result. */
   double millis(String sql) throws IOException, InterruptedException {
     long start = System.nanoTime();

@@ -221,4 +221,19 @@ class BenchmarksRunTest {
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("INSERT TSV, 16", "SELECT Native", "fetch");
   }
+
+  @Test
+  @Tag("peer")
+  void mixedClientsGetTheAnswersOfTheServerOf267() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    String options = "--rows 20000 --seconds 1 --warm-up 0 --rounds 1 --insert-rows 200";
+    new MixedClients(new PrintStream(out, true, StandardCharsets.UTF_8), options.split(" ", -1))
+        .run();
+    assertThat(out.toString(StandardCharsets.UTF_8).lines())
+        .contains("Without the cache of columns:", "With the cache of columns:")
+        .filteredOn(line -> line.matches("\\| (queries/s|(all|short) queries: p99|inserts).*"))
+        .hasSize(8)
+        .allSatisfy(row -> assertThat(Double.parseDouble(row.split("\\|", -1)[4])).isPositive());
+  }
 }
