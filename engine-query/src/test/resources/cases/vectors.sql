@@ -69,3 +69,16 @@ SELECT sum(length(range(if(n = 1, 400000000, n)))) FROM (SELECT number % 2 * 2 A
 SELECT arrayEnumerate(materialize('abc')), arrayEnumerate(map('a', 1, 'b', 2)), arrayEnumerate([7]);
 -- expect:
 -- [1,2,3]	[1,2]	[1]
+
+-- case one_element_for_an_empty_map: release ba281d02 takes a map, although ClickHouse does not
+SELECT emptyArrayToSingle(mapFilter((k, v) -> v > 0, map('a', number))) FROM numbers(2);
+-- expect:
+-- [0]
+-- {'a':1}
+
+-- case elements_lose_their_dictionary: the types were Nullable(LowCardinality(String)) and Array(LowCardinality(String))
+CREATE TABLE t (a Array(LowCardinality(String)), m Map(LowCardinality(String), UInt8)) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES (['x'], {'k': 1});
+SELECT toTypeName(arrayElementOrNull(a, 2)), toTypeName(a[toNullable(1)]), toTypeName(mapKeys(m)) FROM t;
+-- expect:
+-- Nullable(String)	Nullable(String)	Array(String)

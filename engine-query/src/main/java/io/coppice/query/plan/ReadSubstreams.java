@@ -131,7 +131,8 @@ final class ReadSubstreams implements Rule {
       if (expression.bare() instanceof Identifier name) {
         return element(name.name()).map(this::column).orElse(expression);
       }
-      if (!(expression.bare() instanceof FunctionCall call)) {
+      // A stream keeps the LowCardinality that a function's result loses.
+      if (!(expression.bare() instanceof FunctionCall call) || call.name().equals("toTypeName")) {
         return expression;
       }
       if (call.arguments().isEmpty()

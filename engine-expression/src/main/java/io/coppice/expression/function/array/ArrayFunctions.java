@@ -164,6 +164,9 @@ public final class ArrayFunctions {
 
   /** The arrays, with the default as the one element of each that is empty. */
   static Resolved emptyToSingle(Call call) {
+    if (call.count() == 1 && call.type(0).isMap()) { // unlike ClickHouse
+      return Formulas.of(call, 1, "if(empty(a), [a[1]], a)");
+    }
     ArrayType type = onlyArray(call);
     Values filler = DefaultValues.of(type.element());
     return ofArray(

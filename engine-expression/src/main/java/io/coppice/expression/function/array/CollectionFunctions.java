@@ -59,7 +59,8 @@ public final class CollectionFunctions {
         CollectionFunctions::array,
         EAGER);
     family.add(
-        "arrayElement(Array(Int32), small) | (Map(String, Int32), 'k1') | (Map(String, Int32), word)",
+        "arrayElement(Array(Int32), small) | (Map(String, Int32), 'k1') | (Map(String, Int32),"
+            + " word)",
         "The operator `[]`: an element by its position or key, or the type's default.",
         "arrayElement([5, 6], -1) => 6",
         call -> arrayElement(call, false),
@@ -285,7 +286,7 @@ public final class CollectionFunctions {
         || Types.big(call.type(1).withoutNullable())) {
       throw call.illegalTypes();
     }
-    DataType element = array.element();
+    DataType element = array.element().withoutLowCardinality();
     DataType result = orNull || call.type(1).nullable() ? Types.nullable(element) : element;
     Values filler = DefaultValues.of(orNull ? result : element);
     long signs = Types.signed(call.type(1).bare()) ? -1 : 0;
