@@ -1,6 +1,6 @@
-package io.coppice.bench;
+package io.coppice.bench.merges;
 
-import io.coppice.bench.MergeSimulation.Sample;
+import io.coppice.bench.merges.MergeSimulation.Sample;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,11 +1,11 @@
-package io.coppice.bench;
+package io.coppice.bench.merges;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.seed.Seeds;
-import io.coppice.bench.InsertPattern.Insert;
-import io.coppice.bench.MergeSimulation.Result;
-import io.coppice.bench.MergeSimulation.Simulated;
+import io.coppice.bench.merges.InsertPattern.Insert;
+import io.coppice.bench.merges.MergeSimulation.Result;
+import io.coppice.bench.merges.MergeSimulation.Simulated;
 import io.coppice.merge.select.MergeSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,8 +1,8 @@
-package io.coppice.bench;
+package io.coppice.bench.merges;
 
-import io.coppice.bench.MergeSimulation.Result;
-import io.coppice.bench.MergeSimulation.Sample;
-import io.coppice.bench.SimulationPicture.Curve;
+import io.coppice.bench.merges.MergeSimulation.Result;
+import io.coppice.bench.merges.MergeSimulation.Sample;
+import io.coppice.bench.merges.SimulationPicture.Curve;
 import io.coppice.language.expression.Literal;
 import io.coppice.merge.select.MergeSettings;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.coppice.bench;
+package io.coppice.bench.merges;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
-package io.coppice.bench;
+package io.coppice.bench.merges;
 
-import io.coppice.bench.InsertPattern.Insert;
+import io.coppice.bench.merges.InsertPattern.Insert;
 import io.coppice.merge.select.CandidatePart;
 import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeDecision;
