@@ -30,15 +30,15 @@ import org.apache.arrow.memory.BufferAllocator;
  * and then {@linkplain #mergeSome merges} one index after another.
  *
  * <p>An index is left to be built from the rows if a source lacks it, or has an outdated or damaged
- * one. All are if the merge computes or expires values, or if the rows are too many to follow. The
- * bytes are the same either way.
+ * one. All are if the merge computes or expires values, or if the heap has no room to follow the
+ * rows. The bytes are the same either way.
  *
  * <p>Confined to one thread; the owner closes it.
  */
 final class MergedTextIndexes implements RowTrail, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(MergedTextIndexes.class.getName());
 
-  /** The share of the heap's budget that the maps of rows may need. */
+  /** The share of the heap's budget that the row maps of one merge may reserve. */
   private static final long MAX_MAP_BYTES = Heap.budgetBytes() / 4;
 
   /** The buffers of all sources together, for each of the two files. */
@@ -61,6 +61,7 @@ final class MergedTextIndexes implements RowTrail, AutoCloseable {
   private final Decompressor decompressor;
   private Optional<TextIndexTarget> target = Optional.empty();
   private Optional<TextIndexMerger> merger = Optional.empty();
+  private long reservedBytes;
   private int verifiedSources;
   private int rowCount;
 
@@ -90,6 +91,23 @@ final class MergedTextIndexes implements RowTrail, AutoCloseable {
         unverified.add(new Index(index.name(), files));
       }
     }
+    if (!unverified.isEmpty() && !reserve(RowMap.maxBytes(rows))) {
+      unverified.clear();
+    }
+  }
+
+  /** Merges leave half of the budget to statements, because a rebuild needs less. */
+  private boolean reserve(long sizeBytes) {
+    if (Heap.reservedBytes() + sizeBytes > Heap.budgetBytes() / 2) {
+      return false;
+    }
+    try {
+      Heap.reserve(sizeBytes, sizeBytes, "the row maps of a merge");
+    } catch (EngineException takenMeanwhile) {
+      return false;
+    }
+    reservedBytes = sizeBytes;
+    return true;
   }
 
   /** Verifies some bytes of the sources' indexes, and returns whether any are left. */
@@ -189,6 +207,8 @@ final class MergedTextIndexes implements RowTrail, AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    Heap.release(reservedBytes);
+    reservedBytes = 0;
     List<AutoCloseable> all = new ArrayList<>(unverified);
     all.addAll(left);
     target.ifPresent(all::add);

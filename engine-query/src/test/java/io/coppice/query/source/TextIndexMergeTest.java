@@ -2,6 +2,7 @@ package io.coppice.query.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
@@ -310,6 +311,19 @@ class TextIndexMergeTest {
     requireAsRebuilt(file, "i");
   }
 
+  @Test
+  void aMergeRebuildsWhileStatementsHaveHalfOfTheHeap() throws IOException {
+    fill("t", "MergeTree", "");
+    long sizeBytes = Heap.budgetBytes() / 2;
+    Heap.reserve(sizeBytes, sizeBytes, "a test");
+    try {
+      assertThat(mergesPostings("OPTIMIZE TABLE t FINAL")).isFalse();
+    } finally {
+      Heap.release(sizeBytes);
+    }
+    requireAsRebuilt("without room", "i");
+  }
+
   /** An index makes a vertical merge sample its column's defaults in another way. */
   @Test
   void allOtherFilesAreThoseOfAMergeThatRebuilds() throws IOException {
@@ -333,6 +347,7 @@ class TextIndexMergeTest {
   void aDiskErrorAtAnyStepLeavesTheSourcesAndNoMemory() throws IOException {
     fill("t", "MergeTree", "");
     long allocatedBytes = engine.allocator().getAllocatedMemory();
+    long reservedBytes = Heap.reservedBytes();
     int failures = 0;
     for (int step = 0; parts("t").size() > 1; step++) {
       disk.failAt(disk.operationCount() + step);
@@ -344,6 +359,7 @@ class TextIndexMergeTest {
       }
       disk.heal();
       assertThat(engine.allocator().getAllocatedMemory()).isEqualTo(allocatedBytes);
+      assertThat(Heap.reservedBytes()).isEqualTo(reservedBytes);
     }
     assertThat(failures).isGreaterThan(50);
     requireAsRebuilt("after errors", "i");
