@@ -1,11 +1,13 @@
 package io.coppice.base.disk;
 
 import io.coppice.base.check.Check;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.FileSystems;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -15,6 +17,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -25,6 +28,8 @@ import java.util.function.Predicate;
  * Thread-safe; holds nothing that needs closing.
  */
 public final class LocalDisk implements Disk {
+  private static final boolean ONLY_SLASHES = File.separatorChar == '/';
+
   private final Path root;
 
   /** The directory need not exist yet; {@link #createDirectories} of {@code ""} makes it. */
@@ -40,8 +45,15 @@ public final class LocalDisk implements Disk {
   private Path at(String path) {
     Path resolved = root.resolve(DiskPath.check(path));
     // Not implied by the check where the system knows more separators than '/'.
-    Check.argument(resolved.normalize().startsWith(root), "path \"%s\" leaves the root", path);
+    if (!ONLY_SLASHES || !isOfMachine(root)) {
+      Check.argument(resolved.normalize().startsWith(root), "path \"%s\" leaves the root", path);
+    }
     return resolved;
+  }
+
+  /** Whether a path can be used as a {@link File}, whose methods fail without an exception. */
+  private static boolean isOfMachine(Path path) {
+    return path.getFileSystem().equals(FileSystems.getDefault());
   }
 
   private Path below(String path) {
@@ -150,12 +162,16 @@ public final class LocalDisk implements Disk {
 
   @Override
   public void rename(String from, String to) throws IOException {
+    Path source = below(from);
     Path target = below(to);
     // An atomic move would overwrite; callers own their directories, so nobody can slip in between.
-    if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
+    // Looking for a link to nothing costs the JDK an exception, and a directory cannot replace one.
+    if (Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS)
+        ? Files.exists(target)
+        : Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
       throw new FileAlreadyExistsException(target.toString());
     }
-    Files.move(below(from), target, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
   }
 
   @Override
@@ -221,7 +237,7 @@ public final class LocalDisk implements Disk {
   @Override
   public void deleteRecursively(String directory) throws IOException {
     Path top = below(directory);
-    if (!Files.exists(top, LinkOption.NOFOLLOW_LINKS)) {
+    if (isOfMachine(top) && deletedFlat(top) || !Files.exists(top, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
     Files.walkFileTree(
@@ -253,10 +269,27 @@ public final class LocalDisk implements Disk {
         });
   }
 
+  /**
+   * Deletes what has no subdirectories with files, such as a part, with one system call for each
+   * name.
+   *
+   * @return false if something is left, for whatever reason
+   */
+  private static boolean deletedFlat(Path top) {
+    File directory = top.toFile();
+    if (directory.delete() || !directory.exists()) {
+      return true;
+    }
+    String[] names = Files.isSymbolicLink(top) ? null : directory.list();
+    return names != null
+        && Arrays.stream(names).allMatch(name -> new File(directory, name).delete())
+        && directory.delete();
+  }
+
   @Override
   public void syncDirectory(String directory) throws IOException {
     Path path = at(directory);
-    if (Files.exists(path) && !Files.isDirectory(path)) {
+    if (!Files.isDirectory(path) && Files.exists(path)) {
       throw new FileSystemException(path.toString(), null, "is not a directory");
     }
     try (UninterruptibleFile channel = UninterruptibleFile.open(path, StandardOpenOption.READ)) {
@@ -276,10 +309,7 @@ public final class LocalDisk implements Disk {
       existing = existing.getParent();
     }
     // Finding the store reads the table of mounts; File does not, but says 0 for every failure.
-    long bytes =
-        existing.getFileSystem().equals(java.nio.file.FileSystems.getDefault())
-            ? existing.toFile().getUsableSpace()
-            : 0;
+    long bytes = isOfMachine(existing) ? existing.toFile().getUsableSpace() : 0;
     return bytes > 0 ? bytes : Files.getFileStore(existing).getUsableSpace();
   }
 

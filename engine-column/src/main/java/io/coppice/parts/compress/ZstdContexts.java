@@ -7,7 +7,10 @@ import com.github.luben.zstd.ZstdException;
 import io.airlift.compress.zstd.ZstdCompressor;
 import io.airlift.compress.zstd.ZstdDecompressor;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 
 /**
  * ZSTD frames, with native contexts that are kept from call to call. Where the native library can't
@@ -18,9 +21,20 @@ import java.util.OptionalInt;
 final class ZstdContexts implements AutoCloseable {
   private static final boolean NATIVE = loadNative();
 
+  /** Contexts wait for their next owner, because making one costs more than a part's marks do. */
+  private static final int MAX_IDLE = 8;
+
+  /** A compressing context grows with its input, so only those of small frames are kept. */
+  private static final int MAX_KEPT_FRAME_BYTES = 1 << 14;
+
+  private static final Queue<ZstdCompressCtx> IDLE_COMPRESSING = new ArrayBlockingQueue<>(MAX_IDLE);
+  private static final Queue<ZstdDecompressCtx> IDLE_DECOMPRESSING =
+      new ArrayBlockingQueue<>(MAX_IDLE);
+
   private final boolean inJava;
   private ZstdCompressCtx compressContext;
   private Codec.Zstd compressSettings;
+  private boolean grown;
   private ZstdDecompressCtx decompressContext;
 
   ZstdContexts() {
@@ -51,8 +65,10 @@ final class ZstdContexts implements AutoCloseable {
       return target.position();
     }
     if (compressContext == null) {
-      compressContext = new ZstdCompressCtx();
+      compressContext =
+          Objects.requireNonNullElseGet(IDLE_COMPRESSING.poll(), ZstdCompressCtx::new);
     }
+    grown |= source.capacity() > MAX_KEPT_FRAME_BYTES || codec.windowLog().isPresent();
     if (!codec.equals(compressSettings)) {
       compressContext.reset();
       compressContext.setLevel(codec.level() == 0 ? Zstd.defaultCompressionLevel() : codec.level());
@@ -73,7 +89,8 @@ final class ZstdContexts implements AutoCloseable {
     try {
       if (!inJava) {
         if (decompressContext == null) {
-          decompressContext = new ZstdDecompressCtx();
+          decompressContext =
+              Objects.requireNonNullElseGet(IDLE_DECOMPRESSING.poll(), ZstdDecompressCtx::new);
         }
         size =
             decompressContext.decompressDirectByteBuffer(
@@ -99,12 +116,17 @@ final class ZstdContexts implements AutoCloseable {
   @Override
   public void close() {
     if (compressContext != null) {
-      compressContext.close();
+      if (grown || !IDLE_COMPRESSING.offer(compressContext)) {
+        compressContext.close();
+      }
+      grown = false;
       compressContext = null;
       compressSettings = null;
     }
     if (decompressContext != null) {
-      decompressContext.close();
+      if (!IDLE_DECOMPRESSING.offer(decompressContext)) {
+        decompressContext.close();
+      }
       decompressContext = null;
     }
   }

@@ -3,7 +3,6 @@ package io.coppice.parts.name;
 import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import java.util.Comparator;
 import java.util.Optional;
 
 /**
@@ -43,14 +42,6 @@ public record PartName(
   public static final long MAX_LEVEL = 0xffffffffL;
 
   private static final int LENGTH_LIMIT = 255;
-
-  private static final Comparator<PartName> ORDER =
-      Comparator.comparing(PartName::partition)
-          .thenComparingLong(PartName::minBlock)
-          .thenComparingLong(PartName::maxBlock)
-          .thenComparingLong(PartName::level)
-          .thenComparingLong(PartName::mutation)
-          .thenComparing(name -> name.days().map(DayRange::text).orElse(""));
 
   /**
    * First and last day of the rows of a part, in tables of format version 0.
@@ -254,7 +245,16 @@ public record PartName(
   /** By partition, then blocks, then level and mutation: the order of a list of parts. */
   @Override
   public int compareTo(PartName other) {
-    return ORDER.compare(this, other);
+    int order = partition.compareTo(other.partition);
+    order = order != 0 ? order : Long.compare(minBlock, other.minBlock);
+    order = order != 0 ? order : Long.compare(maxBlock, other.maxBlock);
+    order = order != 0 ? order : Long.compare(level, other.level);
+    order = order != 0 ? order : Long.compare(mutation, other.mutation);
+    return order != 0 ? order : daysText().compareTo(other.daysText());
+  }
+
+  private String daysText() {
+    return days.isEmpty() ? "" : days.get().text();
   }
 
   @Override

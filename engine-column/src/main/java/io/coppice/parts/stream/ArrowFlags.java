@@ -14,6 +14,9 @@ public final class ArrowFlags {
   /** The option of the JVM that Arrow cannot do without. */
   public static final String FLAG = "--add-opens=java.base/java.nio=ALL-UNNAMED";
 
+  /** A package that was opened stays open. */
+  private static volatile boolean opened;
+
   private ArrowFlags() {}
 
   /**
@@ -22,16 +25,20 @@ public final class ArrowFlags {
    * @throws EngineException SUPPORT_IS_DISABLED saying how to set it
    */
   public static void require() {
+    if (opened) {
+      return;
+    }
     Module arrow = MemoryUtil.class.getModule();
     if (ByteBuffer.class.getModule().isOpen("java.nio", arrow)) {
+      opened = true;
       return;
     }
     String flag = arrow.isNamed() ? "--add-opens=java.base/java.nio=" + arrow.getName() : FLAG;
     throw EngineException.of(
         ErrorCode.SUPPORT_IS_DISABLED,
-        "Apache Arrow, whose batches rows go in and out by, needs a JVM started with %s; this one was"
-            + " not. java: put it before -jar or the main class, or into JAVA_TOOL_OPTIONS. Maven"
-            + " Surefire: <configuration><argLine>%s</argLine></configuration>. Gradle:"
+        "Apache Arrow, whose batches rows go in and out by, needs a JVM started with %s; this one"
+            + " was not. java: put it before -jar or the main class, or into JAVA_TOOL_OPTIONS."
+            + " Maven Surefire: <configuration><argLine>%s</argLine></configuration>. Gradle:"
             + " jvmArgs(\"%s\") in the test task, applicationDefaultJvmArgs = [\"%s\"] for run",
         flag,
         flag,

@@ -470,12 +470,22 @@ public record TableDefinition(
 
   /** The column of that name. */
   public Optional<ColumnDefinition> column(String columnName) {
-    return columns.stream().filter(c -> c.name().equals(columnName)).findFirst();
+    for (ColumnDefinition column : columns) {
+      if (column.name().equals(columnName)) {
+        return Optional.of(column);
+      }
+    }
+    return Optional.empty();
   }
 
   /** The columns that parts hold, in the order of the table. */
   public List<ColumnDefinition> storedColumns() {
-    return columns.stream().filter(ColumnDefinition::stored).toList();
+    for (ColumnDefinition column : columns) {
+      if (!column.stored()) {
+        return columns.stream().filter(ColumnDefinition::stored).toList();
+      }
+    }
+    return columns;
   }
 
   /** Elements of the primary key, a prefix of the sorting key. */

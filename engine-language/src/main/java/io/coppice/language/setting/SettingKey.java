@@ -176,7 +176,8 @@ public final class SettingKey<T> {
    * @throws EngineException with ClickHouse's code for a value that it cannot have
    */
   public T in(Map<String, Literal> settings) {
-    return given(settings).orElseGet(this::defaultValue);
+    Optional<T> given = given(settings);
+    return given.isPresent() ? given.get() : defaultValue();
   }
 
   /** As {@link #in}, among settings that have come as text. */

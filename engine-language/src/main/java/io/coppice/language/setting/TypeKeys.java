@@ -46,21 +46,24 @@ public final class TypeKeys {
       KEYS.flag(
               "dynamic_throw_on_type_mismatch",
               true,
-              "A function fails for a Dynamic value of a type that it does not take; else it gives NULL.")
+              "A function fails for a Dynamic value of a type that it does not take; else it gives"
+                  + " NULL.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> VARIANT_THROW_ON_TYPE_MISMATCH =
       KEYS.flag(
               "variant_throw_on_type_mismatch",
               true,
-              "A function fails for a Variant value of a type that it does not take; else it gives NULL.")
+              "A function fails for a Variant value of a type that it does not take; else it gives"
+                  + " NULL.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> USE_VARIANT_DEFAULT_IMPLEMENTATION_FOR_COMPARISONS =
       KEYS.flag(
               "use_variant_default_implementation_for_comparisons",
               true,
-              "Operators compare the values inside Variants; else the names of their types come first.")
+              "Operators compare the values inside Variants; else the names of their types come"
+                  + " first.")
           .with(CHANGES_VALUES);
 
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_VARIANT_TYPES =
@@ -97,6 +100,9 @@ public final class TypeKeys {
 
   /** The settings that can change values and lack their defaults, the zone among them. */
   public static Map<String, Literal> changingValues(Map<String, Literal> settings) {
+    if (settings.isEmpty()) {
+      return Map.of();
+    }
     return Stream.concat(ValueKeys.ALL.stream(), Stream.of(QueryKeys.SESSION_TIMEZONE))
         .filter(key -> !key.agrees(settings, Map.of()))
         .collect(

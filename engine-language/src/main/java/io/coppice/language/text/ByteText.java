@@ -1,5 +1,6 @@
 package io.coppice.language.text;
 
+import io.coppice.base.check.Internal;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -20,7 +21,13 @@ public final class ByteText {
 
   /** The text of {@code bytes}. */
   public static String of(byte[] bytes) {
-    String valid = new String(bytes, StandardCharsets.UTF_8);
+    return of(bytes, 0, bytes.length);
+  }
+
+  /** The text of a range of bytes. */
+  @Internal
+  public static String of(byte[] bytes, int from, int count) {
+    String valid = new String(bytes, from, count, StandardCharsets.UTF_8);
     if (valid.indexOf(0xFFFD) < 0) { // no byte was replaced
       return valid;
     }
@@ -29,8 +36,8 @@ public final class ByteText {
             .newDecoder()
             .onMalformedInput(CodingErrorAction.REPORT)
             .onUnmappableCharacter(CodingErrorAction.REPORT);
-    ByteBuffer in = ByteBuffer.wrap(bytes);
-    CharBuffer out = CharBuffer.allocate(bytes.length + 1);
+    ByteBuffer in = ByteBuffer.wrap(bytes, from, count);
+    CharBuffer out = CharBuffer.allocate(count + 1);
     while (true) {
       CoderResult result = decoder.decode(in, out, true);
       if (!result.isError()) {
@@ -45,7 +52,7 @@ public final class ByteText {
 
   /** The bytes of {@code text}, the inverse of {@link #of}. */
   public static byte[] bytes(String text) {
-    if (text.chars().noneMatch(c -> stray((char) c))) {
+    if (!hasStray(text)) {
       return text.getBytes(StandardCharsets.UTF_8);
     }
     byte[] out = new byte[text.length() * 3];
@@ -64,6 +71,15 @@ public final class ByteText {
       }
     }
     return Arrays.copyOf(out, size);
+  }
+
+  private static boolean hasStray(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (stray(text.charAt(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Compares texts by their bytes, as ClickHouse orders names. */

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.commons.io.input.ReaderInputStream;
 
 /**
@@ -30,6 +31,8 @@ import org.apache.commons.io.input.ReaderInputStream;
 @Internal
 public final class DecodedText extends InputStream {
   private static final int HEAD_BYTES = 4096;
+  private static final List<Charset> WIDE =
+      Stream.of("UTF-32LE", "UTF-32BE", "UTF-16LE", "UTF-16BE").map(Charset::forName).toList();
 
   private final InputStream source;
   private final String name;
@@ -74,8 +77,7 @@ public final class DecodedText extends InputStream {
     if (starts(head, 0xEF, 0xBB, 0xBF)) {
       return behind(head, 3, in);
     }
-    for (String wide : List.of("UTF-32LE", "UTF-32BE", "UTF-16LE", "UTF-16BE")) {
-      Charset candidate = Charset.forName(wide);
+    for (Charset candidate : mayBeWide(head) ? WIDE : List.<Charset>of()) {
       byte[] mark = "\uFEFF".getBytes(candidate);
       boolean marked =
           head.length >= mark.length && Arrays.equals(head, 0, mark.length, mark, 0, mark.length);
@@ -92,17 +94,27 @@ public final class DecodedText extends InputStream {
     return behind(head, 0, in);
   }
 
+  /** A wide text has zero bytes, unless it is only the mark of UTF-16. */
+  private static boolean mayBeWide(byte[] head) {
+    return head.length == 2 || hasZero(head);
+  }
+
+  private static boolean hasZero(byte[] head) {
+    for (byte b : head) {
+      if (b == 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /**
    * Whether a text is in a wide encoding. A string in TSV may begin with the bytes of a mark, so
    * the zero bytes of ASCII characters must be there too.
    */
   private static boolean isIn(Charset wide, byte[] head, boolean marked) {
-    boolean zeros = false;
-    for (byte b : head) {
-      zeros |= b == 0;
-    }
     int unit = "a".getBytes(wide).length;
-    if (!zeros || head.length % unit != 0) {
+    if (!hasZero(head) || head.length % unit != 0) {
       return marked && head.length == unit;
     }
     String text = new String(head, wide);

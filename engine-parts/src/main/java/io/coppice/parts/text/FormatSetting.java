@@ -3,7 +3,9 @@ package io.coppice.parts.text;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.SettingKey;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** The settings of formats that are served, by ClickHouse's names and with 26.7's defaults. */
 public enum FormatSetting {
@@ -122,6 +124,11 @@ public enum FormatSetting {
 
   /** The setting of that name. */
   public static Optional<FormatSetting> named(String name) {
-    return Arrays.stream(values()).filter(setting -> setting.text().equals(name)).findFirst();
+    return Optional.ofNullable(BY_NAME.get(name));
   }
+
+  private static final Map<String, FormatSetting> BY_NAME =
+      Arrays.stream(values())
+          .collect(
+              Collectors.toMap(FormatSetting::text, setting -> setting, (first, later) -> first));
 }

@@ -185,7 +185,8 @@ final class SeparatedFields {
           i,
           "expected "
               + (separator == ',' ? "a comma" : shown((char) separator))
-              + " or the end of the line after a quoted field; a quote inside a field is written twice");
+              + " or the end of the line after a quoted field; a quote inside a field is written"
+              + " twice");
     }
     end(i);
   }
@@ -253,8 +254,8 @@ final class SeparatedFields {
     do {
       field();
       int start = input.start();
-      String raw = ByteText.of(Arrays.copyOfRange(input.bytes(), start + from, start + to));
-      String text = quoted ? ByteText.of(Arrays.copyOf(unquoted, unquotedSize)) : raw;
+      String raw = ByteText.of(input.bytes(), start + from, to - from);
+      String text = quoted ? ByteText.of(unquoted, 0, unquotedSize) : raw;
       if (escapes && raw.indexOf('\\') >= 0) {
         cursor.on(input.bytes(), start + from, start + to).unescapeAll();
         text = ByteText.of(Arrays.copyOf(cursor.scratch(), cursor.scratchSize()));

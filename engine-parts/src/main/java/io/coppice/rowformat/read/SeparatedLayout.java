@@ -13,11 +13,10 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -55,20 +54,37 @@ final class SeparatedLayout {
   /**
    * The first lines as a separator splits them. A blank line has no field, a broken one has one.
    */
-  private record Sample(char separator, List<List<Text>> lines) {
+  private record Sample(char separator, List<List<Text>> lines, int fields) {
+    Sample(char separator, List<List<Text>> lines) {
+      this(separator, lines, usualFields(lines));
+    }
+
     /** The most frequent number of fields; the larger of equally frequent ones. */
-    int fields() {
-      Map<Integer, Integer> counts = new TreeMap<>();
-      lines.stream()
-          .filter(line -> !line.isEmpty())
-          .forEach(line -> counts.merge(line.size(), 1, Integer::sum));
-      return counts.keySet().stream()
-          .reduce((a, b) -> counts.get(a) > counts.get(b) ? a : b)
-          .orElse(0);
+    private static int usualFields(List<List<Text>> lines) {
+      int[] sizes = new int[lines.size()];
+      Arrays.setAll(sizes, i -> lines.get(i).size());
+      Arrays.sort(sizes);
+      int usual = 0;
+      int best = 0;
+      for (int i = 0, first = 0; i < sizes.length; i++) {
+        first = sizes[i] == sizes[first] ? first : i;
+        if (sizes[i] > 0 && i - first >= best) {
+          best = i - first;
+          usual = sizes[i];
+        }
+      }
+      return usual;
     }
 
     boolean anyHas(char c) {
-      return lines.stream().flatMap(List::stream).anyMatch(field -> field.raw().indexOf(c) >= 0);
+      for (List<Text> line : lines) {
+        for (Text field : line) {
+          if (field.raw().indexOf(c) >= 0) {
+            return true;
+          }
+        }
+      }
+      return false;
     }
 
     boolean hasOnlyDecimalCommas() {
@@ -83,7 +99,6 @@ final class SeparatedLayout {
 
     /** The share of the lines from one on that have that number of fields. */
     double share(int from) {
-      int fields = fields();
       return lines.stream()
           .skip(from)
           .filter(line -> !line.isEmpty())
@@ -120,13 +135,17 @@ final class SeparatedLayout {
 
     /** The texts of one field of the first lines, but for empty ones. */
     List<String> values(int field, int firstLine) {
-      return sample.stream()
-          .filter(line -> !line.isEmpty())
-          .skip(firstLine)
-          .filter(line -> field < line.size())
-          .map(line -> line.get(field).text())
-          .filter(text -> !text.isEmpty() && !text.equals("\\N"))
-          .toList();
+      List<String> texts = new ArrayList<>();
+      int passed = 0;
+      for (List<Text> line : sample) {
+        if (!line.isEmpty() && passed++ >= firstLine && field < line.size()) {
+          String text = line.get(field).text();
+          if (!text.isEmpty() && !text.equals("\\N")) {
+            texts.add(text);
+          }
+        }
+      }
+      return texts;
     }
   }
 
@@ -279,6 +298,9 @@ final class SeparatedLayout {
 
   private Sample choose(byte[] head, String candidates, Delimiters ends) throws IOException {
     Sample best = sample(head, candidates.charAt(0), ends);
+    if (candidates.length() == 1) {
+      return best;
+    }
     double bestScore = score(best);
     boolean oneColumn = wanted.isPresent() && wanted.get().fields() == 1 && !format.names();
     if (candidates.equals(SEPARATORS) && !oneColumn && best.anyHas(';')) {

@@ -5,13 +5,15 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.parse.Script;
 import io.coppice.language.parse.Template;
+import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
 import java.util.Optional;
 
 /**
  * The syntax trees of recent queries, by their text. A tree depends on nothing but the text, so one
- * cache serves the process and is never invalidated. Other statements are not kept, because they
- * seldom repeat and may hold rows or passwords. Thread-safe.
+ * cache serves the process and is never invalidated. Of an INSERT into a table, the line above its
+ * rows is kept. Other statements are not, because they seldom repeat and may hold rows or
+ * passwords. Thread-safe.
  */
 public final class ParsedQueries {
 
@@ -19,6 +21,8 @@ public final class ParsedQueries {
   private static final int MAX_TEXT_CHARS = 16 << 10;
 
   private static final Cache<String, Script.Item> ITEMS = cache(40);
+
+  private static final Cache<String, Script.Item> INSERTS = cache(40);
 
   /** A template also holds its tokens and the parser's tree. */
   private static final Cache<String, Template> TEMPLATES = cache(200);
@@ -53,6 +57,23 @@ public final class ParsedQueries {
   public static void keep(String text, Script.Item item) {
     if (text.length() <= MAX_TEXT_CHARS && item.statement() instanceof Query) {
       ITEMS.put(text, item);
+    }
+  }
+
+  /** The INSERT that a line is, if it was parsed recently. Its rows begin after the line. */
+  public static Optional<Script.Item> findInsert(String line) {
+    return Optional.ofNullable(INSERTS.getIfPresent(line));
+  }
+
+  /** Keeps an INSERT into a table if a line holds all of it, up to the name of its format. */
+  public static void keepInsert(String line, Script.Item item) {
+    if (line.length() <= MAX_TEXT_CHARS
+        && line.equals(item.text())
+        && item.statement() instanceof Insert insert
+        && insert.function().isEmpty()
+        && insert.source() instanceof Insert.Source.Data data
+        && data.name().isPresent()) {
+      INSERTS.put(line, item);
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The statements that a server runs, and the last that have ended: {@code system.processes} and
@@ -25,6 +26,7 @@ import java.util.Optional;
  */
 public final class ProcessList {
   private static final int MAX_CHARS = 2000;
+  private static final Pattern CAPITAL = Pattern.compile("(?=[A-Z])");
 
   private final TimeSource time;
   private final int mostLogged;
@@ -209,7 +211,7 @@ public final class ProcessList {
 
   /** ClickHouse's name for the kind of a statement. Most are the first word of their class. */
   private static String kind(Statement statement) {
-    String word = statement.getClass().getSimpleName().split("(?=[A-Z])", 2)[0];
+    String word = CAPITAL.split(statement.getClass().getSimpleName(), 2)[0];
     return switch (word) {
       case "Query" -> "Select";
       case "On" -> kind(((OnCluster) statement).statement());

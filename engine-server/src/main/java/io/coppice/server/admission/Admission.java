@@ -244,7 +244,7 @@ public final class Admission {
 
   /** A client's address as {@code system.processes} shows it: an IPv6. */
   public static String address(InetAddress from) {
-    String text = from.getHostAddress().replaceFirst("%.*", "");
+    String text = from.getHostAddress().split("%", 2)[0];
     return text.contains(":") ? text : "::ffff:" + text;
   }
 

@@ -29,6 +29,7 @@ public record ClientStatement(Script.Item item, InputStream data) {
   private static final int HEAP_PER_BYTE = 10;
 
   private static final int CHUNK_BYTES = 1 << 18;
+  private static final int MAX_LINE_BYTES = 1 << 14;
   private static final Pattern INSERT = Pattern.compile("(?i)\\bINSERT\\b");
   private static final String QUOTED =
       "'(?:[^'\\\\]++|\\\\.)*+'|\"(?:[^\"\\\\]++|\\\\.)*+\"|`(?:[^`\\\\]++|\\\\.)*+`";
@@ -36,7 +37,8 @@ public record ClientStatement(Script.Item item, InputStream data) {
       Pattern.compile(
           "(?is)"
               + QUOTED
-              + "|--[^\\n]*+|/\\*.*?(?:\\*/|$)|\\b(?<word>INSERT(?=\\s+INTO)|FORMAT(?=\\s+\\w))|\\{\\s*+(?<name>\\w++)\\s*+:(?<type>[^{}]++)\\}");
+              + "|--[^\\n"
+              + "]*+|/\\*.*?(?:\\*/|$)|\\b(?<word>INSERT(?=\\s+INTO)|FORMAT(?=\\s+\\w))|\\{\\s*+(?<name>\\w++)\\s*+:(?<type>[^{}]++)\\}");
   private static final Pattern ROWS_FOLLOW =
       Pattern.compile("(?is)\\s*INSERT\\s.*\\sFORMAT\\s++\\w++\\s*+");
 
@@ -53,9 +55,23 @@ public record ClientStatement(Script.Item item, InputStream data) {
     PushbackInputStream body = new PushbackInputStream(all);
     byte[] head = onlyRows ? new byte[0] : head(body, mostBytes);
     boolean cut = !onlyRows && head.length == mostBytes && hasMore(body);
-    String text =
-        query.map(first -> first.endsWith("\n") ? first : first + "\n").orElse("")
-            + ByteText.of(head);
+    String start = query.map(first -> first.endsWith("\n") ? first : first + "\n").orElse("");
+    // An INSERT that fills the URL or the first line repeats, and its rows need not become text.
+    int lineEnd = start.isEmpty() ? firstLineEnd(head) : -1;
+    String line =
+        start.isEmpty()
+            ? ByteText.of(head, 0, Math.max(0, lineEnd))
+            : start.substring(0, start.length() - 1);
+    Optional<Script.Item> repeated =
+        values.isEmpty() ? ParsedQueries.findInsert(line) : Optional.empty();
+    if (repeated.isPresent()) {
+      return withRows(
+          repeated.get(),
+          new ByteArrayInputStream(head, lineEnd + 1, head.length - lineEnd - 1),
+          onlyRows || cut,
+          body);
+    }
+    String text = start + ByteText.of(head);
     if (cut && !INSERT.matcher(text).find()) {
       throw tooLong(mostBytes, "");
     }
@@ -84,12 +100,29 @@ public record ClientStatement(Script.Item item, InputStream data) {
       ParsedQueries.keep(filled, item);
       return only;
     }
-    InputStream rows = new ByteArrayInputStream(ByteText.bytes(script.behindInsert()));
-    return new ClientStatement(
-        new Script.Item(item.statement(), item.text(), Optional.of("")),
-        onlyRows || cut
-            ? new SequenceInputStream(rows, body)
-            : rows); // a known size needs no large buffer
+    Script.Item insert = new Script.Item(item.statement(), item.text(), Optional.of(""));
+    ParsedQueries.keepInsert(line, insert);
+    return withRows(
+        insert,
+        new ByteArrayInputStream(ByteText.bytes(script.behindInsert())),
+        onlyRows || cut,
+        body);
+  }
+
+  /** The place of the first line feed, or -1 if it is not near the start. */
+  private static int firstLineEnd(byte[] head) {
+    for (int i = 0; i < Math.min(head.length, MAX_LINE_BYTES); i++) {
+      if (head[i] == '\n') {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /** Rows that are all in memory stay a stream of a known size, which needs no large buffer. */
+  private static ClientStatement withRows(
+      Script.Item insert, InputStream rows, boolean moreFollows, InputStream body) {
+    return new ClientStatement(insert, moreFollows ? new SequenceInputStream(rows, body) : rows);
   }
 
   private static ClientStatement withoutRows(Script.Item item, boolean moreFollows) {

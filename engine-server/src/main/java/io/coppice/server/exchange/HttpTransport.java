@@ -73,6 +73,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
   private static final Pattern VERSION =
       Pattern.compile(PartRequests.VERSION_COOKIE + "\"?([0-9]{1,9})");
 
+  private static final Pattern BRACKETS = Pattern.compile("^\\[|]$");
+
   private volatile ExchangeSettings settings;
   private final Throttle sends;
   private final Throttle fetches;
@@ -128,6 +130,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
         .disableRedirectHandling()
         .disableContentCompression()
         .disableCookieManagement()
+        .disableAuthCaching()
         .disableConnectionState()
         .build();
   }
@@ -192,7 +195,7 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
       Duration receiveTimeout,
       CompletionStage<Void> cancelled) {
     Answer answer =
-        new Answer("fetching part %s from %s:%d".formatted(part, address.host(), address.port()));
+        new Answer("fetching part " + part + " from " + address.host() + ":" + address.port());
     if (!address.scheme().equals(scheme())) {
       throw EngineException.of(
           ErrorCode.NETWORK_ERROR,
@@ -214,7 +217,8 @@ public final class HttpTransport implements PartTransport, AutoCloseable {
       int version =
           answer.open(
               // Not java.net.URI, which refuses an underscore in a host.
-              new HttpHost(scheme(), address.host().replaceAll("^\\[|]$", ""), address.port()),
+              new HttpHost(
+                  scheme(), BRACKETS.matcher(address.host()).replaceAll(""), address.port()),
               "/" + query,
               receiveTimeout,
               cancelled);

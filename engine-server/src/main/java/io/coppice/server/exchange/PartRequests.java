@@ -6,13 +6,18 @@ import io.coppice.parts.name.PartName;
 import io.coppice.replicated.exchange.PartSender;
 import io.coppice.replicated.exchange.PartSource;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -29,6 +34,7 @@ final class PartRequests extends Handler.Abstract {
 
   static final String VERSION_COOKIE = "server_protocol_version=";
   private static final int BUFFER_BYTES = 1 << 16;
+  private static final Pattern NUMBER = Pattern.compile("[0-9]{1,9}");
 
   private final Map<String, Served> endpoints = new ConcurrentHashMap<>();
   private final Predicate<String> admits;
@@ -82,16 +88,18 @@ final class PartRequests extends Handler.Abstract {
   private void send(Fields asked, Response response) throws IOException {
     String endpoint = Objects.toString(asked.getValue("endpoint"), "");
     String wanted = Objects.toString(asked.getValue("client_protocol_version"), "0");
-    if ("true".equals(asked.getValue("compress")) || !wanted.matches("[0-9]{1,9}")) {
+    if ("true".equals(asked.getValue("compress")) || !NUMBER.matcher(wanted).matches()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "expected compress=false, and a number as client_protocol_version");
     }
-    // A server may put the name of its ZooKeeper before the path.
     Served served =
-        endpoints.getOrDefault(
-            endpoint,
-            endpoints.get(endpoint.replaceFirst("^" + ENDPOINT + "[^/]+:/", ENDPOINT + "/")));
+        Optional.ofNullable(endpoints.get(endpoint))
+            // A server may put the name of its ZooKeeper before the path.
+            .orElseGet(
+                () ->
+                    endpoints.get(
+                        endpoint.replaceFirst("^" + ENDPOINT + "[^/]+:/", ENDPOINT + "/")));
     if (served == null) {
       throw EngineException.of(
           ErrorCode.NO_SUCH_INTERSERVER_IO_ENDPOINT, "there is no endpoint '%s' here", endpoint);
@@ -103,18 +111,23 @@ final class PartRequests extends Handler.Abstract {
       if (version > 0) {
         response.getHeaders().add(HttpHeader.SET_COOKIE, VERSION_COOKIE + version);
       }
-      OutputStream out =
-          new BufferedOutputStream(Content.Sink.asOutputStream(response), BUFFER_BYTES);
-      PartWire.write(
-          part,
-          version,
-          out,
+      IntConsumer passing =
           bytes -> {
             throttle.pass(bytes, () -> !served.ended().get());
             if (served.ended().get()) {
               throw EngineException.of(ErrorCode.ABORTED, "%s has stopped", endpoint);
             }
-          });
+          };
+      long sizeBytes = part.totalBytes().orElseThrow();
+      if (sizeBytes < BUFFER_BYTES) { // one packet with the headers, and no chunks
+        ByteArrayOutputStream whole = new ByteArrayOutputStream((int) sizeBytes + 1024);
+        PartWire.write(part, version, whole, passing);
+        Content.Sink.write(response, true, ByteBuffer.wrap(whole.toByteArray()));
+        return;
+      }
+      OutputStream out =
+          new BufferedOutputStream(Content.Sink.asOutputStream(response), BUFFER_BYTES);
+      PartWire.write(part, version, out, passing);
       out.close(); // only when all is there
     }
   }

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -59,6 +60,9 @@ final class PartWire {
   private static final Map<String, Integer> SINCE =
       Map.of(DefaultCodecFile.NAME, 4, MetadataVersionFile.NAME, 8, ColumnsSubstreamsFile.NAME, 9);
 
+  private static final Set<String> COMPACT_MARKS =
+      Set.of("data.mrk3", "data.mrk4", "data.cmrk3", "data.cmrk4");
+
   private PartWire() {}
 
   /** Writes a part, or as much of it as the version knows. */
@@ -87,7 +91,7 @@ final class PartWire {
     if (version >= 3) {
       string(
           out,
-          part.files().stream().anyMatch(file -> file.name().matches("data\\.c?mrk[34]"))
+          part.files().stream().anyMatch(file -> COMPACT_MARKS.contains(file.name()))
               ? "Compact"
               : "Wide");
     }
