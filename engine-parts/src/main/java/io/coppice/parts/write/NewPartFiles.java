@@ -34,14 +34,8 @@ final class NewPartFiles implements Closeable {
   private final SortedMap<String, ChecksumsFile.Entry> entries;
   private final LongAdder sizeBytes;
   private final List<WritableFile> waiting = new ArrayList<>();
-  private Optional<Reuse> reuse = Optional.empty();
+  private Optional<SyncedFiles.Links> reuse = Optional.empty();
   private boolean syncingLate;
-
-  /** Gives a part a file that is durable elsewhere. */
-  interface Reuse {
-    /** Whether the part now has a file with this name and content. */
-    boolean link(String name, byte[] content) throws IOException;
-  }
 
   /**
    * @param disk of the part's directory
@@ -80,7 +74,7 @@ final class NewPartFiles implements Closeable {
    * Small files are synced together, by {@link #syncWaiting}, and the owner closes this. A sync
    * after each creation would write the directory each time.
    */
-  NewPartFiles syncingLate(Optional<Reuse> given) {
+  NewPartFiles syncingLate(Optional<SyncedFiles.Links> given) {
     syncingLate = sync;
     reuse = given;
     return this;

@@ -250,6 +250,12 @@ public final class PartBuilder implements AutoCloseable {
     return this;
   }
 
+  /** Whether the files of its parts are made durable. */
+  @Internal
+  public boolean syncsFiles() {
+    return table.settings().fsyncAfterInsert();
+  }
+
   /** Whether {@link #reusing} was called. */
   public boolean reuses() {
     return synced.isPresent();

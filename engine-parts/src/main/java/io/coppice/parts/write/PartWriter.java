@@ -83,7 +83,7 @@ final class PartWriter implements AutoCloseable {
    * @param directory of the part
    */
   Result write(
-      Disk directory, TableDefinition table, Block block, Optional<NewPartFiles.Reuse> reuse)
+      Disk directory, TableDefinition table, Block block, Optional<SyncedFiles.Links> reuse)
       throws IOException {
     return write(directory, table, block, reuse, Map.of(), Syncs.AT_ONCE);
   }
@@ -96,7 +96,7 @@ final class PartWriter implements AutoCloseable {
       Disk directory,
       TableDefinition table,
       Block block,
-      Optional<NewPartFiles.Reuse> reuse,
+      Optional<SyncedFiles.Links> reuse,
       Map<String, ChecksumsFile.Entry> projections,
       Syncs syncs)
       throws IOException {
@@ -112,7 +112,7 @@ final class PartWriter implements AutoCloseable {
       Disk directory,
       TableDefinition table,
       Block block,
-      Optional<NewPartFiles.Reuse> reuse,
+      Optional<SyncedFiles.Links> reuse,
       Map<String, ChecksumsFile.Entry> projections,
       Syncs syncs,
       PartTools tools)

@@ -1,5 +1,6 @@
 package io.coppice.replicated.exchange;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.WritableFile;
@@ -9,6 +10,7 @@ import io.coppice.base.hash.FileHash;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.FileNames;
+import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,13 +42,16 @@ public final class PartReceiver {
   private final Disk directory;
   private final boolean sync;
   private final Progress progress;
+  private final SyncedFiles.Links links;
   private final Map<String, ChecksumsFile.Entry> received = new TreeMap<>();
   private final Map<String, byte[]> kept = new HashMap<>();
   private final FileHash hash = new FileHash();
   private byte[] buffer = new byte[4096];
   private long doneBytes;
 
-  private PartReceiver(PartStream stream, Disk directory, boolean sync, Progress progress) {
+  private PartReceiver(
+      PartStream stream, Disk directory, boolean sync, Progress progress, SyncedFiles.Links links) {
+    this.links = links;
     this.stream = stream;
     this.directory = directory;
     this.sync = sync;
@@ -66,10 +71,30 @@ public final class PartReceiver {
   public static PartHeader receive(
       PartStream stream, Disk tableDirectory, String tmpDirectory, boolean sync, Progress progress)
       throws IOException {
+    return receive(stream, tableDirectory, tmpDirectory, sync, progress, Optional.empty());
+  }
+
+  /**
+   * The same, with hard links in the place of files that equal those of another part of the table.
+   */
+  @Internal
+  public static PartHeader receive(
+      PartStream stream,
+      Disk tableDirectory,
+      String tmpDirectory,
+      boolean sync,
+      Progress progress,
+      Optional<SyncedFiles> linkable)
+      throws IOException {
     remove(tableDirectory, DiskPath.checkBelow(tmpDirectory));
     try {
       tableDirectory.createDirectories(tmpDirectory);
-      return new PartReceiver(stream, tableDirectory.within(tmpDirectory), sync, progress).all();
+      SyncedFiles.Links links =
+          linkable
+              .map(files -> files.into(tableDirectory, tmpDirectory))
+              .orElse((name, content) -> false);
+      return new PartReceiver(stream, tableDirectory.within(tmpDirectory), sync, progress, links)
+          .all();
     } catch (IOException | RuntimeException e) {
       try {
         remove(tableDirectory, tmpDirectory);
@@ -150,29 +175,45 @@ public final class PartReceiver {
     }
     long endBytes = doneBytes + file.sizeBytes();
     hash.reset();
-    try (WritableFile out = directory.create(file.name())) {
-      while (doneBytes < endBytes) {
-        int size = (int) Math.min(buffer.length, endBytes - doneBytes);
-        stream.read(buffer, size);
-        hash.update(buffer, 0, size);
-        out.write(ByteBuffer.wrap(buffer, 0, size));
-        doneBytes += size;
-        progress.at(doneBytes, stream.totalBytes().orElse(endBytes));
+    int size = read(endBytes);
+    if (doneBytes == endBytes) {
+      byte[] content = Arrays.copyOf(buffer, size);
+      if (PartSender.UNLISTED.contains(file.name())) {
+        kept.put(file.name(), content);
       }
-      ChecksumsFile.Entry found = ChecksumsFile.Entry.of(file.sizeBytes(), hash.value());
-      compare(
-          file.name(),
-          found,
-          ChecksumsFile.Entry.of(file.sizeBytes(), stream.hash()),
-          "the sender");
-      received.put(file.name(), found);
+      if (links.link(file.name(), content)) {
+        compareWithSender(file);
+        return;
+      }
+    }
+    try (WritableFile out = directory.create(file.name())) {
+      for (; size > 0; size = read(endBytes)) {
+        out.write(ByteBuffer.wrap(buffer, 0, size));
+      }
+      compareWithSender(file);
       if (sync) {
         out.seal();
       }
     }
-    if (PartSender.UNLISTED.contains(file.name()) && file.sizeBytes() <= buffer.length) {
-      kept.put(file.name(), Arrays.copyOf(buffer, (int) file.sizeBytes()));
+  }
+
+  /** Reads the next piece of a file into the buffer, and returns its size; 0 at the file's end. */
+  private int read(long endBytes) throws IOException {
+    int size = (int) Math.min(buffer.length, endBytes - doneBytes);
+    if (size > 0) {
+      stream.read(buffer, size);
+      hash.update(buffer, 0, size);
+      doneBytes += size;
+      progress.at(doneBytes, stream.totalBytes().orElse(endBytes));
     }
+    return size;
+  }
+
+  private void compareWithSender(PartStream.File file) throws IOException {
+    ChecksumsFile.Entry found = ChecksumsFile.Entry.of(file.sizeBytes(), hash.value());
+    compare(
+        file.name(), found, ChecksumsFile.Entry.of(file.sizeBytes(), stream.hash()), "the sender");
+    received.put(file.name(), found);
   }
 
   private byte[] content(String path) throws IOException {

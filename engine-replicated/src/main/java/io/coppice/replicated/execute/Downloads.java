@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.Placement;
+import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.exchange.PartReceiver;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.replica.Peer;
@@ -38,8 +39,16 @@ public final class Downloads {
   /** A part that a replica says it has. */
   public record Offer(Peer peer, PartName part, PartHeader header) {}
 
-  /** A part that has come whole; the directory is the caller's. */
-  public record Received(String directory, PartName part, PartHeader header) {}
+  /**
+   * A part that has come whole; the directory is the caller's.
+   *
+   * @param ownFiles whether all its files were written by the fetch, and none is a hard link
+   */
+  public record Received(String directory, PartName part, PartHeader header, boolean ownFiles) {
+    public Received(String directory, PartName part, PartHeader header) {
+      this(directory, part, header, false);
+    }
+  }
 
   public Downloads(Replica replica) {
     this.replica = replica;
@@ -109,6 +118,8 @@ public final class Downloads {
                     replica.services().receiveTimeout(),
                     cancelled);
         Placement.Place place = replica.local().reserve(stream)) {
+      Optional<SyncedFiles> linkable =
+          toDetached ? Optional.empty() : replica.local().linkableFiles();
       PartHeader header =
           PartReceiver.receive(
               stream,
@@ -120,7 +131,8 @@ public final class Downloads {
                 running.put(
                     directory,
                     new FetchInfo(part, source, address, toDetached, started, done, total));
-              });
+              },
+              linkable);
       if (!header.sameColumns(offer.header()) || !header.sameData(offer.header())) {
         disk.deleteRecursively(directory);
         throw replica.error(
@@ -130,7 +142,7 @@ public final class Downloads {
             source);
       }
       failures.remove(source);
-      return new Received(directory, part, header);
+      return new Received(directory, part, header, linkable.isEmpty());
     } catch (IOException | EngineException e) {
       if (!cancelled.isDone()) {
         failures.merge(source, 1, Integer::sum);

@@ -232,9 +232,7 @@ final class FetchExecutor {
   private Optional<Downloads.Offer> find(PartName part) {
     Coordinator session = tenure.session();
     List<Peer> guessed = downloads.best(others);
-    PartName future = tenure.queue().future(part);
-    PartName wanted = future.equals(part) || mostlyHere(future) ? part : future;
-    Optional<Downloads.Offer> offer = Downloads.offer(session, guessed, wanted);
+    Optional<Downloads.Offer> offer = Downloads.offer(session, guessed, wanted(part));
     if (offer.isPresent()) {
       return offer;
     }
@@ -253,6 +251,17 @@ final class FetchExecutor {
         covers.stream().reduce((narrow, wide) -> mostlyHere(wide) ? narrow : wide);
     chosen.filter(cover -> !cover.equals(part)).ifPresent(this::pullUnlessAwaited);
     return chosen.flatMap(name -> Downloads.offer(session, peers, name));
+  }
+
+  /** A part itself, or the result of a queued merge if that spares most of its sources. */
+  PartName wanted(PartName part) {
+    PartName future = tenure.queue().future(part);
+    return future.equals(part) || mostlyHere(future) ? part : future;
+  }
+
+  /** The replica that the next fetch would ask first, if the replicas have been read. */
+  Optional<Peer> likelySource() {
+    return downloads.best(others).stream().findFirst();
   }
 
   private boolean mostlyHere(PartName cover) {
@@ -293,7 +302,15 @@ final class FetchExecutor {
                               loaded,
                               entry.action() instanceof Action.MergeParts));
         }
+        for (Downloads.Received part : parts) {
+          if (part.ownFiles() && placed.stream().anyMatch(one -> one.name().equals(part.part()))) {
+            replica.local().fetchedWhole(part.part());
+          }
+        }
       }
+    } catch (IOException | RuntimeException e) {
+      replica.local().fetchFailed();
+      throw e;
     } finally {
       replica.registry().abandon(tenure, placed);
     }

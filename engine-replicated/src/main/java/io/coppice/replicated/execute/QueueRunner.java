@@ -11,6 +11,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.Tenure;
@@ -28,8 +29,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Runs the entries of a tenure's queue, as many at once as each lane is wide. A turn is one entry,
- * so that tables take turns. Thread-safe.
+ * Runs the entries of a tenure's queue, as many at once as each lane is wide. A turn is one entry
+ * or one {@link FetchBatch}, so that tables take turns. Thread-safe.
  */
 public final class QueueRunner {
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(100);
@@ -38,6 +39,7 @@ public final class QueueRunner {
   private final Replica replica;
   private final SchemaFollower schema;
   private final FetchExecutor fetches;
+  private final Downloads downloads;
   private final MergeExecutor merges;
   private final Ranges ranges;
   private final Map<Lane, List<Duty>> workers = new EnumMap<>(Lane.class);
@@ -51,6 +53,7 @@ public final class QueueRunner {
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.schema = schema;
+    this.downloads = downloads;
     this.fetches = new FetchExecutor(tenure, schema, downloads);
     this.merges = new MergeExecutor(tenure, fetches, suspect);
     this.ranges = new Ranges(tenure, fetches);
@@ -89,8 +92,36 @@ public final class QueueRunner {
     }
     QueueEntry entry = next.get();
     occupied.add(worker);
+    Optional<Peer> source =
+        lane == Lane.FETCH && replica.shared().isEmpty()
+            ? fetches.likelySource()
+            : Optional.empty();
+    List<QueueEntry> together =
+        source.isEmpty()
+            ? List.of(entry)
+            : tenure
+                .queue()
+                .withFollowers(
+                    entry,
+                    replica.stopped(),
+                    FetchBatch.MAX_ENTRIES,
+                    one -> FetchBatch.takes(one, fetches));
     wake(lane);
-    Optional<EngineException> failure = attempt(entry);
+    if (together.size() > 1) {
+      FetchBatch batch = new FetchBatch(tenure, fetches, downloads, together);
+      attempt(() -> batch.run(source.get()))
+          .ifPresent(
+              why ->
+                  replica.log(
+                      why.code() == ErrorCode.LOGICAL_ERROR ? Level.WARNING : Level.DEBUG,
+                      "%d parts are fetched one by one: %s",
+                      together.size(),
+                      why.getMessage()));
+      occupied.remove(worker);
+      tenure.queue().ended(together, batch::isDone);
+      return;
+    }
+    Optional<EngineException> failure = attempt(() -> run(entry));
     occupied.remove(worker);
     if (failure.isPresent()) {
       EngineException why = failure.get();
@@ -128,9 +159,9 @@ public final class QueueRunner {
     return Collections.max(List.of(FIRST_BACKOFF, Collections.min(List.of(longest, left))));
   }
 
-  private Optional<EngineException> attempt(QueueEntry entry) {
+  private Optional<EngineException> attempt(Tenure.Work work) {
     try {
-      run(entry);
+      work.run();
       return Optional.empty();
     } catch (IOException | RuntimeException | Error e) {
       return Optional.of(replica.typed(e));

@@ -220,6 +220,50 @@ public final class ReplicationQueue {
     return chosen;
   }
 
+  /**
+   * A running entry, and the next entries of its lane that may run with it. All are tried for the
+   * first time. The caller tells what became of each.
+   */
+  public synchronized List<QueueEntry> withFollowers(
+      QueueEntry first, Set<Activity> stopped, int maxCount, Predicate<QueueEntry> fits) {
+    List<QueueEntry> together = new ArrayList<>(List.of(first));
+    if (first.tries > 1 || !fits.test(first)) {
+      return together;
+    }
+    while (together.size() < maxCount) {
+      Optional<QueueEntry> next =
+          open.get(first.lane()).stream()
+              .filter(entry -> !entry.executing)
+              .findFirst()
+              .filter(
+                  entry ->
+                      entry.tries == 0
+                          && fits.test(entry)
+                          && parts.covering(entry.produces().get(0)).isEmpty()
+                          && against(entry, stopped).isEmpty());
+      if (next.isEmpty()) {
+        break;
+      }
+      begin(next.get());
+      together.add(next.get());
+    }
+    return together;
+  }
+
+  /** Ends entries that ran together. Those that are not done may run again at once. */
+  public void ended(List<QueueEntry> together, Predicate<QueueEntry> isDone) {
+    synchronized (this) {
+      for (QueueEntry entry : together) {
+        if (isDone.test(entry)) {
+          close(entry);
+        } else {
+          end(entry);
+        }
+      }
+    }
+    changed.run();
+  }
+
   @GuardedBy("this")
   private Optional<String> against(QueueEntry entry, Set<Activity> stopped) {
     if (entry.action() instanceof Action.Unknown unknown) {

@@ -16,6 +16,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.parts.write.Placement;
+import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.shared.SharedUploads;
@@ -54,6 +55,17 @@ public interface LocalTable {
   default Placement.Place reserve(PartStream part) throws IOException {
     return Placement.Place.in(directory());
   }
+
+  /** The files that a part may hard-link which is about to be fetched. */
+  default Optional<SyncedFiles> linkableFiles() {
+    return Optional.empty();
+  }
+
+  /** Hears of a part that was fetched with all its files, and is committed. */
+  default void fetchedWhole(PartName part) {}
+
+  /** Hears that a fetched part could not be committed, perhaps for a file that it has linked. */
+  default void fetchFailed() {}
 
   /** Those of some parts that are merged only by OPTIMIZE and for a TTL. */
   default Set<PartName> resting(List<Part> among) {

@@ -156,13 +156,30 @@ public record Peer(
 
   /** The checksums that it has of a part. 1 RTT. */
   public Optional<PartHeader> header(Coordinator session, PartName part) {
-    String path = paths.part(part);
-    List<Optional<Znode>> nodes =
-        session.read(
-            List.of(Read.data(path), Read.data(path + "/columns"), Read.data(path + "/checksums")));
-    if (nodes.get(1).isPresent() && nodes.get(2).isPresent()) {
-      return Optional.of(PartHeader.parse(nodes.get(1).get().data(), nodes.get(2).get().data()));
+    return headers(session, List.of(part)).get(0);
+  }
+
+  /** The checksums that it has of each of some parts. 1 RTT. */
+  public List<Optional<PartHeader>> headers(Coordinator session, List<PartName> parts) {
+    List<Read> reads = new ArrayList<>();
+    for (PartName part : parts) {
+      String path = paths.part(part);
+      reads.addAll(
+          List.of(Read.data(path), Read.data(path + "/columns"), Read.data(path + "/checksums")));
     }
-    return nodes.get(0).map(Znode::data).filter(data -> data.length > 0).map(PartHeader::parse);
+    Iterator<Optional<Znode>> nodes = session.read(reads).iterator();
+    List<Optional<PartHeader>> headers = new ArrayList<>();
+    while (nodes.hasNext()) {
+      headers.add(parseHeader(nodes.next(), nodes.next(), nodes.next()));
+    }
+    return headers;
+  }
+
+  private static Optional<PartHeader> parseHeader(
+      Optional<Znode> part, Optional<Znode> columns, Optional<Znode> checksums) {
+    if (columns.isPresent() && checksums.isPresent()) {
+      return Optional.of(PartHeader.parse(columns.get().data(), checksums.get().data()));
+    }
+    return part.map(Znode::data).filter(data -> data.length > 0).map(PartHeader::parse);
   }
 }

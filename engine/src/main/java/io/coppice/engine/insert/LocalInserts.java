@@ -10,20 +10,16 @@ import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
-import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 
 /** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
 public final class LocalInserts {
-  /** One insert of so many writes all its files, so that a damaged file breaks few parts. */
-  private static final int MAX_SHARERS = 64;
 
   /** How many blocks of materialized views a table remembers that deduplicates nothing else. */
   public static final long VIEW_WINDOW = 10_000;
@@ -32,8 +28,6 @@ public final class LocalInserts {
   private final PartSet parts;
   private final JointCommits jointCommits;
   private final Runnable afterCommit;
-  private final AtomicInteger sharers = new AtomicInteger();
-  private volatile Optional<SyncedFiles> synced = Optional.empty();
 
   /** Guards itself. */
   private final DeduplicationLog deduplication;
@@ -171,28 +165,11 @@ public final class LocalInserts {
     try {
       return commit.run();
     } catch (IOException | RuntimeException e) {
-      synced = Optional.empty(); // a file that it shares may be damaged
+      table.linkedFiles().forget();
 
       throw e;
     } finally {
       afterCommit.run();
-    }
-  }
-
-  /** Durable files that an insert may hard-link, which spares it their syncs. */
-  public Optional<SyncedFiles> syncedFiles() {
-    return sharers.incrementAndGet() % MAX_SHARERS == 0 ? Optional.empty() : synced;
-  }
-
-  /**
-   * Lets later inserts share the files of one that has written and synced all its own.
-   *
-   * @param names of its parts, null for a duplicate
-   * @param known as for {@link #commit}; a part that followed an ALTER was written by other rules
-   */
-  public void offer(List<PartName> names, long known) {
-    if (!names.isEmpty() && names.get(0) != null && table.mutations().last() == known) {
-      synced = SyncedFiles.read(table.directory(), names.get(0).text());
     }
   }
 

@@ -47,6 +47,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -118,8 +119,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public PartBuilder builder(Function<String, PartBuilder> in, String temporary) {
     PartBuilder builder = in.apply("").staging(PlainCommit.prefix(temporary)).hashingNames();
-    if (inserts().underWay() > 1 && !table.disks().spread()) {
-      localInserts.syncedFiles().ifPresent(builder::reusing);
+    table.linkedFiles().countPart();
+    if (linksFiles()) {
+      table.linkedFiles().files(builder.syncsFiles()).ifPresent(builder::reusing);
     }
     return builder;
   }
@@ -149,8 +151,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       public InsertResult finish(
           PartBuilder builder, Optional<TableInsert.PendingId> id, TableInsert.Finish alone)
           throws IOException {
-        boolean merging = context.resources().config().backgroundThreads() > 0 && !merges.stopped();
-        return merging && id.isEmpty() && inserts().underWay() > GROUP_WRITERS
+        return merging() && id.isEmpty() && inserts().underWay() > GROUP_WRITERS
             ? groups.finish(begun, builder, partition -> DedupIds.Ids.NONE, alone)
             : alone.run();
       }
@@ -184,14 +185,27 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
                         begun));
   }
 
-  /** Lets concurrent inserts share the synced files of a committed one. */
+  private boolean merging() {
+    return context.resources().config().backgroundThreads() > 0 && !merges.stopped();
+  }
+
+  private boolean linksFiles() {
+    return inserts().underWay() > 1 && table.durable() || table.linkedFiles().isBusy() && merging();
+  }
+
+  /** Lets later inserts link the files of a committed one. */
   private TableInsert.Committed offered(
       TableInsert.Committed committed, TableInsert.Blocks blocks, TableState.Present begun) {
-    if (inserts().underWay() > 1
-        && blocks.ownFiles()
-        && !table.disks().spread()
-        && begun.definition().settings().fsyncAfterInsert()) {
-      localInserts.offer(committed.parts(), begun.lastMutation());
+    // A part that followed an ALTER was written by other rules.
+    if (linksFiles() && blocks.ownFiles() && table.mutations().last() == begun.lastMutation()) {
+      committed.parts().stream()
+          .filter(Objects::nonNull)
+          .findFirst()
+          .ifPresent(
+              part ->
+                  table
+                      .linkedFiles()
+                      .offer(part, begun.definition().settings().fsyncAfterInsert()));
     }
     return committed;
   }

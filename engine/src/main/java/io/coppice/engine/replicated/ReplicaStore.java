@@ -48,6 +48,7 @@ import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.Placement;
+import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.replica.LocalTable;
@@ -175,6 +176,21 @@ final class ReplicaStore implements LocalTable {
             table.definition(),
             part.expectedBytes(),
             ttl.map(file -> TtlFile.read(file, TtlFile.NAME)));
+  }
+
+  @Override
+  public Optional<SyncedFiles> linkableFiles() {
+    return storage.linkableFiles(durable());
+  }
+
+  @Override
+  public void fetchedWhole(PartName part) {
+    storage.offerFiles(part, durable());
+  }
+
+  @Override
+  public void fetchFailed() {
+    table.linkedFiles().forget();
   }
 
   @Override

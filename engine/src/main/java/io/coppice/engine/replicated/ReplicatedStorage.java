@@ -17,6 +17,7 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.InsertGroups;
 import io.coppice.engine.insert.PartitionDedupIds;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
@@ -36,6 +37,7 @@ import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.DedupIds;
@@ -67,6 +69,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -240,6 +243,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   @Override
   public void damaged(PartName part) {
+    table.linkedFiles().forget();
     protocol.check(part);
   }
 
@@ -303,7 +307,53 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   @Override
   public PartBuilder builder(Function<String, PartBuilder> in, String temporary) {
-    return in.apply("").staging(temporary + "_").hashingPartitions(!store.settings().classic());
+    PartBuilder builder =
+        in.apply("").staging(temporary + "_").hashingPartitions(!store.settings().classic());
+    linkableFiles(builder.syncsFiles()).ifPresent(builder::reusing);
+    return builder;
+  }
+
+  private boolean linksFiles() {
+    return table.linkedFiles().isBusy() && merging() && replica.shared().isEmpty();
+  }
+
+  private boolean merging() {
+    return !replica.loader()
+        && replica.services().merging()
+        && !replica.stopped().contains(Activity.MERGES);
+  }
+
+  /** The files that a part may hard-link which is about to be inserted or fetched. */
+  Optional<SyncedFiles> linkableFiles(boolean synced) {
+    table.linkedFiles().countPart();
+    return linksFiles() ? table.linkedFiles().files(synced) : Optional.empty();
+  }
+
+  void offerFiles(PartName part, boolean synced) {
+    if (linksFiles()) {
+      table.linkedFiles().offer(part, synced);
+    }
+  }
+
+  /** Runs the commit of an insert, and lets later parts link its files. */
+  private TableInsert.Committed offering(
+      TableState.Present begun,
+      TableInsert.Blocks blocks,
+      CatalogLock.Step<TableInsert.Committed> commit)
+      throws IOException {
+    try {
+      TableInsert.Committed committed = commit.run();
+      if (blocks.ownFiles()) {
+        committed.parts().stream()
+            .filter(Objects::nonNull)
+            .findFirst()
+            .ifPresent(part -> offerFiles(part, begun.definition().settings().fsyncAfterInsert()));
+      }
+      return committed;
+    } catch (IOException | RuntimeException e) {
+      table.linkedFiles().forget();
+      throw e;
+    }
   }
 
   @Override
@@ -314,7 +364,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       @Override
       public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
           throws IOException {
-        return insert(temporary + "_", written, blocks, begun.history().orElseThrow(), asked);
+        return offering(
+            begun,
+            blocks,
+            () -> insert(temporary + "_", written, blocks, begun.history().orElseThrow(), asked));
       }
 
       @Override
@@ -344,9 +397,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   private boolean mayGroup(ReplicatedInsert asked, boolean deduplicated) {
     return inserts().underWay() > 1
         && replica.allCurrent()
-        && !replica.loader()
-        && replica.services().merging()
-        && !replica.stopped().contains(Activity.MERGES)
+        && merging()
         && (asked.quorum() == 0 || asked.quorum() == 1)
         && asked.patience().equals(ReplicatedInsert.DEFAULT.patience())
         && (!deduplicated || DedupIds.unifiedSuffices(replica, asked.version()));
@@ -364,7 +415,12 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     return inserts()
         .beginGroup(
             group.begun(),
-            temporary -> (written, blocks) -> commitGroup(temporary + "_", written.get(0), group));
+            temporary ->
+                (written, blocks) ->
+                    offering(
+                        group.begun(),
+                        blocks,
+                        () -> commitGroup(temporary + "_", written.get(0), group)));
   }
 
   /** The part has one block number and the ids of all inserts, like that of async inserts. */
@@ -573,7 +629,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     if (commands.stream().anyMatch(MutationSettings::needsCoppice) && !replica.allCurrent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "table %s has replicas that would compute this mutation otherwise; leave out session_timezone and the settings of conversions, or give the JSON as text",
+          "table %s has replicas that would compute this mutation otherwise; leave out"
+              + " session_timezone and the settings of conversions, or give the JSON as text",
           name().text());
     }
     Awaited awaited = awaited(settings, sync);

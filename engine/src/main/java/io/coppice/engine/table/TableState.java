@@ -64,6 +64,7 @@ public final class TableState {
   private final Durability durability;
   private final TableSettings.Profile profile;
   private final PartSet parts;
+  private final LinkedFiles linkedFiles;
   private final Mutations mutations;
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
@@ -191,6 +192,7 @@ public final class TableState {
             resources.workers(),
             config.time(),
             (loaded, total) -> config.loading().loaded(entry.name(), loaded, total));
+    this.linkedFiles = new LinkedFiles(parts, disks, config.time());
     this.mutations =
         Mutations.read(directory, (command, part) -> concerns(command, part, definition()));
     lastBlock.set(mutations.last());
@@ -394,6 +396,10 @@ public final class TableState {
     return parts;
   }
 
+  public LinkedFiles linkedFiles() {
+    return linkedFiles;
+  }
+
   public long nextBlock() {
     return lastBlock.incrementAndGet();
   }
@@ -421,7 +427,9 @@ public final class TableState {
       snapshot.close();
       throw EngineException.of(
           ErrorCode.TABLE_IS_READ_ONLY,
-          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing. It continues while the table has ZooKeeper; see system.replicas and system.replication_queue",
+          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing. It"
+              + " continues while the table has ZooKeeper; see system.replicas and"
+              + " system.replication_queue",
           name().text());
     }
     return snapshot;
