@@ -57,6 +57,27 @@ final class Chunk {
     this.shared = shared;
   }
 
+  private Chunk(Chunk other) {
+    this.lent = other.lent;
+    this.columns = other.columns;
+    this.key = other.key;
+    this.longs = other.longs;
+    this.exact = other.exact;
+    this.first = other.first;
+    this.second = other.second;
+    this.toldByTwo = other.toldByTwo;
+    this.rows = other.rows;
+    this.shared = other.shared;
+  }
+
+  /**
+   * The same rows for another thread, which does not release its first hold. This chunk must
+   * outlive them.
+   */
+  Chunk borrowed() {
+    return new Chunk(this);
+  }
+
   List<FieldVector> columns() {
     return columns;
   }

@@ -2,16 +2,23 @@ package io.coppice.parts.write;
 
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.BaseFixedWidthVector;
+import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Field;
 
 /** Rows of several batches gathered to one block. Confined to one thread; owns its vectors. */
 final class BlockAccumulator implements AutoCloseable {
+  /** Copying so many values costs as much as encoding one. */
+  private static final int VALUES_PER_UNIT = 8;
+
   private final List<FieldVector> vectors = new ArrayList<>();
   private int rows;
+  private boolean sized;
 
   BlockAccumulator(List<Field> fields, BufferAllocator allocator) {
     for (Field field : fields) {
@@ -20,11 +27,37 @@ final class BlockAccumulator implements AutoCloseable {
   }
 
   /** Appends rows [from, from + count) of a batch, one vector per field, which are borrowed. */
-  void append(List<FieldVector> batch, int from, int count) {
-    for (int i = 0; i < vectors.size(); i++) {
-      Gather.appendRange(batch.get(i), from, count, vectors.get(i), rows);
-    }
+  void append(List<FieldVector> batch, int from, int count, Workers workers) throws IOException {
+    workers
+        .forValues((long) count * vectors.size() / VALUES_PER_UNIT)
+        .each(
+            vectors.size(),
+            i -> Gather.appendRange(batch.get(i), from, count, vectors.get(i), rows));
     rows += count;
+  }
+
+  /**
+   * Makes room for so many rows, so that the columns are not copied each time they double. The
+   * bytes of strings, and Nullable and nested columns, still double, because Arrow fills their new
+   * memory with zeros.
+   */
+  void expect(int rowCount) {
+    if (sized) {
+      return;
+    }
+    sized = true;
+    for (FieldVector vector : vectors) {
+      if (vector.getField().isNullable()) {
+        continue;
+      }
+      if (vector instanceof BaseFixedWidthVector) {
+        Vectors.reserve(vector, rowCount);
+      } else if (vector instanceof BaseVariableWidthVector strings) {
+        Vectors.reserve(
+            strings, Math.max(rows, 1)); // the first allocation guesses the size of the strings
+        Vectors.reserve(strings, rowCount);
+      }
+    }
   }
 
   int rows() {

@@ -1,6 +1,8 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.check.Internal;
 import io.coppice.parts.column.Vectors;
+import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -18,6 +20,14 @@ public interface BlockFold {
    * @param allocator for the result
    */
   Folded fold(List<FieldVector> columns, int rows, BufferAllocator allocator);
+
+  /** The same, with threads that may share the work. The result does not depend on them. */
+  @Internal
+  default Folded fold(
+      List<FieldVector> columns, int rows, BufferAllocator allocator, Workers workers)
+      throws IOException {
+    return fold(columns, rows, allocator);
+  }
 
   /**
    * What is left, perhaps nothing; the caller closes it.

@@ -18,6 +18,15 @@ final class BlockGatherer implements AutoCloseable {
   /** Blocks for which there must be memory left, so that one is written while the next comes. */
   private static final int ROOM_FOR_NEXT = 4;
 
+  /** Blocks for which there must be memory left, so that one gets its memory before its rows. */
+  private static final int ROOM_FOR_EXPECTED = 16;
+
+  /** A block that has one in so many of its rows is expected to get them all. */
+  private static final int LIKELY_FULL_SHARE = 10;
+
+  private static final int MIN_EXPECTED_ROWS = 1 << 16;
+  private static final int MAX_EXPECTED_ROWS = 1 << 22;
+
   private final Supplier<BlockAccumulator> accumulators;
   private final BufferAllocator allocator;
   private final Taking taking;
@@ -89,7 +98,8 @@ final class BlockGatherer implements AutoCloseable {
     if (place == Place.APART) {
       addApart(stored, rows, bytes, ends);
     } else {
-      gathered.append(stored, 0, rows);
+      expectFullBlock(rows, bytes);
+      gathered.append(stored, 0, rows, workers);
       gatheredBytes += bytes;
     }
     if (ends) {
@@ -100,9 +110,26 @@ final class BlockGatherer implements AutoCloseable {
     }
   }
 
+  /** Sizes the block once, when it is likely to fill and memory is plentiful. */
+  private void expectFullBlock(int rows, long bytes) {
+    double rowBytes = Math.max(1, (double) bytes / rows);
+    double fullRows =
+        Math.min(
+            limits.minRows(),
+            limits.minBytes() > 0 ? limits.minBytes() / rowBytes : Long.MAX_VALUE);
+    boolean likely =
+        spare.isPresent() || (gathered.rows() + (long) rows) * LIKELY_FULL_SHARE >= fullRows;
+    if (likely
+        && fullRows > MIN_EXPECTED_ROWS
+        && fullRows + rows < MAX_EXPECTED_ROWS
+        && allocator.getHeadroom() > ROOM_FOR_EXPECTED * fullRows * rowBytes) {
+      gathered.expect((int) fullRows + rows); // the last batch goes beyond the limit
+    }
+  }
+
   private void addApart(List<FieldVector> stored, int rows, long bytes, boolean ends)
       throws IOException {
-    apart.append(stored, 0, rows);
+    apart.append(stored, 0, rows, workers);
     apartBytes += bytes;
     if (limits.enough(apart.rows(), apartBytes)) {
       flush();
@@ -112,7 +139,7 @@ final class BlockGatherer implements AutoCloseable {
       apart = empty;
       place = Place.GATHERED;
     } else if (ends) {
-      gathered.append(apart.finish(), 0, apart.rows());
+      gathered.append(apart.finish(), 0, apart.rows(), workers);
       gatheredBytes += apartBytes;
       apart.reset();
     } else {
@@ -127,7 +154,7 @@ final class BlockGatherer implements AutoCloseable {
     double rowBytes = (double) bytes / rows;
     for (int from = 0; from < rows; ) {
       int count = (int) Math.min(rows - from, room(rowBytes));
-      gathered.append(stored, from, count);
+      gathered.append(stored, from, count, workers);
       gatheredBytes += (long) Math.ceil(rowBytes * count);
       from += count;
       if (limits.full(gathered.rows(), gatheredBytes)) {
@@ -181,7 +208,7 @@ final class BlockGatherer implements AutoCloseable {
   }
 
   /** Waits for the block that is being written; what went wrong is thrown, by later calls too. */
-  private void endWriting() throws IOException {
+  void endWriting() throws IOException {
     if (writing.isPresent()) {
       Workers.end(writing.get());
       writing = Optional.empty();
@@ -197,7 +224,7 @@ final class BlockGatherer implements AutoCloseable {
   /** Hands over what is left, and returns when all is taken. */
   void finish() throws IOException {
     if (place == Place.APART) {
-      gathered.append(apart.finish(), 0, apart.rows());
+      gathered.append(apart.finish(), 0, apart.rows(), workers);
       apart.reset();
       place = Place.BETWEEN_BLOCKS;
     }

@@ -326,7 +326,7 @@ final class BlockWriter implements AutoCloseable {
     try {
       List<FieldVector> sorted = sorted(block, order, owned);
       hash(sorted, rows, hashed); // before the fold, which can make different rows equal
-      return fold.orElseThrow().fold(sorted, rows, allocator);
+      return fold.orElseThrow().fold(sorted, rows, allocator, workers);
     } finally {
       Vectors.close(owned);
     }

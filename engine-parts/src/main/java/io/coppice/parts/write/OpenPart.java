@@ -17,11 +17,14 @@ import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
@@ -182,9 +185,16 @@ final class OpenPart implements AutoCloseable {
       return;
     }
     List<Set<String>> others = encodings.stream().map(wideColumns::writtenByOthers).toList();
+    // The largest columns begin first, so that the threads and the syncs end together.
+    List<Integer> order =
+        IntStream.range(0, vectors.size()).boxed().collect(Collectors.toCollection(ArrayList::new));
+    if (workers.several()) {
+      order.sort(Comparator.comparingInt(i -> -vectors.get(i).getBufferSize()));
+    }
     workers.each(
         vectors.size(),
-        i -> {
+        place -> {
+          int i = order.get(place);
           PartTools own = pool.take();
           try {
             encodings.get(i).observe(asInserted.get(i), 0, count);

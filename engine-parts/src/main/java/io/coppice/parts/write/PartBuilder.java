@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import java.util.function.BiConsumer;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -57,6 +58,12 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * that no part was written of yet.
  */
 public final class PartBuilder implements AutoCloseable {
+  /**
+   * A block is written while its observer sees it, if so many times the memory of the blocks is
+   * free.
+   */
+  private static final int ROOM_FOR_BOTH = 4;
+
   private final TableDefinition table;
   private final Disk disk;
   private final BufferAllocator allocator;
@@ -477,6 +484,37 @@ public final class PartBuilder implements AutoCloseable {
 
   private void writeBlock(List<FieldVector> block, int rows) throws IOException {
     blockHash = hashing ? Optional.of(hash(block, rows)) : Optional.empty();
+    if (observer.isEmpty()) {
+      writeParts(block, rows);
+    } else if (workers.forValues((long) rows * columns.size()).several()
+        && allocator.getHeadroom() > ROOM_FOR_BOTH * allocator.getAllocatedMemory()) {
+      FutureTask<Void> writing =
+          workers.begin(
+              () -> {
+                writeParts(block, rows);
+                return null;
+              });
+      try {
+        show(block, rows);
+      } catch (Throwable e) {
+        Workers.end(writing); // its failure comes first, as it does with one thread
+        throw e;
+      }
+      Workers.end(writing);
+    } else {
+      writeParts(block, rows);
+      show(block, rows);
+    }
+    blockCount++;
+  }
+
+  private void show(List<FieldVector> block, int rows) throws IOException {
+    observer
+        .orElseThrow()
+        .observe(GatheredBlock.of(block, rows, blockCount, blockHash::orElseThrow));
+  }
+
+  private void writeParts(List<FieldVector> block, int rows) throws IOException {
     if (survey.isPresent()) {
       survey.get().accept(blockHash.orElseThrow(), writer.rowsByPartition(block, rows));
     } else {
@@ -487,10 +525,6 @@ public final class PartBuilder implements AutoCloseable {
       writer.hashing(partitionHasher());
       writer.write(block, rows, nextBlock, partitions, this::keep);
     }
-    if (observer.isPresent()) {
-      observer.get().observe(GatheredBlock.of(block, rows, blockCount, blockHash::orElseThrow));
-    }
-    blockCount++;
   }
 
   private void keep(WrittenPart part, Optional<PartitionHash> partition) {

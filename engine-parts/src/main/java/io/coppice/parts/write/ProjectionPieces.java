@@ -51,7 +51,7 @@ public final class ProjectionPieces implements AutoCloseable {
     if (block == null) {
       block = new BlockAccumulator(batch.getSchema().getFields(), allocator);
     }
-    block.append(batch.getFieldVectors(), 0, batch.getRowCount());
+    block.append(batch.getFieldVectors(), 0, batch.getRowCount(), Workers.NONE);
     for (FieldVector vector : batch.getFieldVectors()) {
       bytes += vector.getBufferSize();
     }

@@ -64,6 +64,14 @@ public final class RowBlocks implements AutoCloseable {
   }
 
   /**
+   * Shows a block to the observer on another thread while the next is gathered. Before the first
+   * batch.
+   */
+  public void on(Workers workers) {
+    gatherer.on(workers);
+  }
+
+  /**
    * Adds the rows of a batch, which is borrowed for the call.
    *
    * @param ends whether a block of the input ends after them
@@ -81,7 +89,11 @@ public final class RowBlocks implements AutoCloseable {
       long bytes = 0;
       for (int i = 0; i < columns.size(); i++) {
         if (rows.isGiven(columns.get(i))) {
-          given.add(columns.get(i).name());
+          if (!given.contains(columns.get(i).name())) {
+            gatherer
+                .endWriting(); // the hash of a block counts the columns that were given until then
+            given.add(columns.get(i).name());
+          }
           bytes += InMemorySize.of(rows.stored().get(i), columns.get(i).type(), count);
         }
       }

@@ -6,6 +6,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.write.Workers;
 import java.util.Map;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -27,7 +28,7 @@ public final class NullStorage extends PartlessStorage {
       public InsertResult commitOwn() {
         return result();
       }
-    };
+    }.on(new Workers(context.resources().workers(), context.resources().config().threads()));
   }
 
   @Override

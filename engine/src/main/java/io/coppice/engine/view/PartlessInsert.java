@@ -9,6 +9,7 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.RowBlocks;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,15 @@ public abstract class PartlessInsert extends FeedingInsert {
 
   /** Takes a block of all stored columns, which is borrowed for the call. */
   public abstract void take(VectorSchemaRoot block) throws IOException;
+
+  /**
+   * Passes a block on while the next is gathered, so that {@link #take} runs on any thread. Before
+   * the first batch.
+   */
+  final PartlessInsert on(Workers workers) {
+    blocks.on(workers);
+    return this;
+  }
 
   private void pass(GatheredBlock block) throws IOException {
     take(block.rows());
