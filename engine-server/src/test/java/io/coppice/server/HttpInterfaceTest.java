@@ -136,7 +136,8 @@ class HttpInterfaceTest {
         .isEqualTo("{1:{},2:{'}':3}}\n");
     assertThat(
             client.sql(
-                "SELECT {s:String}, '{s:String}', {a: Array(String)}[1], {n:Nullable(Int8)}, count() FROM {t:Identifier} FORMAT CSV",
+                "SELECT {s:String}, '{s:String}', {a: Array(String)}[1], {n:Nullable(Int8)},"
+                    + " count() FROM {t:Identifier} FORMAT CSV",
                 "param_s=') --\\t\\",
                 "param_a=['x\\'']",
                 "param_n=\\N",
@@ -188,7 +189,8 @@ class HttpInterfaceTest {
   @Test
   void aReaderCannotLiftTheLimitsOfItsProfile() throws IOException {
     start(
-        "profiles: {default: {readonly: 1, max_result_rows: 2, max_bytes_before_external_join: 9}}");
+        "profiles: {default: {readonly: 1, max_result_rows: 2, max_bytes_before_external_join:"
+            + " 9}}");
     refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "max_result_rows=0"));
     refused(ErrorCode.READONLY, () -> client.sql("SELECT 1", "readonly=2", "max_result_rows=0"));
     refused(ErrorCode.READONLY, () -> client.sql("SET max_result_rows = 0", "session_id=1"));
@@ -376,7 +378,8 @@ class HttpInterfaceTest {
           "zookeeper:\n  node:\n    - {host: 127.0.0.1, port: %d}\nmacros: {shard: 01, replica: a}\ninterserver_http_port: 0"
               .formatted(zookeeper.port()));
       client.sql(
-          "CREATE TABLE r (x Int8) ENGINE = ReplicatedMergeTree('/{shard}', '{replica}') ORDER BY x");
+          "CREATE TABLE r (x Int8) ENGINE = ReplicatedMergeTree('/{shard}', '{replica}') ORDER BY"
+              + " x");
       assertThat(client.sql("SELECT replica_path FROM system.replicas"))
           .isEqualTo("/01/replicas/a\n");
       assertThat(client.ask("replicas_status", null).statusCode()).isEqualTo(200);
@@ -428,7 +431,8 @@ class HttpInterfaceTest {
           .startsWith("HTTP/1.1 200 OKX-ClickHouse-Progress: {");
       assertThat(
               client.sql(
-                  "SELECT user, address, read_rows > 0 FROM system.processes WHERE query_id = 'long'"))
+                  "SELECT user, address, read_rows > 0 FROM system.processes WHERE query_id ="
+                      + " 'long'"))
           .isEqualTo("default\t::ffff:127.0.0.1\t1\n");
       refused(
           ErrorCode.QUERY_WITH_SAME_ID_IS_ALREADY_RUNNING,
@@ -444,7 +448,8 @@ class HttpInterfaceTest {
     assertThat(
             client
                 .sql(
-                    "SELECT type, exception_code, written_rows, query LIKE '%secret%' FROM system.query_log")
+                    "SELECT type, exception_code, written_rows, query LIKE '%secret%' FROM"
+                        + " system.query_log")
                 .lines())
         .containsExactly(
             "ExceptionWhileProcessing\t394\t0\t0", "QueryFinish\t0\t0\t0", "QueryFinish\t0\t1\t0");
@@ -478,7 +483,10 @@ class HttpInterfaceTest {
             answer(
                 client.address().getPort(),
                 bytes(
-                    "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 25\r\n\r\nINSERT INTO t VALUES ('')")))
+                    "PUT / HTTP/1.1\r\n"
+                        + "Host: x\r\n"
+                        + "Content-Length: 25\r\n\r\n"
+                        + "INSERT INTO t VALUES ('')")))
         .startsWith("HTTP/1.1 501");
     assertThat(client.sql("SELECT count() FROM t")).isEqualTo("0\n");
   }
@@ -578,7 +586,9 @@ class HttpInterfaceTest {
   void aQueryEndsWithItsClientIfThatIsAskedFor() throws IOException {
     start("");
     String endless =
-        "GET /?query=SELECT+max(number)+FROM+numbers(9000000000000000)&query_id=%d&cancel_http_readonly_queries_on_client_close=%1$d HTTP/1.1\r\nHost: x\r\n\r\n";
+        "GET /?query=SELECT+max(number)+FROM+numbers(9000000000000000)&query_id=%d&cancel_http_readonly_queries_on_client_close=%1$d"
+            + " HTTP/1.1\r\n"
+            + "Host: x\r\n\r\n";
     String running = "SELECT query_id FROM system.processes WHERE length(query_id) = 1";
     for (int cancel = 0; cancel < 2; cancel++) {
       try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
@@ -596,11 +606,13 @@ class HttpInterfaceTest {
   @Test
   void clustersAreAsConfigured() throws IOException {
     start(
-        "remote_servers: {c: {shard: [{weight: 2, replica: [{host: a}, {host: b, port: 1}]}, {replica: {host: c}}]}}");
+        "remote_servers: {c: {shard: [{weight: 2, replica: [{host: a}, {host: b, port: 1}]},"
+            + " {replica: {host: c}}]}}");
     assertThat(
             client
                 .sql(
-                    "SELECT cluster, shard_num, shard_weight, replica_num, host_name, port FROM system.clusters FORMAT Values")
+                    "SELECT cluster, shard_num, shard_weight, replica_num, host_name, port FROM"
+                        + " system.clusters FORMAT Values")
                 .strip())
         .isEqualTo("('c',1,2,1,'a',9000),('c',1,2,2,'b',1),('c',2,1,1,'c',9000)");
   }
@@ -642,7 +654,8 @@ class HttpInterfaceTest {
   void linesWithAndWithoutEscapesKeepTheirOrderAndTheFirstFaultIsTold() throws IOException {
     start("");
     client.sql(
-        "CREATE TABLE u (k UInt32, s String, n Nullable(String), a Array(Int8)) ENGINE = MergeTree ORDER BY tuple()");
+        "CREATE TABLE u (k UInt32, s String, n Nullable(String), a Array(Int8)) ENGINE = MergeTree"
+            + " ORDER BY tuple()");
     String rows =
         IntStream.range(0, 20_000)
             .mapToObj(
@@ -688,12 +701,18 @@ class HttpInterfaceTest {
       start(
           "zookeeper: {hosts: '127.0.0.1:"
               + zookeeper.port()
-              + "'}\ninterserver_http_port: 0\ninterserver_http_credentials: {user: a, password: b}");
+              + "'}\n"
+              + "interserver_http_port: 0\n"
+              + "interserver_http_credentials: {user: a, password: b}");
       client.sql("CREATE TABLE r (x Int8) ENGINE = ReplicatedMergeTree('/r', 'a') ORDER BY x");
       client.sql("INSERT INTO r VALUES (1)");
       int port = server.engine().config().replication().orElseThrow().network().port();
       String good =
-          "POST /?endpoint=DataPartsExchange:%2Fr/replicas/a&part=all_0_0_0&client_protocol_version=9 HTTP/1.1\r\nHost: x\r\nAuthorization: Basic YTpi\r\nContent-Length: 0\r\n\r\n";
+          "POST /?endpoint=DataPartsExchange:%2Fr/replicas/a&part=all_0_0_0&client_protocol_version=9"
+              + " HTTP/1.1\r\n"
+              + "Host: x\r\n"
+              + "Authorization: Basic YTpi\r\n"
+              + "Content-Length: 0\r\n\r\n";
       Random random = new Random(SEED);
       for (int i = 0; i < Seeds.count(Sweep.size(50, 1000)); i++) {
         byte[] request = bytes(good);
@@ -720,6 +739,29 @@ class HttpInterfaceTest {
       }
       socket.shutdownOutput();
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+    }
+  }
+
+  @Test
+  void aRepeatedInsertIsReadAsItsFirstWas() throws IOException {
+    start("");
+    client.sql("CREATE TABLE repeated (s String) ENGINE = MergeTree ORDER BY s");
+    String insert = "INSERT INTO repeated FORMAT TSV";
+    String large = "x".repeat(999) + "\n";
+    for (int round = 0; round < 2; round++) {
+      client.sql(insert + "\na\n\nb;\n");
+      client.sql(insert + "\n" + large.repeat(300)); // beyond max_query_size
+      client.sql(insert + " c\n");
+      client.sql(insert + "\n");
+      client.sql("INSERT INTO repeated VALUES\n('d'),\n('e')");
+      assertThat(client.ask("?query=" + insert, bytes("f\n")).statusCode()).isEqualTo(200);
+      assertThat(
+              client.sql(
+                  "SELECT left(s, 2), count(), sum(length(s)) FROM repeated GROUP BY 1 ORDER BY 1"
+                      + " FORMAT Values"))
+          .isEqualToIgnoringNewLines(
+              "('',1,0),('a',1,1),('b;',1,2),('c',1,1),('d',1,1),('e',1,1),('f',1,1),('xx',300,299700)");
+      client.sql("TRUNCATE TABLE repeated");
     }
   }
 }

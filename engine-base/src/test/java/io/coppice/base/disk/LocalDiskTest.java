@@ -76,4 +76,17 @@ class LocalDiskTest extends DiskContract {
       assertThat(Thread.interrupted()).isTrue();
     }
   }
+
+  @Test
+  void aLinkToNothingIsDeletedAndNeverOverwritten() throws IOException {
+    LocalDisk disk = new LocalDisk(directory);
+    Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("nothing"));
+    Files.createDirectory(directory.resolve("part"));
+    Files.createFile(directory.resolve("file"));
+    assertThatThrownBy(() -> disk.rename("part", "link")).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> disk.rename("file", "link")).isInstanceOf(IOException.class);
+    assertThat(link).isSymbolicLink();
+    disk.deleteRecursively("link");
+    assertThat(Files.isSymbolicLink(link)).isFalse();
+  }
 }

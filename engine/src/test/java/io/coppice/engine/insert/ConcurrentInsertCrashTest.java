@@ -3,6 +3,7 @@ package io.coppice.engine.insert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SubDisk;
 import io.coppice.base.disk.WritableFile;
@@ -18,6 +19,7 @@ import io.coppice.engine.OptimizeOptions;
 import io.coppice.engine.Table;
 import io.coppice.engine.TableInsert;
 import io.coppice.fixtures.Sweep;
+import io.coppice.parts.write.SyncedFiles;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -259,5 +261,22 @@ class ConcurrentInsertCrashTest {
     } catch (InvocationTargetException e) {
       throw e.getCause();
     }
+  }
+
+  @Test
+  void aPartLinksNoFileOfANameThatStandsForOtherFilesByNow() throws IOException {
+    SimDisk disk = new SimDisk(SEED);
+    byte[] content = {'1'};
+    for (String directory : List.of("old", "first", "second")) {
+      disk.createDirectories(directory);
+    }
+    AtomicFile.write(disk, "old/count.txt", content);
+    AtomicBoolean unchanged = new AtomicBoolean(true);
+    SyncedFiles files = SyncedFiles.read(disk, "old", unchanged::get).orElseThrow();
+    assertThat(files.into(disk, "first").link("count.txt", content)).isTrue();
+    AtomicFile.write(disk, "old/count.txt", new byte[] {'2'});
+    unchanged.set(false);
+    assertThat(files.into(disk, "second").link("count.txt", content)).isFalse();
+    assertThat(disk.list("second")).isEmpty();
   }
 }
