@@ -16,6 +16,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A server on loopback in a new JVM, which has compiled nothing yet.
@@ -36,6 +38,24 @@ final class ServerProcess implements AutoCloseable {
           + " -XX:Tier4LoadFeedback=1000 -XX:TieredCompileTaskTimeout=5000"
           + " -XX:MaxRecursiveInlineLevel=0 -XX:CompileCommand=quiet"
           + " -XX:CompileCommand=dontinline,org.antlr.v4.runtime.atn.*::*"
+          + Stream.of(
+                  "io.coppice.server",
+                  "io.coppice.query.insert",
+                  "io.coppice.rowformat.read",
+                  "io.coppice.engine",
+                  "io.coppice.replicated",
+                  "io.coppice.coordination",
+                  "io.coppice.parts.write",
+                  "io.coppice.parts.set",
+                  "io.coppice.parts.format",
+                  "io.coppice.base.disk",
+                  "org.eclipse.jetty",
+                  "org.apache.zookeeper",
+                  "org.apache.jute",
+                  "org.apache.hc",
+                  "sun.nio")
+              .map(name -> " -XX:CompileCommand=CompileThresholdScaling," + name + ".*::*,0.125")
+              .collect(Collectors.joining())
           + (Runtime.getRuntime().availableProcessors() < 4 ? " -XX:CICompilerCount=3" : "");
 
   private final HttpClient client =

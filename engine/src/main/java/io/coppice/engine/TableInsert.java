@@ -400,7 +400,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
           "delete the temporary files of an insert",
           () -> {
             builder.deleteStaged();
-            directory.deleteRecursively(temporary);
+            if (!grouped || !builder.written().isEmpty()) {
+              directory.deleteRecursively(temporary);
+            }
           });
     } finally {
       release.run();

@@ -6,7 +6,9 @@ import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
@@ -21,6 +23,10 @@ public record Credential(Kind kind, String secret, String salt, Optional<String>
   public static final Credential NONE = of(Kind.NO_PASSWORD, "");
 
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+  /** Every HTTP request logs in, and finding an algorithm costs more than hashing a password. */
+  private static final ThreadLocal<Map<String, MessageDigest>> DIGESTS =
+      ThreadLocal.withInitial(HashMap::new);
 
   /** What the secret is. */
   public enum Kind {
@@ -88,8 +94,12 @@ public record Credential(Kind kind, String secret, String salt, Optional<String>
   }
 
   private static byte[] digest(String algorithm, byte[] bytes) {
+    return DIGESTS.get().computeIfAbsent(algorithm, Credential::newDigest).digest(bytes);
+  }
+
+  private static MessageDigest newDigest(String algorithm) {
     try {
-      return MessageDigest.getInstance(algorithm).digest(bytes);
+      return MessageDigest.getInstance(algorithm);
     } catch (NoSuchAlgorithmException e) {
       throw new AssertionError("every JVM has " + algorithm, e);
     }

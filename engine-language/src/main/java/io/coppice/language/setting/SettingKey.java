@@ -71,6 +71,9 @@ public final class SettingKey<T> {
   private ErrorCode unknownChoice = ErrorCode.BAD_ARGUMENTS;
   private Literal clickHouseDefault;
 
+  /** Computed when it is first asked for. */
+  private volatile T defaultValue;
+
   SettingKey(
       String name,
       String typeName,
@@ -158,7 +161,12 @@ public final class SettingKey<T> {
   }
 
   public T defaultValue() {
-    return value(standard);
+    T known = defaultValue;
+    if (known == null) {
+      known = value(standard);
+      defaultValue = known;
+    }
+    return known;
   }
 
   public String defaultText() {

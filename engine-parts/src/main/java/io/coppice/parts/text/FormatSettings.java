@@ -112,6 +112,14 @@ public final class FormatSettings {
   /** How JSON values, and {@code 03/04/2024}, are read. Only a stated order of days counts. */
   @Internal
   public JsonOptions json() {
+    return values.isEmpty() ? DefaultJson.OPTIONS : statedJson();
+  }
+
+  private static final class DefaultJson {
+    static final JsonOptions OPTIONS = DEFAULT.statedJson();
+  }
+
+  private JsonOptions statedJson() {
     return JsonOptions.of(
         key -> is(FormatSetting.named(key.name()).orElseThrow()),
         Optional.ofNullable(values.get(FormatSetting.DATE_TIME_INPUT)));
