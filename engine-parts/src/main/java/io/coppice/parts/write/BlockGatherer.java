@@ -115,7 +115,7 @@ final class BlockGatherer implements AutoCloseable {
     double rowBytes = Math.max(1, (double) bytes / rows);
     double fullRows =
         Math.min(
-            limits.minRows(),
+            (double) limits.minRows(),
             limits.minBytes() > 0 ? limits.minBytes() / rowBytes : Long.MAX_VALUE);
     boolean likely =
         spare.isPresent() || (gathered.rows() + (long) rows) * LIKELY_FULL_SHARE >= fullRows;

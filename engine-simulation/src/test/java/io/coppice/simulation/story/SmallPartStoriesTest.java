@@ -14,7 +14,6 @@ import io.coppice.simulation.SimReplica;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,8 +26,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SmallPartStoriesTest extends TwoReplicas {
   private static final String NO_MERGES = "max_replicated_merges_in_queue = 0";
   private static final int STREAM = 40;
-  private static final Predicate<List<Op>> BATCH =
-      ops -> ops.stream().filter(SmallPartStoriesTest::registersPart).count() > 1;
+
+  private static boolean isBatch(List<Op> ops) {
+    return ops.stream().filter(SmallPartStoriesTest::registersPart).count() > 1;
+  }
 
   private static boolean registersPart(Op op) {
     return op.kind() == Op.Kind.CREATE && op.path().contains("/parts/");
@@ -120,7 +121,7 @@ class SmallPartStoriesTest extends TwoReplicas {
   void aBatchSurvivesEachFaultOfItsTransaction(Fault fault) {
     create(NO_MERGES);
     backlog(b, 8);
-    b.ensemble().failNext(fault, BATCH);
+    b.ensemble().failNext(fault, SmallPartStoriesTest::isBatch);
     b.sql("SYSTEM START FETCHES t");
     endsWith(upTo(8));
     assertThat(b.ensemble().waitingHooks()).isZero();
@@ -182,7 +183,7 @@ class SmallPartStoriesTest extends TwoReplicas {
     @Override
     public List<MultiResult> pipeline(List<List<Op>> transactions) {
       return session.pipeline(
-          transactions.stream().map(ops -> BATCH.test(ops) ? mixedUp(ops) : ops).toList());
+          transactions.stream().map(ops -> isBatch(ops) ? mixedUp(ops) : ops).toList());
     }
 
     private static List<Op> mixedUp(List<Op> ops) {
