@@ -151,7 +151,8 @@ class DedupStoriesTest extends TwoReplicas {
     b.stop();
     create();
     String insert =
-        "INSERT INTO t SETTINGS max_insert_block_size = 2, min_insert_block_size_rows = 0, min_insert_block_size_bytes = 0 VALUES (0, 1, 0), (1, 2, 0), (0, 3, 0)";
+        "INSERT INTO t SETTINGS max_insert_block_size = 2, min_insert_block_size_rows = 0,"
+            + " min_insert_block_size_bytes = 0 VALUES (0, 1, 0), (1, 2, 0), (0, 3, 0)";
     long before = a.disk().operations();
     assertThat(a.insert(insert).parts()).hasSize(3);
     long operations = a.disk().operations() - before;
@@ -217,7 +218,12 @@ class DedupStoriesTest extends TwoReplicas {
           }
           succeeds(() -> insert(a, x, settings));
           assertThat(
-                  IntStream.range(0, 5).anyMatch(attempt -> succeeds(() -> insert(c, x, settings))))
+                  IntStream.range(0, 5)
+                      .anyMatch(
+                          attempt -> {
+                            seconds(attempt); // b may still be connecting again
+                            return succeeds(() -> insert(c, x, settings));
+                          }))
               .as("%s at %s", fault, point)
               .isTrue();
           a.start();
