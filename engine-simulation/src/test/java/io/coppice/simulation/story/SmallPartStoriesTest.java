@@ -8,6 +8,7 @@ import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
+import io.coppice.parts.name.PartName;
 import io.coppice.replicated.exchange.SimPartTransport;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.SimReplica;
@@ -190,5 +191,30 @@ class SmallPartStoriesTest extends TwoReplicas {
       byte[] last = ops.get(ops.size() - 1).data();
       return ops.stream().map(op -> registersPart(op) ? Op.create(op.path(), last) : op).toList();
     }
+  }
+
+  /** The directory stayed when the disk was full and the entry was then dropped. */
+  @Test
+  void anEmptyPartThatDoesNotFitOnTheDiskLeavesNoDirectory() {
+    create(NO_MERGES);
+    insert(a, 0);
+    b.stop();
+    a.disk().fill();
+    assertThatThrownBy(
+            () ->
+                a.call(
+                    Duration.ofMinutes(1),
+                    engine ->
+                        replica(a)
+                            .tenures()
+                            .replica()
+                            .local()
+                            .emptyPart(PartName.parse("0_1_1_0"))))
+        .hasMessageContaining("No space left");
+    assertThat(
+            a.<Boolean>call(
+                Duration.ofMinutes(1),
+                engine -> a.table("t").directory().exists("tmp_empty_0_1_1_0")))
+        .isFalse();
   }
 }

@@ -14,6 +14,7 @@ import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.SharedTables;
@@ -494,8 +495,19 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public Optional<String> emptyPart(PartName name) throws IOException {
-    ReplicaSchema shape = table.present().shape();
     String written = "tmp_empty_" + name;
+    try {
+      return writeEmpty(name, written);
+    } catch (IOException | RuntimeException e) {
+      Cleanup.run(
+          "delete an empty part that could not be written",
+          () -> directory().deleteRecursively(written));
+      throw e;
+    }
+  }
+
+  private Optional<String> writeEmpty(PartName name, String written) throws IOException {
+    ReplicaSchema shape = table.present().shape();
     try (PartSnapshot snapshot = parts().snapshot()) {
       Optional<Part> sibling =
           snapshot.parts().stream()
