@@ -181,7 +181,10 @@ final class BlockWriter implements AutoCloseable {
     synced = files;
   }
 
-  /** Where large parts are synced. Those that are staged are durable when it has been awaited. */
+  /**
+   * Where parts are synced if there are several workers. Those that are staged are durable when it
+   * has been awaited.
+   */
   void syncing(Syncs given) {
     syncs = given;
   }
@@ -466,8 +469,7 @@ final class BlockWriter implements AutoCloseable {
     }
     disk.deleteRecursively(temporary);
     chosen.createDirectories(temporary);
-    Syncs its =
-        workers.forValues((long) block.rows() * columns.size()).several() ? syncs : Syncs.AT_ONCE;
+    Syncs its = workers.several() ? syncs : Syncs.AT_ONCE;
     PartWriter.Result result;
     try {
       result =

@@ -200,8 +200,8 @@ public final class PartBuilder implements AutoCloseable {
   }
 
   /**
-   * Syncs the files of large parts on other threads while the next are written, before the first
-   * batch. It has an effect only with several threads in {@link #on}. Parts under a {@link
+   * Syncs the files of parts side by side on other threads, while the next are written, before the
+   * first batch. It has an effect only with several threads in {@link #on}. Parts under a {@link
    * #staging} prefix are durable when {@link #finish} returns, the others when they have their
    * name.
    *

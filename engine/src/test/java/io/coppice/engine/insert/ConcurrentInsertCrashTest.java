@@ -170,7 +170,8 @@ class ConcurrentInsertCrashTest {
         try (Engine engine = open(disk)) {
           engine.createTable(CREATE + " SETTINGS min_parts_to_merge_at_once = 50");
         }
-        EngineConfig config = EngineConfig.on(with(fault, disk)).withThreads(1);
+        // With several threads, the files of a part are synced side by side.
+        EngineConfig config = EngineConfig.on(with(fault, disk)).withThreads(1 + cut % 2);
         try (Engine engine = Engine.open(config.withBackgroundThreads(grouping ? 1 : 0))) {
           disk.crashAt(disk.operations() + random.nextInt(THREADS * OPERATIONS_PER_THREAD));
           List<CompletableFuture<Void>> all = new ArrayList<>();
