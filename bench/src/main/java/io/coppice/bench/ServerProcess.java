@@ -33,10 +33,11 @@ final class ServerProcess implements AutoCloseable {
       "--add-opens=java.base/java.nio=ALL-UNNAMED -XX:+UseParallelGC -XX:-UsePerfData"
           + " -XX:Tier3InvocationThreshold=400 -XX:Tier3MinInvocationThreshold=2"
           + " -XX:Tier3CompileThreshold=4000 -XX:Tier3BackEdgeThreshold=8000"
-          + " -XX:Tier4InvocationThreshold=40000 -XX:Tier4MinInvocationThreshold=2"
-          + " -XX:Tier4CompileThreshold=40000 -XX:Tier4BackEdgeThreshold=200000"
+          + " -XX:Tier4InvocationThreshold=80000 -XX:Tier4MinInvocationThreshold=2"
+          + " -XX:Tier4CompileThreshold=120000 -XX:Tier4BackEdgeThreshold=400000"
           + " -XX:Tier4LoadFeedback=1000 -XX:TieredCompileTaskTimeout=5000"
-          + " -XX:MaxRecursiveInlineLevel=0 -XX:CompileCommand=quiet"
+          + " -XX:MaxRecursiveInlineLevel=0 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9"
+          + " -XX:MetaspaceSize=128m -XX:CompileCommand=quiet"
           + " -XX:CompileCommand=dontinline,org.antlr.v4.runtime.atn.*::*"
           + Stream.of(
                   "io.coppice.server",
@@ -54,7 +55,7 @@ final class ServerProcess implements AutoCloseable {
                   "org.apache.jute",
                   "org.apache.hc",
                   "sun.nio")
-              .map(name -> " -XX:CompileCommand=CompileThresholdScaling," + name + ".*::*,0.125")
+              .map(name -> " -XX:CompileCommand=CompileThresholdScaling," + name + ".*::*,0.0625")
               .collect(Collectors.joining())
           + (Runtime.getRuntime().availableProcessors() < 4 ? " -XX:CICompilerCount=3" : "");
 

@@ -159,7 +159,7 @@ public final class WarmUp implements AutoCloseable {
               EngineConfig.at(temporary.directory())
                   .withDurability(Durability.FAST)
                   .withMemoryBytes(MEMORY_BYTES)
-                  .withThreads(1) // the compiler needs the other processors
+                  .withThreads(2) // some loops run only where work is divided
                   .withBackgroundThreads(0))) {
         if (!whenIdle(() -> interfaces.accept(own))) {
           return false;

@@ -17,12 +17,13 @@ final class WarmUpScript {
    * Enough rows for functions to get their own loops compiled. Many more rounds would make the JIT
    * compile the planner, for which the loops would then have to wait.
    */
-  private static final int ROUNDS = 5;
+  private static final int ROUNDS = 3;
 
   private final Engine engine;
-  private final Session session;
+
   private final List<String> statements;
   private final int rounds;
+  private Session session;
 
   /** Work that can be repeated after it was cancelled. */
   interface Step {
@@ -51,7 +52,6 @@ final class WarmUpScript {
     this.statements = statements;
     this.rounds = rounds;
     this.engine = engine;
-    this.session = new Session(engine);
   }
 
   private static List<String> statements() throws IOException {
@@ -67,12 +67,15 @@ final class WarmUpScript {
   /**
    * Runs queries in each round, and other statements in the first. Returns whether all have run.
    * Only the first and the last round use the cache of columns, because a first real query reads
-   * the files.
+   * the files. The rounds between have small batches, so that these few rows give states to merge.
    */
   boolean run(Steps steps) throws IOException {
     for (int round = 0; round < rounds; round++) {
       engine.columnCache().clear(); // the last round fills it once more
-      execute("SET use_columns_cache = " + (round == 0 || round == rounds - 1));
+      session = new Session(engine);
+      if (round > 0 && round < rounds - 1) {
+        execute("SET use_columns_cache = 0, max_block_size = 4096");
+      }
       for (String sql : statements) {
         if ((round == 0 || sql.startsWith("SELECT")) && !steps.run(() -> execute(sql))) {
           return false;

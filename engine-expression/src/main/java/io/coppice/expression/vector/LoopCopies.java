@@ -19,7 +19,7 @@ import java.lang.invoke.MethodHandles;
  * @param <T> the interface of the loops
  */
 final class LoopCopies<T> {
-  static final int COPY_AFTER_ROWS = 1 << 18;
+  static final int COPY_AFTER_ROWS = 1 << 16;
 
   /** A smaller batch is not worth a look-up. */
   private static final int MIN_ROWS = 64;

@@ -336,7 +336,7 @@ final class BaseFunctions {
               ? allocator -> new DistinctValues(types)
               : allocator -> new DistinctCombinator(new Counts(), types, allocator);
     } else if (call.states() == StateUse.READ && keyBytes <= 2 * Long.BYTES) {
-      maker = allocator -> new DistinctKeys(keyBytes);
+      maker = allocator -> new StoredKeyCounts(keyBytes);
     } else {
       maker = allocator -> new ExactSets(types);
     }

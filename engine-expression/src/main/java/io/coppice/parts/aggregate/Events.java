@@ -16,6 +16,7 @@ import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -33,7 +34,7 @@ final class Events extends BlockAggregator {
   private final DataType timeType;
   private final int conditionCount;
   private final Kind kind;
-  private final Measure measure;
+  private final Supplier<Measure> measures;
   private final boolean wide;
   private final ConditionSets conditions;
   private LongArena rows = new LongArena();
@@ -42,15 +43,10 @@ final class Events extends BlockAggregator {
   private long[] blockSets;
   private final int[] picked = new int[KeyColumns.BLOCK];
 
-  // The events of the group that was sorted last.
-  private long[] times = new long[0];
-  private long[] kinds = new long[0];
+  private Threads threads = Threads.NONE;
 
-  /** Null until events are sorted. */
-  private RadixSort sort;
-
-  private long[] keys = new long[0];
-  private int[] order = new int[0];
+  /** Null until states are saved. */
+  private Sorter saving;
 
   /** The kinds of events. */
   enum Kind {
@@ -70,12 +66,12 @@ final class Events extends BlockAggregator {
   /**
    * @param arguments the time, then the conditions
    */
-  Events(DataType result, List<DataType> arguments, Kind kind, Measure measure) {
+  Events(DataType result, List<DataType> arguments, Kind kind, Supplier<Measure> measures) {
     super(result);
     this.timeType = arguments.get(0);
     this.conditionCount = arguments.size() - 1;
     this.kind = kind;
-    this.measure = measure;
+    this.measures = measures;
     this.wide = timeType.widthBytes() > Integer.BYTES;
     this.conditions = new ConditionSets(arguments.subList(1, arguments.size()));
   }
@@ -160,63 +156,75 @@ final class Events extends BlockAggregator {
     }
   }
 
-  /**
-   * Puts a group's events into {@link #times} and {@link #kinds}, and returns how many they are.
-   * Sets of one time stay as they came, and steps of one time ascend.
-   */
-  private int sortEvents(int group) {
-    int stride = wide ? 2 : 1;
-    int count = rows.size(group) / stride;
-    Cancellation.spend(1L + count);
-    if (keys.length < count) {
-      keys = Heap.longs(capacity(keys.length, count));
-      order = Heap.ints(keys.length);
-    }
-    long[] array = rows.array(group);
-    int start = rows.start(group);
-    long events = 0;
-    for (int i = 0, at = start; i < count; i++, at += stride) {
-      keys[i] = (wide ? array[at + 1] : array[at] >>> 32) ^ Long.MIN_VALUE;
-      order[i] = i;
-      events += Math.max(1, Integer.bitCount((int) array[at]));
-    }
-    int room = kind == Kind.SET ? count : Math.toIntExact(events);
-    if (times.length < room) {
-      times = Heap.longs(capacity(times.length, room));
-      kinds = Heap.longs(times.length);
-    }
-    sort = sort == null ? new RadixSort() : sort;
-    sort.sortAll(order, count, keys);
-    for (int i = 0; i < count; i++) {
-      int at = start + order[i] * stride;
-      times[i] = wide ? array[at + 1] : array[at] >>> 32;
-      kinds[i] = array[at] & SET_BITS;
-    }
-    if (kind != Kind.SET) {
-      toSteps(count, room);
-    }
-    return room;
-  }
+  /** Sorts the events of one group after another. Confined to one thread. */
+  private final class Sorter {
+    // The events of the group that was sorted last.
+    private long[] times = new long[0];
+    private long[] kinds = new long[0];
 
-  /**
-   * Replaces sorted sets by their steps. It goes backward, as there may be more steps than sets.
-   */
-  private void toSteps(int setCount, int stepCount) {
-    int next = stepCount;
-    for (int i = setCount - 1; i >= 0; ) {
-      long time = times[i];
-      int end = next;
-      int first = i;
-      for (; i >= 0 && times[i] == time; i--) {
-        int set = (int) kinds[i];
-        do {
-          times[--next] = time;
-          kinds[next] = (long) Integer.SIZE - Integer.numberOfLeadingZeros(set);
-          set ^= Integer.highestOneBit(set);
-        } while (set != 0);
+    private final RadixSort sort = new RadixSort();
+
+    private long[] keys = new long[0];
+    private int[] order = new int[0];
+
+    /**
+     * Puts a group's events into {@link #times} and {@link #kinds}, and returns how many they are.
+     * Sets of one time stay as they came, and steps of one time ascend.
+     */
+    int sortEvents(int group) {
+      int stride = wide ? 2 : 1;
+      int count = rows.size(group) / stride;
+      Cancellation.spend(1L + count);
+      if (keys.length < count) {
+        keys = Heap.longs(capacity(keys.length, count));
+        order = Heap.ints(keys.length);
       }
-      if (first - i > 1) {
-        Arrays.sort(kinds, next, end);
+      long[] array = rows.array(group);
+      int start = rows.start(group);
+      long events = 0;
+      for (int i = 0, at = start; i < count; i++, at += stride) {
+        keys[i] = (wide ? array[at + 1] : array[at] >>> 32) ^ Long.MIN_VALUE;
+        order[i] = i;
+        events += Math.max(1, Integer.bitCount((int) array[at]));
+      }
+      int room = kind == Kind.SET ? count : Math.toIntExact(events);
+      if (times.length < room) {
+        times = Heap.longs(capacity(times.length, room));
+        kinds = Heap.longs(times.length);
+      }
+
+      sort.sortAll(order, count, keys);
+      for (int i = 0; i < count; i++) {
+        int at = start + order[i] * stride;
+        times[i] = wide ? array[at + 1] : array[at] >>> 32;
+        kinds[i] = array[at] & SET_BITS;
+      }
+      if (kind != Kind.SET) {
+        toSteps(count, room);
+      }
+      return room;
+    }
+
+    /**
+     * Replaces sorted sets by their steps. It goes backward, as there may be more steps than sets.
+     */
+    private void toSteps(int setCount, int stepCount) {
+      int next = stepCount;
+      for (int i = setCount - 1; i >= 0; ) {
+        long time = times[i];
+        int end = next;
+        int first = i;
+        for (; i >= 0 && times[i] == time; i--) {
+          int set = (int) kinds[i];
+          do {
+            times[--next] = time;
+            kinds[next] = (long) Integer.SIZE - Integer.numberOfLeadingZeros(set);
+            set ^= Integer.highestOneBit(set);
+          } while (set != 0);
+        }
+        if (first - i > 1) {
+          Arrays.sort(kinds, next, end);
+        }
       }
     }
   }
@@ -224,20 +232,29 @@ final class Events extends BlockAggregator {
   @Override
   void write(FieldVector to, int groups) {
     long[] results = Heap.longs(groups);
-    for (int group = 0; group < groups; group++) {
-      int count = sortEvents(group);
-      results[group] = measure.of(times, kinds, count);
-    }
+    threads
+        .forBytes(heapBytes())
+        .forRanges(
+            groups,
+            (first, end) -> {
+              Sorter sorter = new Sorter();
+              Measure measure = measures.get();
+              for (int group = first; group < end; group++) {
+                int count = sorter.sortEvents(group);
+                results[group] = measure.of(sorter.times, sorter.kinds, count);
+              }
+            });
     NumberVectors.write(results, groups, to);
   }
 
   @Override
   void save(int group, ByteWriter to) {
-    int count = sortEvents(group);
+    saving = saving == null ? new Sorter() : saving;
+    int count = saving.sortEvents(group);
     to.u8(1).u64(count);
     for (int i = 0; i < count; i++) {
-      NumberVectors.write(times[i], timeType.widthBytes(), to);
-      NumberVectors.write(kinds[i], kind == Kind.SET ? 8 : 1, to);
+      NumberVectors.write(saving.times[i], timeType.widthBytes(), to);
+      NumberVectors.write(saving.kinds[i], kind == Kind.SET ? 8 : 1, to);
     }
   }
 
@@ -259,6 +276,11 @@ final class Events extends BlockAggregator {
   }
 
   @Override
+  public void use(Threads given) {
+    threads = given;
+  }
+
+  @Override
   public boolean clear() {
     return rows.clear();
   }
@@ -271,6 +293,7 @@ final class Events extends BlockAggregator {
 
   @Override
   public long heapBytes() {
-    return rows.heapBytes() + 16L * times.length + 12L * keys.length;
+    return rows.heapBytes()
+        + (saving == null ? 0 : 16L * saving.times.length + 12L * saving.keys.length);
   }
 }

@@ -359,7 +359,7 @@ final class SeriesFunctions {
     return new Resolved(
         call.name(),
         PlainType.UINT8,
-        allocator -> new Events(PlainType.UINT8, call.types(), kind, funnel.get()));
+        allocator -> new Events(PlainType.UINT8, call.types(), kind, funnel::get));
   }
 
   private static Resolved retention(Call call) {
@@ -382,6 +382,6 @@ final class SeriesFunctions {
     return new Resolved(
         call.name(),
         type,
-        allocator -> new Events(type, call.types(), Events.Kind.SET, pattern.counting(most)));
+        allocator -> new Events(type, call.types(), Events.Kind.SET, () -> pattern.counting(most)));
   }
 }

@@ -7,7 +7,7 @@ import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.List;
 
 /** {@code uniqExactMerge}: counts the keys of states of {@link ExactSets}, of up to 16 bytes. */
-final class DistinctKeys extends PairCounts {
+final class StoredKeyCounts extends PairCounts {
   private final int keyBytes;
 
   // The keys that have been read and are not yet in the set.
@@ -16,7 +16,7 @@ final class DistinctKeys extends PairCounts {
   private final int[] groups = new int[KeyColumns.BLOCK];
   private int size;
 
-  DistinctKeys(int keyBytes) {
+  StoredKeyCounts(int keyBytes) {
     super(keyBytes > Long.BYTES);
     this.keyBytes = keyBytes;
     this.high = keyBytes > Long.BYTES ? new long[KeyColumns.BLOCK] : null;
