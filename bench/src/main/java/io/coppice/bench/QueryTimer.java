@@ -25,26 +25,36 @@ final class QueryTimer {
    * @param uncached Coppice's time without the cache of columns
    * @param cached its time with that cache
    * @param cacheBytes the heap that the cache took for this query alone
+   * @param serialShare of the CPU time without and with the cache; see {@link SerialShare}
    */
-  record Times(double uncached, double cached, double cacheBytes, double chdb, double duckdb) {
+  record Times(
+      double uncached,
+      double cached,
+      double cacheBytes,
+      double serialShare,
+      double chdb,
+      double duckdb) {
     /** The head of a Markdown table of {@link #row}s. */
     static final String HEAD =
-        "| | no cache, ms | cache, ms | cache, MB | chDB, ms | DuckDB, ms | no cache : chDB"
-            + " | cache : chDB | no cache : DuckDB | cache : DuckDB |\n"
-            + "|---".repeat(10)
+        "| | no cache, ms | cache, ms | cache, MB | serial, % | chDB, ms | DuckDB, ms | no cache :"
+            + " chDB | cache : chDB | no cache : DuckDB | cache : DuckDB |\n"
+            + "|---".repeat(11)
             + "|";
 
     /** The times of work that the cache has no part in, such as a load. */
     static Times withoutCache(double coppice, double chdb, double duckdb) {
-      return new Times(coppice, Double.NaN, Double.NaN, chdb, duckdb);
+      return new Times(coppice, Double.NaN, Double.NaN, Double.NaN, chdb, duckdb);
     }
 
-    /** The geometric mean of each time, and the largest size of the cache. */
+    /**
+     * The geometric mean of each time, the largest size of the cache, and the mean serial share.
+     */
     static Times mean(List<Times> all) {
       return new Times(
           mean(all, Times::uncached),
           mean(all, Times::cached),
           all.stream().mapToDouble(Times::cacheBytes).max().orElse(Double.NaN),
+          all.stream().mapToDouble(Times::serialShare).average().orElse(Double.NaN),
           mean(all, Times::chdb),
           mean(all, Times::duckdb));
     }
@@ -71,11 +81,12 @@ final class QueryTimer {
     String row(String name) {
       return String.format(
               Locale.ROOT,
-              "| %s | %.2f | %.2f | %.1f | %.2f | %.2f | %.2f | %.2f | %.2f | %.2f |",
+              "| %s | %.2f | %.2f | %.1f | %.0f | %.2f | %.2f | %.2f | %.2f | %.2f | %.2f |",
               name,
               uncached,
               cached,
               cacheBytes / 1e6,
+              100 * serialShare,
               chdb,
               duckdb,
               uncachedRatio(),
@@ -139,15 +150,17 @@ final class QueryTimer {
     }
     warmUp.repeat(() -> query.millis(uncached) + query.millis(cached));
     Times times = Times.withoutCache(Double.NaN, Double.NaN, Double.NaN);
+    SerialShare serial = new SerialShare();
     double spent = 0;
     for (int round = 0; round < rounds || spent < minMillis; round++) {
-      double took = query.millis(uncached);
+      double took = serial.millis(() -> query.millis(uncached));
       spent += took;
       times =
           new Times(
               Times.least(times.uncached(), took),
-              Times.least(times.cached(), query.millis(cached)),
+              Times.least(times.cached(), serial.millis(() -> query.millis(cached))),
               (double) engine.columnCache().sizeBytes(),
+              serial.share(),
               Times.least(times.chdb(), chdb.millis()),
               Times.least(times.duckdb(), duckdb.millis()));
     }

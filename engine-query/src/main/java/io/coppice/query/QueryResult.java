@@ -14,6 +14,7 @@ import io.coppice.parts.arrow.JsonTextBatch;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.text.FormatSettings;
+import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
@@ -129,6 +130,12 @@ public final class QueryResult implements AutoCloseable {
   /** How the statement wants its rows written. */
   public FormatSettings formats() {
     return context == null ? FormatSettings.DEFAULT : context.formats();
+  }
+
+  /** The statement's threads, on which a writer may print its rows. */
+  @Internal
+  public Workers workers() {
+    return context == null ? Workers.NONE : context.workers();
   }
 
   /** Whether the statement gives rows, be they none. */

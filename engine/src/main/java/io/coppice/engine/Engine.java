@@ -177,7 +177,8 @@ public final class Engine implements AutoCloseable {
                 () ->
                     EngineException.of(
                         ErrorCode.BAD_ARGUMENTS,
-                        "a shared table is read through a disk of type s3 or cache, which disk %s is not",
+                        "a shared table is read through a disk of type s3 or cache, which disk %s"
+                            + " is not",
                         disk));
     return SharedRead.open(place.ensemble().session(), place.paths(), name, objects.store());
   }
@@ -212,10 +213,10 @@ public final class Engine implements AutoCloseable {
     return scratches.create();
   }
 
-  /** The threads on which queries do their work. */
+  /** The threads on which a query that begins now does its work. */
   @Internal
   public Workers workers() {
-    return new Workers(resources.workers(), config.threads());
+    return new Workers(resources.workers().forStatement(), config.threads());
   }
 
   /** Its part in ON CLUSTER statements. */

@@ -125,7 +125,8 @@ public final class ScriptRunner {
         new BatchWriter.Options(result.zone(), result.formats(), shell.outTerminal());
     long rows = 0;
     try (BatchWriter writer =
-        BatchWriter.open(wanted, shell.out(), result.schema(), options, engine.allocator())) {
+        BatchWriter.open(
+            wanted, shell.out(), result.schema(), options, result.workers(), engine.allocator())) {
       for (ColumnBatch batch; (batch = result.nextColumns()) != null; ) {
         if (shell.outTerminal()) {
           watch.close(); // rows and a bar would get in each other's way

@@ -26,6 +26,8 @@ public final class FinalRanges {
   /** Opening a part costs about as much as reading this many rows. */
   private static final long OPENING_ROWS = 1 << 13;
 
+  private static final int WANTED_RANGES = 16;
+
   private FinalRanges() {}
 
   /** A range, and whether its rows need a merge. If not, it is of one part and has no bounds. */
@@ -78,27 +80,36 @@ public final class FinalRanges {
     List<Piece> pieces = new ArrayList<>();
     List<Input> small = new ArrayList<>();
     long smallRows = 0;
+    long totalRows =
+        stretches.stream().mapToLong(one -> KeyRanges.whole(one.inputs()).rowCount()).sum();
     for (Stretch stretch : stretches) {
       List<Input> group = stretch.inputs();
       long rows = KeyRanges.whole(group).rowCount();
       if (!small.isEmpty() && (stretch.lone() || smallRows + rows > MIN_ROWS)) {
-        pieces.add(new Piece(KeyRanges.whole(small), true));
-        small.clear();
+        addSmall(small, pieces);
         smallRows = 0;
       }
       if (stretch.lone()) {
         addLone(group.get(0), pieces);
-      } else if (rows > MIN_ROWS) {
-        keys.divide(group, rangeRows(group)).forEach(range -> pieces.add(new Piece(range, true)));
+      } else if (rows > MIN_ROWS || rows > 2 * rangeRows(group, totalRows)) {
+        addSmall(small, pieces);
+        smallRows = 0;
+        keys.divide(group, rangeRows(group, totalRows))
+            .forEach(range -> pieces.add(new Piece(range, true)));
       } else {
         small.addAll(group);
         smallRows += rows;
       }
     }
-    if (!small.isEmpty()) {
-      pieces.add(new Piece(KeyRanges.whole(small), true));
-    }
+    addSmall(small, pieces);
     return pieces;
+  }
+
+  private static void addSmall(List<Input> small, List<Piece> to) {
+    if (!small.isEmpty()) {
+      to.add(new Piece(KeyRanges.whole(small), true));
+      small.clear();
+    }
   }
 
   private static void addLone(Input input, List<Piece> to) {
@@ -113,12 +124,20 @@ public final class FinalRanges {
     }
   }
 
-  private static long rangeRows(List<Input> group) {
-    long rows = 0;
+  /**
+   * A small read gets smaller ranges, so that there are enough for all threads. The more parts a
+   * row is merged with, the less it matters that granules are read twice.
+   */
+  private static long rangeRows(List<Input> group, long totalRows) {
+    long ample = 0;
+    long granuleOfEach = 0;
     for (Input input : group) {
       long granuleRows = input.part().rowCount() / input.part().granuleCount();
-      rows += Math.max(OPENING_ROWS, GRANULES_PER_PART * granuleRows);
+      ample += Math.max(OPENING_ROWS, GRANULES_PER_PART * granuleRows);
+      granuleOfEach += Math.max(OPENING_ROWS, granuleRows);
     }
-    return Math.max(MIN_ROWS, rows);
+    int mergeLevels = Integer.SIZE - Integer.numberOfLeadingZeros(group.size() - 1);
+    long least = Math.max(MIN_ROWS / 4, granuleOfEach * GRANULES_PER_PART / (1 + 2L * mergeLevels));
+    return Math.min(Math.max(MIN_ROWS, ample), Math.max(least, totalRows / WANTED_RANGES));
   }
 }

@@ -6,7 +6,9 @@ import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,11 +16,9 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
@@ -38,8 +38,9 @@ final class ParallelBatches implements BatchStream {
   private final Schema schema;
   private final Supplier<GranuleReader> readers;
   private final Iterator<GranuleReader.Task> tasks;
-  private final Executor executor;
-  private final int ahead;
+  private final Workers workers;
+  private final int maxAhead;
+  private int ahead;
   private final ScanReport chosen;
   private final Deque<FutureTask<CollectedBatch>> running = new ArrayDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
@@ -63,7 +64,7 @@ final class ParallelBatches implements BatchStream {
       Schema schema,
       Supplier<GranuleReader> readers,
       Iterator<GranuleReader.Task> tasks,
-      Executor executor,
+      Workers workers,
       int ahead,
       ScanReport chosen,
       long limit) {
@@ -72,10 +73,19 @@ final class ParallelBatches implements BatchStream {
     this.schema = schema;
     this.readers = readers;
     this.tasks = tasks;
-    this.executor = executor;
+    this.workers = workers;
     this.ahead = ahead;
+    this.maxAhead = ahead;
     this.chosen = chosen;
     this.rowsLeft = limit;
+  }
+
+  /**
+   * Reads ahead no more batches than have been taken, because the caller may need only the first.
+   */
+  ParallelBatches startingSlowly() {
+    ahead = 1;
+    return this;
   }
 
   @Override
@@ -86,11 +96,9 @@ final class ParallelBatches implements BatchStream {
   private void submit(boolean keepsCodes) {
     while (running.size() < ahead && tasks.hasNext()) {
       GranuleReader.Task task = tasks.next();
-      FutureTask<CollectedBatch> reading = new FutureTask<>(() -> read(task, keepsCodes));
-      running.add(reading);
-      if (running.size() > 1 || tasks.hasNext()) { // one alone is read by who waits for it
-        executor.execute(reading);
-      }
+      Callable<CollectedBatch> reading = () -> read(task, keepsCodes);
+      boolean alone = running.isEmpty() && !tasks.hasNext(); // read by who waits for it
+      running.add(alone ? new FutureTask<>(reading) : workers.begin(reading));
     }
   }
 
@@ -142,9 +150,10 @@ final class ParallelBatches implements BatchStream {
       if (first == null) {
         break;
       }
-      first.run(); // does nothing if a thread has begun it
-      CollectedBatch batch = await(first);
+      Workers.ensureBegun(first);
+      CollectedBatch batch = OrderedTasks.await(first);
       running.remove();
+      ahead = Math.min(maxAhead, ahead + 1);
       current = Optional.of(batch);
       if (batch.rows() > rowsLeft) {
         batch.finish((int) rowsLeft);
@@ -164,50 +173,6 @@ final class ParallelBatches implements BatchStream {
     current.ifPresent(CollectedBatch::close);
     current = Optional.empty();
     root = null;
-  }
-
-  static <T> T await(Future<T> future) throws IOException {
-    try {
-      return future.get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new java.io.InterruptedIOException("the scan was interrupted");
-    } catch (ExecutionException e) {
-      Throwable cause = e.getCause();
-      if (cause instanceof java.io.UncheckedIOException io) {
-        throw io.getCause();
-      }
-      if (cause instanceof IOException io) {
-        throw io;
-      }
-      if (cause instanceof RuntimeException runtime) {
-        throw runtime;
-      }
-      if (cause instanceof Error error) {
-        throw error;
-      }
-      throw new IOException(cause);
-    }
-  }
-
-  /** What was read, waited for even when the thread is interrupted: its memory is in use. */
-  private static CollectedBatch ended(FutureTask<CollectedBatch> reading) throws IOException {
-    boolean interrupted = false;
-    try {
-      while (true) {
-        try {
-          return reading.get();
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
-    } catch (ExecutionException e) {
-      throw new IOException(e.getCause());
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
   }
 
   @Override
@@ -242,7 +207,7 @@ final class ParallelBatches implements BatchStream {
     for (FutureTask<CollectedBatch> reading : running) {
       try {
         reading.run(); // what nobody has begun ends at once
-        ended(reading).close(); // what is being read cannot be taken back, only waited for
+        Workers.end(reading).close(); // what is being read cannot be taken back, only waited for
       } catch (IOException | RuntimeException ignored) {
         // Its failure is of no interest any more; its vectors were closed where it failed.
       }

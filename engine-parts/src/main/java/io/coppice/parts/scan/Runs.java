@@ -2,23 +2,28 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.cache.ColumnCache;
+import io.coppice.parts.parallel.OrderedTasks;
+import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -36,22 +41,24 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  */
 public final class Runs<S extends BatchSink> implements AutoCloseable {
   /** A run takes one in so many of the batches that are left, within these bounds. */
-  private static final int SHARE = 8;
+  private static final int SHARE = 16;
 
   private static final int FEWEST_BATCHES = 4;
   private static final int MAX_BATCHES = 64;
+
+  /** A run of less work does not pay for the handing over. */
+  private static final long MIN_RUN_NANOS = 2_000_000;
 
   private final BufferAllocator allocator;
   private final AutoCloseable lease;
   private final Schema schema;
   private final Supplier<GranuleReader> readers;
   private final Supplier<S> sinks;
-  private final List<Step> tasks;
+  private List<Step> tasks;
   private List<List<Step>> runs;
-  private final Optional<Executor> executor;
-  private final int ahead;
+  private final Workers workers;
   private final ScanReport chosen;
-  private final Deque<CompletableFuture<S>> running = new ArrayDeque<>();
+  private final OrderedTasks<S> running;
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> all = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<VectorSchemaRoot> spare = new ConcurrentLinkedDeque<>();
@@ -68,14 +75,13 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   /** Present if the stage gives its rows on the thread that takes the runs. */
   private Optional<Serial> serial = Optional.empty();
 
+  /** About what a row costs. */
+  private long rowNanos;
+
   private int begun;
   private volatile boolean stopped;
   private boolean closed;
 
-  /**
-   * @param executor where runs are worked off; the calling thread when there is none
-   * @param ahead most runs that are worked off or wait to be taken
-   */
   Runs(
       BufferAllocator allocator,
       AutoCloseable lease,
@@ -83,32 +89,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       Supplier<GranuleReader> readers,
       Supplier<S> sinks,
       List<Step> tasks,
-      Optional<Executor> executor,
-      int ahead,
-      ScanReport chosen) {
-    this(
-        allocator,
-        lease,
-        schema,
-        readers,
-        sinks,
-        tasks,
-        cut(tasks, Runs::tapering),
-        executor,
-        ahead,
-        chosen);
-  }
-
-  private Runs(
-      BufferAllocator allocator,
-      AutoCloseable lease,
-      Schema schema,
-      Supplier<GranuleReader> readers,
-      Supplier<S> sinks,
-      List<Step> tasks,
-      List<List<Step>> runs,
-      Optional<Executor> executor,
-      int ahead,
+      Workers workers,
       ScanReport chosen) {
     this.allocator = allocator;
     this.lease = lease;
@@ -116,10 +97,9 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     this.readers = readers;
     this.sinks = sinks;
     this.tasks = tasks;
-    this.runs = runs;
-    // What is one run is done sooner by the thread that waits for it.
-    this.executor = runs.size() > 1 ? executor : Optional.empty();
-    this.ahead = ahead;
+    this.runs = cut(tasks, left -> tapering(left, FEWEST_BATCHES));
+    this.workers = workers;
+    this.running = new OrderedTasks<>(workers, workers.threads() + 1 + workers.threads() / 4);
     this.chosen = chosen;
   }
 
@@ -162,6 +142,12 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       return task != null ? task.rows() : computed.rowCount();
     }
 
+    Stream<Step> slices(int maxRows) {
+      return task == null || task.part().remote()
+          ? Stream.of(this)
+          : task.slices(maxRows).stream().map(Step::of);
+    }
+
     int batches() {
       return task != null
           ? 1
@@ -170,8 +156,8 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   }
 
   /** Runs get shorter, so that threads end together. A large scan has runs for many threads. */
-  private static int tapering(int batchesLeft) {
-    return Math.max(FEWEST_BATCHES, Math.min(MAX_BATCHES, (batchesLeft + SHARE - 1) / SHARE));
+  private static int tapering(int batchesLeft, int minBatches) {
+    return Math.max(minBatches, Math.min(MAX_BATCHES, (batchesLeft + SHARE - 1) / SHARE));
   }
 
   /**
@@ -278,6 +264,61 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     return this;
   }
 
+  /**
+   * Adds to the cost of a row, before any run has begun. Dear rows make short runs, so that a small
+   * table is divided too.
+   */
+  @Internal
+  public Runs<S> costing(long moreRowNanos) {
+    rowNanos += moreRowNanos;
+    long minRows = Math.max(ColumnCache.SEGMENT_ROWS, MIN_RUN_NANOS / Math.max(1, rowNanos));
+    if (tasks.size() < SHARE && 2 * minRows <= Scan.DEFAULT_BATCH_ROWS) {
+      tasks = tasks.stream().flatMap(step -> step.slices((int) minRows)).toList();
+    }
+    int minBatches = (int) Math.min(FEWEST_BATCHES, 1 + minRows / Scan.DEFAULT_BATCH_ROWS);
+    runs = cut(tasks, left -> tapering(left, minBatches));
+    return this;
+  }
+
+  /**
+   * These runs for a caller that brings its own sinks and threads, instead of calling {@link
+   * #next}. They have no stage. The first has one batch, because it may be read alone as a sample.
+   *
+   * @param maxBatches of a run
+   * @param taken is told of each run that was taken
+   */
+  @Internal
+  public RunSource asSource(int maxBatches, Runnable taken) {
+    int total = tasks.stream().mapToInt(Step::batches).sum();
+    int batches = Math.max(1, Math.min(maxBatches, total / SHARE));
+    Iterator<List<Step>> left = cut(tasks, rest -> rest == total ? 1 : batches).iterator();
+    return new RunSource() {
+      @Override
+      public Run next() {
+        if (!left.hasNext()) {
+          return null;
+        }
+        List<Step> steps = left.next();
+        return new Run() {
+          @Override
+          public void giveTo(BatchSink sink) throws IOException {
+            read(steps, sink);
+          }
+
+          @Override
+          public void taken() {
+            taken.run();
+          }
+        };
+      }
+
+      @Override
+      public long rowCount() {
+        return Runs.this.rowCount();
+      }
+    };
+  }
+
   /** Puts a stage before the sinks, before any run has begun. It is taken over. */
   public Runs<S> through(Stage given) {
     stage = given;
@@ -327,10 +368,9 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
             readers,
             others,
             tasks,
-            cut(tasks, left -> runBatches),
-            executor,
-            ahead,
+            workers,
             chosen)
+        .ofBatches(runBatches)
         .observedBy(observer);
   }
 
@@ -346,21 +386,16 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     if (serial.isPresent()) {
       return nextOf(serial.get());
     }
-    while (running.size() < (executor.isPresent() ? ahead : 1) && begun < runs.size()) {
+    while (running.hasRoom() && begun < runs.size()) {
       int run = begun++;
-      running.add(
-          executor.isPresent()
-              ? CompletableFuture.supplyAsync(() -> work(run), executor.get())
-              : CompletableFuture.completedFuture(work(run)));
+      running.add(() -> work(run), () -> {});
     }
     if (running.isEmpty()) {
       dropSpare();
       return Optional.empty();
     }
     try (Span waiting = observer.waiting()) {
-      S done = ParallelBatches.await(running.peek());
-      running.remove();
-      return Optional.of(done);
+      return Optional.of(running.take());
     }
   }
 
@@ -380,14 +415,23 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     }
   }
 
-  private S work(int number) {
-    List<Step> run = runs.get(number);
+  private S work(int number) throws IOException {
     S sink = sinks.get();
+    try {
+      sink.begin(number);
+      read(runs.get(number), sink);
+      return sink;
+    } catch (IOException | RuntimeException | Error e) {
+      sink.close();
+      throw e;
+    }
+  }
+
+  private void read(List<Step> run, BatchSink sink) throws IOException {
     boolean done = false;
     VectorSchemaRoot root = null;
     try {
       root = sink.takesColumns() ? null : batchOf(schema.getFields());
-      sink.begin(number);
       GranuleReader reader = free.pollFirst();
       if (reader == null) {
         reader = readers.get();
@@ -407,9 +451,6 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
         free.addFirst(reader);
       }
       done = true;
-      return sink;
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(
           e,
@@ -422,13 +463,10 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       } else if (root != null) {
         root.close();
       }
-      if (!done) {
-        sink.close();
-      }
     }
   }
 
-  private void giveColumns(GranuleReader reader, GranuleReader.Task task, S sink)
+  private void giveColumns(GranuleReader reader, GranuleReader.Task task, BatchSink sink)
       throws IOException {
     // The files of a remote part are fetched for a whole task.
     for (GranuleReader.Task piece : task.part().remote() ? List.of(task) : task.bySegment()) {
@@ -442,7 +480,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     sink.endBatch();
   }
 
-  private void give(ColumnBatch piece, S sink) throws IOException {
+  private void give(ColumnBatch piece, BatchSink sink) throws IOException {
     try (Span giving = observer.giving(piece)) {
       if (staged) {
         stage.addColumns(piece, sink, () -> stopped);
@@ -453,7 +491,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   }
 
   private void giveVectors(
-      GranuleReader reader, GranuleReader.Task task, VectorSchemaRoot root, S sink)
+      GranuleReader reader, GranuleReader.Task task, VectorSchemaRoot root, BatchSink sink)
       throws IOException {
     for (GranuleReader.Task slice : task.slices(sink.batchRows())) {
       if (stopped || sink.full()) {
@@ -488,7 +526,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     return GranuleColumns.view(others, batch.getRowCount());
   }
 
-  private void give(VectorSchemaRoot batch, S sink) throws IOException {
+  private void give(VectorSchemaRoot batch, BatchSink sink) throws IOException {
     try (Span giving = observer.giving(batch)) {
       stage.add(batch, sink, () -> stopped);
     }
@@ -507,7 +545,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
         fields, fields.stream().map(f -> f.createVector(allocator)).toList(), 0);
   }
 
-  private void compute(RunPiece.Computed piece, S sink) throws IOException {
+  private void compute(RunPiece.Computed piece, BatchSink sink) throws IOException {
     if (stopped || sink.full()) {
       return;
     }
@@ -517,12 +555,23 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
               .reader()
               .read(
                   batch -> {
-                    give(batch, sink);
+                    giveComputed(batch, sink);
                     return !stopped && !sink.full();
                   });
       computedRows.add(read.rowCount());
       computedBytes.add(read.sizeBytes());
     }
+  }
+
+  private void giveComputed(VectorSchemaRoot batch, BatchSink sink) throws IOException {
+    if (!sink.takesColumns()) {
+      give(batch, sink);
+      return;
+    }
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      give(ColumnBatch.of(batch, memory), sink);
+    }
+    sink.endBatch();
   }
 
   /** What was read and left out so far. */
@@ -544,17 +593,10 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     }
   }
 
-  private void stop() {
+  private void stop() throws IOException {
     stopped = true;
     all.forEach(GranuleReader::stop);
-    for (CompletableFuture<S> future : running) {
-      try {
-        future.join().close(); // what is being worked off ends soon, and is of no interest
-      } catch (RuntimeException ignored) {
-        // Its failure is of no interest any more; its sink was closed where it failed.
-      }
-    }
-    running.clear();
+    running.close();
     dropSpare();
   }
 

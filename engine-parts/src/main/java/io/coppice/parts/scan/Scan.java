@@ -18,6 +18,7 @@ import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.ZoneOffset;
@@ -80,6 +81,7 @@ public final class Scan {
     private Optional<Map<String, List<GranuleRange>>> granules = Optional.empty();
     private long limit = Long.MAX_VALUE;
     private int batchRows = DEFAULT_BATCH_ROWS;
+    private long batchBytes = Long.MAX_VALUE;
     private boolean pruning = true;
     private boolean skipIndexes = true;
     private boolean asWritten;
@@ -130,6 +132,7 @@ public final class Scan {
       copy.granules = granules;
       copy.limit = limit;
       copy.batchRows = batchRows;
+      copy.batchBytes = batchBytes;
       copy.pruning = pruning;
       copy.skipIndexes = skipIndexes;
       copy.asWritten = asWritten;
@@ -341,6 +344,15 @@ public final class Scan {
   /** Rows of a batch, about: batches hold whole granules, at least one. */
   public Scan batchRows(int rows) {
     return with(w -> w.batchRows = rows);
+  }
+
+  /**
+   * Ends a batch at about so many bytes, judged by the average row of its part. A batch still has
+   * whole granules. The scan also reads less ahead when memory is short.
+   */
+  @Internal
+  public Scan batchBytes(long sizeBytes) {
+    return with(w -> w.batchBytes = sizeBytes);
   }
 
   /** Whether granules are left out by key and indexes; the rows are the same either way. */
@@ -585,15 +597,43 @@ public final class Scan {
         allocator,
         opening ->
             new Runs<>(
-                opening.allocator(),
-                opening.lease(),
-                opening.schema(),
-                opening.readers(),
-                sinks,
-                steps.apply(opening.chosen().tasks()),
-                opening.executor(),
-                wishes.parallelism + 1,
-                opening.chosen().report()));
+                    opening.allocator(),
+                    opening.lease(),
+                    opening.schema(),
+                    opening.readers(),
+                    sinks,
+                    steps.apply(opening.chosen().tasks()),
+                    workers(opening, 2),
+                    opening.chosen().report())
+                .costing(opening.chosen().rowBytes() / 2));
+  }
+
+  /**
+   * A scan that is read either as a stream or in runs.
+   *
+   * @param runs called once at most, before the stream is read. The caller closes the runs first
+   */
+  @Internal
+  public record Divisible(BatchStream stream, Supplier<Runs<BatchSink>> runs) {}
+
+  /** As {@link #open}, without dictionaries, for a caller that may still choose runs. */
+  @Internal
+  public Divisible openDivisible(BufferAllocator allocator) throws IOException {
+    return opened(
+        allocator,
+        opening ->
+            new Divisible(
+                opening.executor().isPresent() ? parallel(opening) : serial(opening),
+                () ->
+                    new Runs<>(
+                        opening.allocator().newChildAllocator("runs", 0, Long.MAX_VALUE),
+                        () -> {},
+                        opening.schema(),
+                        opening.readers(),
+                        null,
+                        opening.chosen().tasks().stream().map(Runs.Step::of).toList(),
+                        Workers.NONE,
+                        opening.chosen().report())));
   }
 
   /** Chooses the granules, and leaves reading them to the caller, who closes the result. */
@@ -608,7 +648,8 @@ public final class Scan {
                 opening.schema(),
                 opening.readers(),
                 opening.unfiltered(),
-                opening.chosen().tasks()));
+                opening.chosen().tasks(),
+                workers(opening, 2).threads()));
   }
 
   /**
@@ -658,15 +699,17 @@ public final class Scan {
         streams.add(
             wishes.readingAhead && opening.executor().isPresent()
                 ? new ParallelBatches(
-                    own,
-                    () -> {},
-                    opening.schema(),
-                    opening.readers(),
-                    tasks.iterator(),
-                    opening.executor().get(),
-                    1,
-                    opening.chosen().report(),
-                    Long.MAX_VALUE)
+                        own,
+                        () -> {},
+                        opening.schema(),
+                        opening.readers(),
+                        tasks.iterator(),
+                        workers(opening, 1),
+                        Math.max(
+                            1, affordableBatches(opening, 2 * wishes.parallelism) / ofParts.size()),
+                        opening.chosen().report(),
+                        Long.MAX_VALUE)
+                    .startingSlowly()
                 : new SerialBatches(
                     own,
                     () -> {},
@@ -733,6 +776,27 @@ public final class Scan {
       Chosen chosen,
       Optional<Executor> executor) {}
 
+  /** The threads, but no more than the memory allows if each holds so many batches. */
+  private Workers workers(Opening opening, int batchesOfThread) {
+    int threads =
+        affordableBatches(opening, wishes.parallelism * batchesOfThread) / batchesOfThread;
+    return opening
+        .executor()
+        .map(executor -> new Workers(executor, Math.max(1, threads)))
+        .orElse(Workers.NONE);
+  }
+
+  /**
+   * How many of so many batches a quarter of the free memory holds, in vectors that have doubled.
+   */
+  private int affordableBatches(Opening opening, int wanted) {
+    long batchBytes =
+        2 * Math.min(wishes.batchBytes, opening.chosen().rowBytes() * wishes.batchRows);
+    return wishes.batchBytes == Long.MAX_VALUE
+        ? wanted
+        : (int) Math.min(wanted, opening.allocator().getHeadroom() / 4 / batchBytes);
+  }
+
   private BatchStream parallel(Opening opening) {
     return new ParallelBatches(
         opening.allocator(),
@@ -740,8 +804,8 @@ public final class Scan {
         opening.schema(),
         opening.readers(),
         opening.chosen().tasks().iterator(),
-        opening.executor().orElseThrow(),
-        wishes.parallelism * 2,
+        workers(opening, 1),
+        Math.max(2, affordableBatches(opening, 2 * wishes.parallelism)),
         opening.chosen().report(),
         wishes.limit);
   }
@@ -844,7 +908,13 @@ public final class Scan {
       Chosen work;
       try (Prefetches indexFiles = new Prefetches()) {
         work =
-            choose(chosen, rowFilter, text, new PartFilter(rowFilter, virtual, child), indexFiles);
+            choose(
+                chosen,
+                rowFilter,
+                text,
+                new PartFilter(rowFilter, virtual, child),
+                indexFiles,
+                fields);
       }
       observerOfChoice().ifPresent(one -> one.chose(work.report(), work.cachedGranules()));
       FrameCache frames = wishes.frames.forScan(work.report().granulesAfterIndexes());
@@ -911,15 +981,21 @@ public final class Scan {
         : condition;
   }
 
-  private record Chosen(List<GranuleReader.Task> tasks, ScanReport report, long cachedGranules) {}
+  /**
+   * @param rowBytes the greatest average size of a row in a part
+   */
+  private record Chosen(
+      List<GranuleReader.Task> tasks, ScanReport report, long cachedGranules, long rowBytes) {}
 
   private Chosen choose(
       Pruning choice,
       Optional<RowFilter> rows,
       Optional<TextFilter> text,
       PartFilter filter,
-      Prefetches indexFiles)
+      Prefetches indexFiles,
+      List<Field> fields)
       throws IOException {
+    long maxRowBytes = 1;
     List<GranuleReader.Task> tasks = new ArrayList<>();
     int partsRead = 0;
     long granules = 0;
@@ -985,7 +1061,9 @@ public final class Scan {
       Optional<ConditionCache.Granules> known = rows.flatMap(of -> of.known(part));
       List<GranuleRange> left = known.isPresent() ? known.get().worthReading(read) : read;
       cached += GranuleRange.count(read) - GranuleRange.count(left);
-      cut(place, left, tasks);
+      long rowBytes = GranuleRange.count(left) > 1 ? rowBytes(part, fields) : 1;
+      maxRowBytes = Math.max(maxRowBytes, rowBytes);
+      cut(place, left, Math.min(wishes.batchRows, wishes.batchBytes / rowBytes), tasks);
     }
     return new Chosen(
         tasks,
@@ -1005,7 +1083,8 @@ public final class Scan {
             counted,
             partitions,
             indexes),
-        cached);
+        cached,
+        maxRowBytes);
   }
 
   /** What stands before the block numbers in a part's name. */
@@ -1015,9 +1094,26 @@ public final class Scan {
     return underscore < 0 ? name : name.substring(0, underscore);
   }
 
+  /** The average size of a row of a part, roughly. */
+  private static long rowBytes(LoadedPart part, List<Field> fields) {
+    long sizeBytes = 0;
+    for (Field field : fields) {
+      DataType type = part.columns().get(field.getName());
+      if (type != null && type.bare().widthBytes() <= 0 && !type.isLowCardinality()) {
+        sizeBytes += part.uncompressedBytes(field.getName());
+      } else if (type != null) {
+        sizeBytes += part.rowCount() * Math.max(1, type.bare().widthBytes());
+      }
+    }
+    return 1 + sizeBytes / Math.max(1, part.rowCount());
+  }
+
   /** Cuts ranges to tasks of about a batch of rows; a task has whole granules of one part. */
   private void cut(
-      VirtualColumns.Place place, List<GranuleRange> ranges, List<GranuleReader.Task> tasks) {
+      VirtualColumns.Place place,
+      List<GranuleRange> ranges,
+      long batchRows,
+      List<GranuleReader.Task> tasks) {
     LoadedPart part = place.part();
     List<GranuleRange> open = new ArrayList<>();
     long rows = 0;
@@ -1025,7 +1121,7 @@ public final class Scan {
       int from = range.from();
       for (int granule = range.from(); granule < range.to(); granule++) {
         rows += part.rowsIn(granule);
-        if (rows >= wishes.batchRows) {
+        if (rows >= batchRows) {
           open.add(new GranuleRange(from, granule + 1));
           tasks.add(new GranuleReader.Task(place, List.copyOf(open)));
           open.clear();

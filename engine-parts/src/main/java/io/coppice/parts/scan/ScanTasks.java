@@ -34,6 +34,7 @@ public final class ScanTasks implements AutoCloseable {
   private final Supplier<GranuleReader> unfiltered;
   private final List<GranuleReader.Task> tasks;
   private final Queue<AutoCloseable> owned = new ConcurrentLinkedQueue<>();
+  private final int maxThreads;
   private boolean closed;
 
   ScanTasks(
@@ -42,13 +43,20 @@ public final class ScanTasks implements AutoCloseable {
       Schema schema,
       Supplier<GranuleReader> filtering,
       Supplier<GranuleReader> unfiltered,
-      List<GranuleReader.Task> tasks) {
+      List<GranuleReader.Task> tasks,
+      int maxThreads) {
+    this.maxThreads = maxThreads;
     this.allocator = allocator;
     this.lease = lease;
     this.schema = schema;
     this.filtering = filtering;
     this.unfiltered = unfiltered;
     this.tasks = tasks;
+  }
+
+  /** How many threads may read at once within the memory. */
+  public int maxThreads() {
+    return maxThreads;
   }
 
   /** How many tasks there are. */

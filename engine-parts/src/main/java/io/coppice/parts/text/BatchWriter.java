@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.stream.ArrowFlags;
+import io.coppice.parts.write.Workers;
 import io.coppice.rowformat.write.ArrowFileOutput;
 import io.coppice.rowformat.write.ArrowStreamOutput;
 import io.coppice.rowformat.write.JsonColumnsWriter;
@@ -46,6 +47,16 @@ public interface BatchWriter extends AutoCloseable {
     write(batch.toArrow());
   }
 
+  /** Opens another writer of the same format, schema and options. */
+  @Internal
+  interface Opener {
+    BatchWriter open(OutputStream out) throws IOException;
+  }
+
+  /** Lets {@link #writeColumns} print on these threads, if the format goes row by row. */
+  @Internal
+  default void use(Workers workers, Opener alike) {}
+
   /** Takes the row of WITH TOTALS, behind all others. Formats without a place for it ignore it. */
   default void totals(VectorSchemaRoot row) {}
 
@@ -84,6 +95,23 @@ public interface BatchWriter extends AutoCloseable {
       DataFormat format, OutputStream out, Schema schema, ZoneId zone, BufferAllocator allocator)
       throws IOException {
     return open(format, out, schema, new Options(zone, FormatSettings.DEFAULT, false), allocator);
+  }
+
+  /**
+   * Opens a writer that prints large batches of columns on these threads. Its bytes are the same.
+   */
+  @Internal
+  static BatchWriter open(
+      DataFormat format,
+      OutputStream out,
+      Schema schema,
+      Options options,
+      Workers workers,
+      BufferAllocator allocator)
+      throws IOException {
+    BatchWriter writer = open(format, out, schema, options, allocator);
+    writer.use(workers, other -> open(format, other, schema, options, allocator));
+    return writer;
   }
 
   /**

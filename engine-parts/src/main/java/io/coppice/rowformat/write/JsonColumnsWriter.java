@@ -46,6 +46,11 @@ public final class JsonColumnsWriter extends RowTextWriter {
   }
 
   @Override
+  boolean isDivisible() {
+    return false;
+  }
+
+  @Override
   void row(PrintedColumns batch, int row) {
     for (int i = 0; i < columns.size(); i++) {
       Column column = columns.get(i);

@@ -11,10 +11,12 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.write.Workers;
 import io.coppice.rowformat.parse.Parsing;
 import io.coppice.rowformat.parse.RowBinaryJson;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +33,9 @@ public final class RowBinaryWriter implements BatchWriter {
   private final ChannelSink sink;
   private final List<BinaryValues> values = new ArrayList<>();
   private final ByteWriter bytes = new ByteWriter();
+
+  /** Null unless other threads print too. */
+  private ParallelPrinter parallel;
 
   public RowBinaryWriter(
       DataFormat format,
@@ -73,20 +78,53 @@ public final class RowBinaryWriter implements BatchWriter {
 
   @Override
   public void writeColumns(ColumnBatch batch) throws IOException {
-    write(batch.indexed(), batch.rows());
+    List<IndexedVector> columns = batch.indexed();
+    if (parallel == null || !parallel.write(columns, batch.rows(), 0, sink::write)) {
+      write(columns, batch.rows());
+    }
   }
 
-  private void write(List<IndexedVector> given, int rows) throws IOException {
+  private void write(List<IndexedVector> columns, int rows) throws IOException {
+    for (int row = 0; row < rows; ) {
+      row = print(columns, row, rows, PIECE_BYTES);
+      sink.write(bytes.array(), 0, bytes.size());
+    }
+  }
+
+  /**
+   * Prints rows in place of the earlier ones, until they have so many bytes; returns the next row.
+   */
+  private int print(List<IndexedVector> given, int from, int to, int enoughBytes) {
     IndexedVector[] columns = given.toArray(new IndexedVector[0]);
     BinaryValues[] forms = values.toArray(new BinaryValues[0]);
-    for (int row = 0; row < rows; row++) {
+    bytes.clear();
+    int row = from;
+    for (; row < to && bytes.size() < enoughBytes; row++) {
       for (int i = 0; i < forms.length; i++) {
         forms[i].write(columns[i].vector(), columns[i].place(row), bytes);
       }
-      if (bytes.size() >= PIECE_BYTES || row == rows - 1) {
-        sink.write(bytes.array(), 0, bytes.size());
-        bytes.clear();
-      }
+    }
+    return row;
+  }
+
+  @Override
+  public void use(Workers workers, Opener alike) {
+    parallel =
+        new ParallelPrinter(
+            workers,
+            () -> ((RowBinaryWriter) alike.open(OutputStream.nullOutputStream())).new InMemory());
+  }
+
+  /** This writer as the printer of another. */
+  private final class InMemory implements ParallelPrinter.Printer {
+    @Override
+    public void print(List<IndexedVector> columns, int from, int to, long rowsBefore) {
+      RowBinaryWriter.this.print(columns, from, to, Integer.MAX_VALUE);
+    }
+
+    @Override
+    public ByteBuffer printed() {
+      return ByteBuffer.wrap(bytes.array(), 0, bytes.size());
     }
   }
 

@@ -45,6 +45,11 @@ public final class VerticalWriter extends RowTextWriter {
   }
 
   @Override
+  boolean isDivisible() {
+    return false;
+  }
+
+  @Override
   void row(PrintedColumns columns, int row) {
     if (rows() >= most) {
       cut = true;

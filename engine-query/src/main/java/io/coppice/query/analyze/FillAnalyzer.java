@@ -23,6 +23,7 @@ import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.Trees;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -202,11 +203,33 @@ final class FillAnalyzer {
     if (!(value(size, PlainType.FLOAT64).doubleValue() * direction > 0)) {
       throw invalid("the step " + size.text() + " does not go in the order of the column");
     }
-    if (given instanceof DataType.IntervalType) {
-      return byInterval(size, type);
+    if (given instanceof DataType.IntervalType interval) {
+      DataType.IntervalType.Unit unit = interval.unit();
+      boolean even =
+          date
+              ? unit == DataType.IntervalType.Unit.DAY || unit == DataType.IntervalType.Unit.WEEK
+              : unit.compareTo(DataType.IntervalType.Unit.SECOND) >= 0
+                  && unit.compareTo(DataType.IntervalType.Unit.HOUR) <= 0;
+      return even ? evenSteps(size, unit, type) : byInterval(size, type);
     }
     return new FillAxis.Stride(
         value(size, whole ? given : type.isFloat() ? PlainType.FLOAT64 : type));
+  }
+
+  /** Steps of a unit that has the same length at any time. */
+  private UnaryOperator<Number> evenSteps(
+      Expression interval, DataType.IntervalType.Unit unit, DataType type) {
+    long units =
+        switch (unit) {
+          case MINUTE -> 60;
+          case HOUR -> 3600;
+          case WEEK -> 7;
+          default -> 1;
+        };
+    int scale = type instanceof DataType.DateTime64Type precise ? precise.scale() : 0;
+    BigInteger count = (BigInteger) value(interval, PlainType.INT64);
+    return new FillAxis.Stride(
+        count.multiply(BigInteger.valueOf(units)).multiply(BigInteger.TEN.pow(scale)));
   }
 
   private UnaryOperator<Number> byInterval(Expression interval, DataType type) {
@@ -267,7 +290,10 @@ final class FillAnalyzer {
                 column,
                 context
                     .compiler(types)
-                    .compile(ExpressionCompiler.stored(value, all.get(column).type()))));
+                    .compile(
+                        value.equals(Identifier.of(placed.get(column).name()))
+                            ? value
+                            : ExpressionCompiler.stored(value, all.get(column).type()))));
     return compiled;
   }
 }

@@ -23,6 +23,7 @@ import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.GroupRows;
 import io.coppice.query.exec.GroupStates;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.RowCosts;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.RunStates;
 import io.coppice.query.exec.Subtotals;
@@ -271,7 +272,12 @@ public final class AggregatePlan {
     boolean counting = where.isPresent() && onlyCounts();
     Optional<RunStates> runs =
         RunStates.of(
-            sinks -> source.openRuns(columns(), where, counting, sinks), states, resources);
+            sinks ->
+                source
+                    .openRuns(columns(), where, counting, sinks)
+                    .map(opened -> opened.costing(rowNanos())),
+            states,
+            resources);
     long counted = runs.map(RunStates::countedUnread).orElse(0L);
     GroupRows.States all =
         runs.isPresent()
@@ -315,6 +321,12 @@ public final class AggregatePlan {
         GroupRows.ofSortedRows(rows, order.keysAmong(read), compiledKeys, shared, resources),
         keyColumns,
         shared);
+  }
+
+  private long rowNanos() {
+    List<TypedExpression> inputs = new ArrayList<>(compiledKeys);
+    aggregates.forEach(aggregate -> inputs.addAll(aggregate.arguments()));
+    return RowCosts.of(inputs) + RowCosts.ofReading(inputs);
   }
 
   /** The one group of rows of which only the number is asked. */

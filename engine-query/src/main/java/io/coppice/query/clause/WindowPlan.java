@@ -284,13 +284,38 @@ public final class WindowPlan {
         IntStream.range(0, inputs.size())
             .mapToObj(i -> new OutputColumn("input " + i, inputs.get(i).type()))
             .toList();
-    Rows rows = new ProjectRows(from, computed, inputs, context.allocator());
+    List<SortKey> keys = Stream.concat(partition.stream(), order.stream()).toList();
+    // The constants behind the keys are added after the sort.
+
+    int keyEnd = keys.stream().mapToInt(SortKey::column).max().orElse(inputs.size()) + 1;
+    List<Integer> sorted =
+        IntStream.range(0, inputs.size())
+            .filter(i -> i < keyEnd || inputs.get(i).constantValue().isEmpty())
+            .boxed()
+            .toList();
+    Rows rows =
+        new ProjectRows(
+            from,
+            sorted.stream().map(computed::get).toList(),
+            sorted.stream().map(inputs::get).toList(),
+            context.allocator());
     if (top.isPresent()) {
       rows = new PartitionTopRows(rows, partition, order, top.get(), context.windowResources());
     }
-    List<SortKey> keys = Stream.concat(partition.stream(), order.stream()).toList();
     if (!keys.isEmpty()) {
       rows = SortRows.of(rows, keys, sortedKeys, Long.MAX_VALUE, context::sortResources);
+    }
+    if (sorted.size() < inputs.size()) {
+      ExpressionCompiler ofSorted = context.compiler(rows.types());
+      List<TypedExpression> all =
+          IntStream.range(0, inputs.size())
+              .mapToObj(
+                  i ->
+                      sorted.contains(i)
+                          ? ofSorted.compile(Identifier.of(computed.get(i).name()))
+                          : inputs.get(i))
+              .toList();
+      rows = new ProjectRows(rows, computed, all, context.allocator());
     }
     return new WindowRows(
         rows, columns, partition, order, calls, context.blockRows(), context.windowResources());

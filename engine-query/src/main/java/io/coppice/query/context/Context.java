@@ -309,7 +309,8 @@ public record Context(
           .isPresent()) {
         throw EngineException.of(
             ErrorCode.DATABASE_ACCESS_DENIED,
-            "the query of %s may not read %s; put the rows into a table, or name the source of a dictionary by FILE or HOST",
+            "the query of %s may not read %s; put the rows into a table, or name the source of a"
+                + " dictionary by FILE or HOST",
             owner.text(),
             what);
       }
@@ -385,8 +386,8 @@ public record Context(
 
   /** The engine's threads, but no more than {@code max_threads}. */
   public Workers workers() {
-    Workers all = engine.workers();
-    return new Workers(read.meter().over(read.cancellation().over(all.executor())), all.threads())
+    return read.workers(engine::workers)
+        .behind(threads -> read.meter().over(read.cancellation().over(threads)))
         .atMost(Settings.maxThreads(settings).orElse(Long.MAX_VALUE));
   }
 

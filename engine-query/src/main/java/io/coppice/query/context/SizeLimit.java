@@ -74,8 +74,12 @@ public enum SizeLimit {
 
   /** Rows, which are taken over, and are checked after each batch. */
   public Rows over(Rows from, Map<String, Literal> settings) {
-    boolean limited = most(settings, rowsSetting) > 0 || most(settings, bytesSetting) > 0;
-    return limited ? new Checked(from, settings) : from;
+    return isSet(settings) ? new Checked(from, settings) : from;
+  }
+
+  /** Whether the settings limit the step. */
+  public boolean isSet(Map<String, Literal> settings) {
+    return most(settings, rowsSetting) > 0 || most(settings, bytesSetting) > 0;
   }
 
   private final class Checked extends ForwardedRows {

@@ -3,23 +3,37 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * The states of groups over rows that come one after another. They are in one table until they are
- * many or large, and {@linkplain PartitionedStates partitioned} from then on.
+ * The states of groups over the batches or the runs of a chain. They are in one table until they
+ * are many or large, and {@linkplain PartitionedStates partitioned} from then on.
  */
-final class ChainStates implements GroupRows.States {
+final class ChainStates extends PartitioningStates {
   private static final int MAX_GROUPS = 100_000;
+
+  // One thread merges the states of runs. That is too much work if runs have many groups of few
+  // rows.
+  private static final int MAX_RUN_GROUPS = 1000;
+  private static final int MIN_ROWS_OF_GROUP = 5;
+
+  // The groups are judged after the first runs, and then after ever more runs.
+  private static final int FIRST_ROUND_RUNS = 2;
+  private static final int MAX_ROUND_RUNS = 256;
 
   private final Rows rows;
   private final Grouping grouping;
   private final GroupResources resources;
+  private final Deque<GroupStates> idle = new ConcurrentLinkedDeque<>();
   private GroupStates few;
-  private PartitionedStates many;
 
   /** The rows are taken over. */
   ChainStates(Rows rows, Grouping grouping, GroupResources resources) {
@@ -29,22 +43,126 @@ final class ChainStates implements GroupRows.States {
   }
 
   @Override
-  public GroupStates take() throws IOException {
-    long limit = resources.threshold().bytes();
+  GroupStates aggregate() throws IOException {
     few = new GroupStates(grouping, resources.allocator());
+    Optional<RunSource> runs =
+        grouping.isRepeatable()
+            ? RunStages.within(resources.threshold().bytes(), rows)
+            : Optional.empty();
+    long limit = resources.threshold().bytes();
     few.use(resources.threads(), limit / 16);
+    if (runs.isPresent()) {
+      addRuns(runs.get(), limit);
+    } else {
+      addBatches(limit);
+    }
+    return handOver();
+  }
+
+  private boolean areMany(long limit) {
+    return grouping.keyed()
+        && few.count() > 0
+        && (few.count() > MAX_GROUPS || few.sizeBytes() > limit / 4);
+  }
+
+  private void beginPartitions(int bits, long limit) {
+    many = new PartitionedStates(grouping, bits, limit, resources);
+    many.begin(handOver());
+  }
+
+  private void addBatches(long limit) throws IOException {
     while (rows.next()) {
-      if (grouping.keyed()
-          && few.count() > 0
-          && (few.count() > MAX_GROUPS || few.sizeBytes() > limit / 4)) {
-        many = new PartitionedStates(grouping, PartitionedStates.USUAL_BITS, limit, resources);
-        many.begin(handOver());
+      if (areMany(limit)) {
+        beginPartitions(PartitionedStates.USUAL_BITS, limit);
         partition();
-        return many.next().orElseThrow();
+        return;
       }
       few.add(rows);
     }
-    return handOver();
+  }
+
+  private void addRuns(RunSource runs, long limit) throws IOException {
+    Workers workers = RunStages.affordable(resources.workers(), limit);
+    if (mergeRuns(runs, workers, limit)) {
+      return;
+    }
+    int bits = PartitionedStates.bitsFor(runs.rowCount());
+    beginPartitions(bits, limit);
+    try (RunReader<ScatteredRows> reader =
+        new RunReader<>(
+            runs,
+            () -> scattering(grouping, bits, resources.allocator()),
+            ScatteredRows::endBatch,
+            workers,
+            resources.read().cancellation())) {
+      for (ScatteredRows next; (next = reader.next()) != null; ) {
+        try (ScatteredRows scattered = next) {
+          scattered.moveTo(many);
+        }
+      }
+    }
+  }
+
+  /**
+   * Aggregates each run alone, and merges their states; false if the rest should be partitioned.
+   * That is decided while no run is under way, so the run at which it happens does not depend on
+   * threads.
+   */
+  private boolean mergeRuns(RunSource runs, Workers workers, long limit) throws IOException {
+    try (RunReader<GroupStates> reader =
+        new RunReader<>(
+            runs, this::runStates, states -> {}, workers, resources.read().cancellation())) {
+      int first = grouping.keyed() ? FIRST_ROUND_RUNS : Integer.MAX_VALUE;
+      for (int round = first; ; round = Math.min(MAX_ROUND_RUNS, 8 * round)) {
+        reader.allow(round);
+        long rowsBefore = few.rowCount();
+        long groups = 0;
+        for (GroupStates next; (next = reader.next()) != null; ) {
+          groups += next.count();
+          merge(next, limit);
+          if (grouping.keyed() && few.sizeBytes() > limit / 4) {
+            reader.allow(0);
+          }
+        }
+        if (reader.hasEnded()) {
+          return true;
+        }
+        boolean mergesMuch =
+            runs.rowCount() > MAX_GROUPS
+                && groups > (long) MAX_RUN_GROUPS * round
+                && groups > (few.rowCount() - rowsBefore) / MIN_ROWS_OF_GROUP;
+        if (mergesMuch || areMany(limit)) {
+          return false;
+        }
+      }
+    } finally {
+      idle.forEach(GroupStates::close);
+      idle.clear();
+    }
+  }
+
+  /** Called on any thread. */
+  private GroupStates runStates() {
+    GroupStates used = idle.pollFirst();
+    return used != null ? used : new GroupStates(grouping, resources.allocator());
+  }
+
+  /** Takes over the states of a run, whose tables then serve another one. */
+  private void merge(GroupStates later, long limit) {
+    if (few.rowCount() == 0) {
+      few.close();
+      few = later;
+      few.use(resources.threads(), limit / 16);
+      return;
+    }
+    try {
+      few.add(later);
+      later.clear();
+    } catch (RuntimeException | Error e) {
+      later.close();
+      throw e;
+    }
+    idle.addFirst(later);
   }
 
   private GroupStates handOver() {
@@ -66,15 +184,6 @@ final class ChainStates implements GroupRows.States {
         }
       }
     } while (rows.next());
-  }
-
-  @Override
-  public Optional<GroupStates> more(GroupStates used) throws IOException {
-    if (many == null) {
-      return GroupRows.States.super.more(used);
-    }
-    many.giveBack(used);
-    return many.next();
   }
 
   @Override

@@ -2,14 +2,21 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
+import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -22,8 +29,20 @@ public final class Feed implements AutoCloseable {
   private final Runs<Collected> runs;
   private final ReadProgress read;
 
-  /** What is left of the present run; the first block is lent. */
+  /** What is left of the present run. */
   private final Deque<Block> taken = new ArrayDeque<>();
+
+  /** Null unless the rows are those of a chain's runs. */
+  private RunReader<Collected> reader;
+
+  /** Null unless it may read a chain's runs. */
+  private GroupResources resources;
+
+  private boolean asked;
+  private long rowCount;
+
+  /** The block that {@link #next} has lent; or null. */
+  private Block lent;
 
   private ScanReport counted;
   private boolean closed;
@@ -39,6 +58,13 @@ public final class Feed implements AutoCloseable {
     return new Feed(rows, null, read);
   }
 
+  /** The rows of a chain, which is taken over. If it has runs, the workers compute them. */
+  public static Feed of(Rows rows, GroupResources resources) {
+    Feed feed = new Feed(rows, null, resources.read());
+    feed.resources = resources;
+    return feed;
+  }
+
   /** The rows of a scan's runs, which are taken over. */
   public static Feed of(Runs<Collected> runs, ReadProgress read) {
     return new Feed(null, runs, read);
@@ -47,55 +73,134 @@ public final class Feed implements AutoCloseable {
   /** The rows of one run. */
   public static final class Collected implements BatchSink {
     private final Deque<Block> blocks = new ArrayDeque<>();
-    private final List<OutputColumn> columns;
-    private final BufferAllocator allocator;
+    private final RowBuffer open;
 
     public Collected(List<OutputColumn> columns, BufferAllocator allocator) {
-      this.columns = columns;
-      this.allocator = allocator;
+      this.open = new RowBuffer(columns, allocator);
+    }
+
+    @Override
+    public boolean takesColumns() {
+      return true;
     }
 
     @Override
     public void add(VectorSchemaRoot batch) {
-      Heap.taking(1024);
-      try (RowBuffer copy = new RowBuffer(columns, allocator)) {
-        copy.append(
-            new Block(batch.getFieldVectors(), batch.getRowCount()), 0, batch.getRowCount());
-        blocks.add(copy.take());
+      open.append(new Block(batch.getFieldVectors(), batch.getRowCount()), 0, batch.getRowCount());
+      endBatch();
+    }
+
+    @Override
+    public void addColumns(ColumnBatch piece) {
+      open.append(piece.columns(), piece.rows());
+      if (open.rows()
+          >= 2 * Scan.DEFAULT_BATCH_ROWS) { // a join may make any number of rows of a batch
+        endBatch();
+      }
+    }
+
+    @Override
+    public void endBatch() {
+      if (open.rows() > 0) {
+        Heap.taking(1024);
+        blocks.add(open.take());
       }
     }
 
     @Override
     public void close() {
+      open.close();
       blocks.forEach(Block::close);
       blocks.clear();
     }
   }
 
+  /**
+   * Whether the rows of a chain come in runs. The first call may do the work that precedes the
+   * first row.
+   */
+  boolean divides() throws IOException {
+    if (!asked && resources != null) {
+      asked = true;
+      Optional<RunSource> source = RunStages.within(resources.threshold().bytes(), rows);
+      if (source.isPresent()) {
+        List<OutputColumn> columns = rows.columns();
+        rowCount = source.get().rowCount();
+        reader =
+            new RunReader<>(
+                    source.get(),
+                    () -> new Collected(columns, resources.allocator()),
+                    Collected::endBatch,
+                    RunStages.affordable(resources.workers(), resources.threshold().bytes()),
+                    read.cancellation())
+                .startingSlowly();
+      }
+    }
+    return reader != null;
+  }
+
+  /** About how many rows it has, if it {@link #divides}. */
+  long rowCount() {
+    return rowCount;
+  }
+
   /** Lends the next rows until the next call; empty at the end. */
   Optional<Block> next() throws IOException {
-    if (runs == null) {
+    release();
+    if (runs == null && !divides()) {
       read.refuseIfCancelled();
       return rows.next()
           ? Optional.of(new Block(rows.batch().getFieldVectors(), rows.batch().getRowCount()))
           : Optional.empty();
     }
-    if (!taken.isEmpty()) {
-      taken.remove().close();
+    lent = nextCollected();
+    return Optional.ofNullable(lent);
+  }
+
+  /** The next rows, which the caller closes; null at the end. */
+  Block take(List<OutputColumn> columns, BufferAllocator allocator) throws IOException {
+    if (runs != null || divides()) {
+      return nextCollected();
     }
-    while (taken.isEmpty()) {
-      ScanReport before = counted != null ? counted : runs.report();
-      Optional<Collected> run = runs.next();
-      if (run.isEmpty()) {
-        return Optional.empty();
+    read.refuseIfCancelled();
+    while (rows.next()) {
+      try (RowBuffer copy = new RowBuffer(columns, allocator);
+          BatchMemory memory = new BatchMemory(allocator)) {
+        ColumnBatch batch = rows.columnBatch(memory);
+        if (batch.rows() > 0) {
+          copy.append(batch.columns(), batch.rows());
+          return copy.take();
+        }
       }
-      taken.addAll(run.get().blocks);
-      counted = runs.report();
-      read.add(
-          counted.rowsRead() - before.rowsRead(),
-          counted.uncompressedBytes() - before.uncompressedBytes());
     }
-    return Optional.of(taken.element());
+    return null;
+  }
+
+  private Block nextCollected() throws IOException {
+    while (taken.isEmpty()) {
+      ScanReport before = runs == null || counted != null ? counted : runs.report();
+      try (Collected run = runs == null ? reader.next() : runs.next().orElse(null)) {
+        if (run == null) {
+          return null;
+        }
+        taken.addAll(run.blocks);
+        run.blocks.clear();
+      }
+      if (runs != null) {
+        counted = runs.report();
+        read.add(
+            counted.rowsRead() - before.rowsRead(),
+            counted.uncompressedBytes() - before.uncompressedBytes());
+      }
+    }
+    return taken.remove();
+  }
+
+  private void release() {
+    if (lent != null) {
+      lent.close();
+      lent = null;
+    }
   }
 
   /** Its rows as a chain, which takes it over. */
@@ -132,7 +237,8 @@ public final class Feed implements AutoCloseable {
     if (!closed) {
       closed = true;
       taken.forEach(Block::close);
-      Closing.all(runs == null ? rows : runs);
+      release();
+      Closing.all(Stream.<AutoCloseable>of(reader, rows, runs).filter(Objects::nonNull).toList());
     }
   }
 }

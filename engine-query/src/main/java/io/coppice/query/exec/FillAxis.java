@@ -67,7 +67,9 @@ public record FillAxis(
   }
 
   private static boolean unsigned(DataType type) {
-    return type.text().startsWith("UInt") || type == PlainType.DATE || type.isDateTime();
+    return type instanceof PlainType plain && plain.name().startsWith("UINT")
+        || type == PlainType.DATE
+        || type.isDateTime();
   }
 
   /** Appends a value to a vector that has so many rows. */

@@ -27,6 +27,9 @@ public final class FillRows implements Rows {
   private final Schema schema;
   private final List<Defaults> defaults;
 
+  /** Whether INTERPOLATE only repeats the values of the row before. */
+  private final boolean repeats;
+
   /**
    * The present batch of the input, and its next row; null before the first and behind the last.
    */
@@ -45,6 +48,11 @@ public final class FillRows implements Rows {
    * The row that was given last, if INTERPOLATE needs it; before the first, one of default values.
    */
   private Block previous;
+
+  private int previousRow;
+
+  /** Whether {@link #previous} is a copy, and not the present batch of the input. */
+  private boolean ownsPrevious;
 
   private FillCursor cursor;
 
@@ -85,6 +93,13 @@ public final class FillRows implements Rows {
     this.check = check;
     this.allocator = allocator;
     this.schema = Batches.schema(from.columns());
+    List<OutputColumn> placed = byPlace(from.columns());
+    this.repeats =
+        spec.interpolated().entrySet().stream()
+            .allMatch(
+                one ->
+                    one.getValue() instanceof TypedExpression.ColumnReference column
+                        && column.name().equals(placed.get(one.getKey()).name()));
     this.defaults = from.columns().stream().map(column -> Defaults.of(column.type())).toList();
   }
 
@@ -130,6 +145,9 @@ public final class FillRows implements Rows {
       return true;
     }
     while (!ended && (input == null || row == input.rows())) {
+      if (previous != null && !ownsPrevious) {
+        remember(copyOfPrevious(), 0, true);
+      }
       ended = !from.next();
       input = ended ? null : new Block(from.batch().getFieldVectors(), from.batch().getRowCount());
       inputSeries = ended ? null : new RowKeys(columns(), spec.prefix(), input.vectors());
@@ -160,9 +178,12 @@ public final class FillRows implements Rows {
   }
 
   private Number[] key() {
-    return spec.axes().stream()
-        .map(axis -> FillAxis.read(input.vectors().get(axis.column()), row, axis.type()))
-        .toArray(Number[]::new);
+    Number[] key = new Number[spec.axes().size()];
+    for (int i = 0; i < key.length; i++) {
+      FillAxis axis = spec.axes().get(i);
+      key[i] = FillAxis.read(input.vectors().get(axis.column()), row, axis.type());
+    }
+    return key;
   }
 
   private void begin() {
@@ -178,29 +199,46 @@ public final class FillRows implements Rows {
       Gather.appendRange(input.vectors().get(i), row, 1, output.get(i), count);
     }
     if (!spec.interpolated().isEmpty()) {
-      remember(Block.take(input.vectors(), new int[] {row}, 0, 1, allocator));
+      remember(input, row, false);
     }
     row++;
     count++;
   }
 
-  private void remember(Block last) {
-    if (previous != null) {
+  private void remember(Block rows, int at, boolean owned) {
+    if (ownsPrevious) {
       previous.close();
     }
-    previous = last;
+    previous = rows;
+    previousRow = at;
+    ownsPrevious = owned;
+  }
+
+  private Block copyOfPrevious() {
+    return Block.take(previous.vectors(), new int[] {previousRow}, 0, 1, allocator);
   }
 
   private void add(Number[] key) {
     if (spec.interpolated().isEmpty()) {
-      write(key, Map.of(), output, count++);
+      write(key, Map.of(), 0, output, count++);
       return;
     }
     if (previous == null) {
       try (RowBuffer first = new RowBuffer(columns(), allocator)) {
         first.appendDefault();
-        previous = first.take();
+        remember(first.take(), 0, true);
       }
+    }
+    if (repeats) {
+      Map<Integer, FieldVector> same = new HashMap<>();
+      spec.interpolated()
+          .keySet()
+          .forEach(column -> same.put(column, previous.vectors().get(column)));
+      write(key, same, previousRow, output, count++);
+      return;
+    }
+    if (!ownsPrevious) {
+      remember(copyOfPrevious(), 0, true);
     }
     Block made = new Block(Batches.vectors(columns(), allocator), 1);
     try (BatchMemory memory = new BatchMemory(allocator)) {
@@ -211,18 +249,22 @@ public final class FillRows implements Rows {
       Map<Integer, FieldVector> computed = new HashMap<>();
       spec.interpolated()
           .forEach((column, value) -> computed.put(column, value.column(values).vector()));
-      write(key, computed, made.vectors(), 0);
-      write(key, computed, output, count++);
+      write(key, computed, 0, made.vectors(), 0);
+      write(key, computed, 0, output, count++);
     } catch (RuntimeException | Error e) {
       made.close();
       throw e;
     }
     made.vectors().forEach(vector -> Vectors.finish(vector, 1));
-    remember(made);
+    remember(made, 0, true);
   }
 
   private void write(
-      Number[] key, Map<Integer, FieldVector> computed, List<FieldVector> to, int at) {
+      Number[] key,
+      Map<Integer, FieldVector> computed,
+      int computedRow,
+      List<FieldVector> to,
+      int at) {
     for (int column = 0; column < to.size(); column++) {
       int source = spec.same().getOrDefault(column, -1);
       int axis = spec.axes().size() - 1;
@@ -234,7 +276,7 @@ public final class FillRows implements Rows {
       } else if (axis < 0 && source >= 0 && sample != null) {
         Gather.appendRange(sample.vectors().get(source), 0, 1, to.get(column), at);
       } else if (computed.containsKey(column)) {
-        Gather.appendRange(computed.get(column), 0, 1, to.get(column), at);
+        Gather.appendRange(computed.get(column), computedRow, 1, to.get(column), at);
       } else {
         defaults.get(column).appendMissing(to.get(column), at, 1);
       }
@@ -256,7 +298,7 @@ public final class FillRows implements Rows {
   @Override
   public void close() throws IOException {
     Vectors.close(output);
-    remember(null);
+    remember(null, 0, false);
     closeSample();
     from.close();
   }

@@ -7,7 +7,10 @@ import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.parts.expression.Selector;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunSource;
+import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** The rows for which a condition holds. */
@@ -55,5 +58,16 @@ public final class FilterRows extends PickRows {
       }
       return selectInTurn(input, selected);
     }
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    return condition.repeatable()
+        ? RunStages.of(
+            from,
+            maxBatches,
+            input -> new FilterRows(input, condition, memory.allocator()),
+            memory.allocator())
+        : Optional.empty();
   }
 }

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * together in the order of the rows, so that float sums do not depend on threads.
  */
 public final class GroupRows implements Rows {
+  private static final int RUN_ROWS = 8192;
+
   /** An aggregate function and what it is applied to. */
   public record Aggregate(
       String name, AggregateFunctions.Resolved function, List<TypedExpression> arguments) {
@@ -48,6 +51,9 @@ public final class GroupRows implements Rows {
   private Schema schema;
   private VectorSchemaRoot batch;
   private boolean begun;
+
+  /** Whether {@link #runs} has read the input. Few groups are then in {@link #states}. */
+  private boolean aggregated;
 
   public GroupRows(States from, List<OutputColumn> keyColumns, List<Aggregate> aggregates) {
     this.from = from;
@@ -96,7 +102,7 @@ public final class GroupRows implements Rows {
       states = Optional.empty();
       if (!begun) {
         begun = true;
-        states = Optional.of(from.take());
+        states = aggregated ? first(used) : Optional.of(from.take());
       } else if (used.isPresent()) {
         states = from.more(used.get());
       }
@@ -107,6 +113,47 @@ public final class GroupRows implements Rows {
     schema = schema == null ? Batches.schema(columns) : schema;
     batch = Batches.of(schema, states.get().finish(), states.get().count());
     return true;
+  }
+
+  private Optional<GroupStates> first(Optional<GroupStates> few) throws IOException {
+    return few.isPresent() ? few : ((PartitioningStates) from).many.next();
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    if (!(from instanceof PartitioningStates all)) {
+      return Optional.empty();
+    }
+    aggregated = true;
+    states = Optional.ofNullable(all.aggregate());
+    schema = Batches.schema(columns);
+    if (states.isEmpty()) {
+      return all.many.runs(schema);
+    }
+    GroupStates few = states.get();
+    if (few.count() < 2 * RUN_ROWS) {
+      return Optional.empty();
+    }
+    Block finished = new Block(few.finish(), few.count());
+    return Optional.of(
+        new RunSource() {
+          private int row;
+
+          @Override
+          public Run next() {
+            int first = row;
+            int end = Math.min(finished.rows(), first + RUN_ROWS);
+            row = end;
+            return first == end
+                ? null
+                : sink -> finished.giveTo(sink, schema, first, end, RUN_ROWS, few.allocator());
+          }
+
+          @Override
+          public long rowCount() {
+            return finished.rows();
+          }
+        });
   }
 
   List<Aggregate> aggregates() {

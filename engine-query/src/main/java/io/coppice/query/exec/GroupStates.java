@@ -33,6 +33,9 @@ public final class GroupStates implements BatchSink {
   /** Or more than this by the last of those batches, if most rows have a group of their own. */
   private static final int FEWEST_UNREPEATED = 6_000;
 
+  /** Or more than this, if the last of those batches adds nearly as many as the first. */
+  private static final int MIN_GROWING = 20_000;
+
   private final Grouping grouping;
   private final BufferAllocator allocator;
   private final GroupKeys groups;
@@ -51,6 +54,7 @@ public final class GroupStates implements BatchSink {
   private boolean onTrial;
   private int trialBatch = TRIAL_GROUPS.length;
   private long rowsBeforeBatch;
+  private int groupsBeforeBatch;
   private boolean full;
   private long rowCount;
 
@@ -70,6 +74,11 @@ public final class GroupStates implements BatchSink {
       states.add(aggregate.function().create(allocator));
     }
     states.forEach(state -> state.linkTo(states));
+  }
+
+  /** The allocator of the statement. */
+  BufferAllocator allocator() {
+    return allocator.getParentAllocator();
   }
 
   Grouping grouping() {
@@ -173,11 +182,16 @@ public final class GroupStates implements BatchSink {
   @Override
   public void endBatch() {
     if (trialBatch < TRIAL_GROUPS.length && rowCount != rowsBeforeBatch) {
-      full |=
-          ++trialBatch == TRIAL_GROUPS.length
-              && count() > Math.max(FEWEST_UNREPEATED, rowCount / 2);
+      boolean keepsGrowing = count() > MIN_GROWING && count() > 1.6 * groupsBeforeBatch;
+      full |= ++trialBatch == TRIAL_GROUPS.length && (keepsGrowing || hasFewRepeats());
+      groupsBeforeBatch = count();
     }
     rowsBeforeBatch = rowCount;
+  }
+
+  /** Whether most of many rows have a group of their own. */
+  boolean hasFewRepeats() {
+    return count() > Math.max(FEWEST_UNREPEATED, rowCount / 2);
   }
 
   private int[] groupsOfStates(List<FieldVector> keys, int rows) {

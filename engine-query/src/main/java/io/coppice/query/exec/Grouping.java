@@ -65,6 +65,11 @@ final class Grouping {
     return inputs.size() - 1;
   }
 
+  /** Whether any thread may compute the inputs, of batches in any order. */
+  boolean isRepeatable() {
+    return RunStages.allRepeatable(inputs);
+  }
+
   boolean keyed() {
     return !keys.isEmpty();
   }

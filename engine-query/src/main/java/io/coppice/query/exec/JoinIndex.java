@@ -88,6 +88,18 @@ final class JoinIndex {
     return unique;
   }
 
+  boolean hasChainsOfAtMost(int rowCount) {
+    for (int first = 0; !unique && first < next.length; first++) {
+      int length = 1;
+      for (int row = next[first]; row > 0; row = next[row]) {
+        if (++length > rowCount) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
   private static int pieces(int rows) {
     return (rows + PIECE_ROWS - 1) / PIECE_ROWS;
   }

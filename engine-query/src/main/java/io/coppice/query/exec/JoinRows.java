@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -14,6 +15,7 @@ import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,6 +40,10 @@ import org.apache.arrow.vector.types.pojo.Schema;
  */
 public final class JoinRows implements Rows {
   private static final long BATCH_BYTES = 16 << 20;
+
+  // A run is held as a whole. So a join has runs only if it adds few rows and bytes to a left row.
+  private static final int MAX_RUN_PARTNERS = 8;
+  private static final long MAX_RUN_ROW_BYTES = 256;
 
   private final Rows from;
   private final JoinTable table;
@@ -188,32 +194,27 @@ public final class JoinRows implements Rows {
     try (BatchMemory ofKeys = new BatchMemory(allocator)) {
       TypedExpression.Batch values = new TypedExpression.Batch(left, ofKeys);
       List<BatchColumn> keys = spec.keys().stream().map(key -> key.left().column(values)).toList();
-      List<FieldVector> closest =
-          spec.closest().stream().map(by -> by.left().column(values).vector()).toList();
-      find(keys, closest, ofKeys);
-      if (!closest.isEmpty()) {
-        OutputColumn column = new OutputColumn("", spec.closest().get().left().type());
-        RowKeys ordered = new RowKeys(List.of(column), List.of(JoinTable.closestOrder(0)), closest);
-        for (int i = 0; i < leftRows; i++) {
-          candidates[i] =
-              candidates[i] < 0 ? JoinIndex.NONE : table.closest(candidates[i], ordered, i);
-        }
+      if (spec.closest().isEmpty()) {
+        find(keys, ofKeys);
+        return;
       }
+      FieldVector closest = spec.closest().get().left().column(values).vector();
+      JoinKeys probe = new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), List.of(closest));
+      table.findClosest(probe, closest, leftRows, candidates, workers);
     }
   }
 
   /** Puts the first partner of each left row into {@link #candidates}. */
-  private void find(List<BatchColumn> keys, List<FieldVector> closest, BatchMemory ofKeys)
-      throws IOException {
-    CodedValues coded = keys.size() == 1 && closest.isEmpty() ? keys.get(0).coded() : null;
+  private void find(List<BatchColumn> keys, BatchMemory ofKeys) throws IOException {
+    CodedValues coded = keys.size() == 1 ? keys.get(0).coded() : null;
     DictionaryResults.Entry known = left.results().of(table);
     if (coded != null && known.pays(coded)) {
       BatchColumn values = keys.get(0).dictionary();
       int[] partners = known.result(int[].class, () -> partners(List.of(values), values.rows()));
       Arrays.fill(candidates, 0, leftRows, 0);
       coded.codes().addLookedUp(partners, candidates);
-    } else if (keys.size() < 2 || !closest.isEmpty() || !findKnown(keys, ofKeys)) {
-      table.find(probe(keys, closest), leftRows, candidates, workers);
+    } else if (keys.size() < 2 || !findKnown(keys, ofKeys)) {
+      table.find(probe(keys), leftRows, candidates, workers);
     }
   }
 
@@ -237,21 +238,19 @@ public final class JoinRows implements Rows {
   private int[] partners(List<BatchColumn> keys, int count) {
     int[] partners = Heap.ints(count);
     try {
-      table.find(probe(keys, List.of()), count, partners, Workers.NONE);
+      table.find(probe(keys), count, partners, Workers.NONE);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return partners;
   }
 
-  private JoinKeys probe(List<BatchColumn> keys, List<FieldVector> closest) {
+  private JoinKeys probe(List<BatchColumn> keys) {
     List<DataType> types = spec.keys().stream().map(key -> key.left().type()).toList();
     Optional<JoinKeys> own = table.keys().filter(JoinKeys::exact);
-    return own.isPresent()
-            && closest.isEmpty()
-            && types.stream().allMatch(TypePredicates::heldAsLongs)
+    return own.isPresent() && types.stream().allMatch(TypePredicates::heldAsLongs)
         ? own.get().like(keys, types)
-        : new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), closest);
+        : new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), List.of());
   }
 
   private int nextPairs() throws IOException {
@@ -523,6 +522,32 @@ public final class JoinRows implements Rows {
       batch = Batches.of(schema, BatchColumn.vectors(all), given);
     }
     return batch;
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    if (spec.marksRight() || !spec.isRepeatable()) {
+      return Optional.empty();
+    }
+    table.build();
+    if (table.hasSpilled() || table.rows() == 0 || table.rowBytes() > MAX_RUN_ROW_BYTES) {
+      return Optional.empty();
+    }
+    int maxPartners = (int) Math.min(MAX_RUN_PARTNERS, MAX_RUN_ROW_BYTES / table.rowBytes());
+    return leftOnce || spec.closest().isPresent() || table.hasChainsOfAtMost(maxPartners)
+        ? RunStages.of(
+            from,
+            maxBatches,
+            input ->
+                new JoinRows(
+                    input,
+                    table,
+                    batchRows,
+                    Workers.NONE,
+                    Cancellation.current()::check,
+                    allocator),
+            allocator)
+        : Optional.empty();
   }
 
   @Override

@@ -62,6 +62,13 @@ public record JoinSpec(
                     || strictness == Join.Strictness.ANY && condition.isEmpty()));
   }
 
+  /** Whether equal left rows have equal partners, on whichever thread they are joined. */
+  boolean isRepeatable() {
+    return keys.stream().allMatch(key -> key.left().repeatable())
+        && closest.map(by -> by.left().repeatable()).orElse(true)
+        && condition.map(TypedExpression::repeatable).orElse(true);
+  }
+
   List<Boolean> nullSafe() {
     return keys.stream().map(Key::nullSafe).toList();
   }

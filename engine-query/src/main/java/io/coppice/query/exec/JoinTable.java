@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -12,12 +11,10 @@ import io.coppice.expression.vector.Compactor;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +45,7 @@ public final class JoinTable implements AutoCloseable {
   private static final long MAX_STRING_BYTES = 1L << 30;
 
   private static final long MAX_COMPACTED_BYTES = 16 << 20;
+  private static final int PIECE_ROWS = 1 << 16;
 
   private final JoinSpec spec;
   private final Map<Integer, Optional<CompactColumn>> compacted = new ConcurrentHashMap<>();
@@ -71,10 +69,8 @@ public final class JoinTable implements AutoCloseable {
   private long rowBytes;
   private JoinIndex index;
 
-  /** For ASOF, the keys of the inequality, and for each chain's first row where the chain ends. */
-  private RowKeys ordered;
-
-  private int[] ends;
+  /** In place of {@link #index} for ASOF. */
+  private AsofIndex asof;
 
   /** The values of {@code max_rows_in_join} and {@code max_bytes_in_join}; 0 for no limit. */
   public record Limits(long rows, long bytes) {}
@@ -112,9 +108,12 @@ public final class JoinTable implements AutoCloseable {
     if (block != null || spilled != null) {
       return;
     }
-    try (RowBuffer all = new RowBuffer(spec.stored(), allocator)) {
-      for (Optional<Block> some = feed.next(); some.isPresent(); some = feed.next()) {
-        add(some.get(), all);
+    try (Slice all = new Slice();
+        RowBuffer defaults = new RowBuffer(spec.stored(), allocator)) {
+      for (Block next; (next = feed.take(spec.stored(), allocator)) != null; ) {
+        try (SharedBlock some = new SharedBlock(next)) {
+          add(some, all);
+        }
       }
       feed.close();
       if (spilled != null) {
@@ -122,35 +121,29 @@ public final class JoinTable implements AutoCloseable {
         return;
       }
       reserved.growTo(JoinIndex.heapBytes(all.rows()));
-      if (spec.closest().isPresent()) {
-        sort(all);
+      defaults.appendDefault();
+      try (SharedBlock last = new SharedBlock(defaults.take())) {
+        all.add(last, 0, 1);
       }
-      all.appendDefault();
-      block = all.take();
+      block = all.join(spec.stored(), workers, allocator);
       rowBytes = block.rowBytes();
     }
-    if (!spec.keys().isEmpty()) {
-      index = new JoinIndex(keys(block), rows(), workers, read.cancellation());
-    }
     if (spec.closest().isPresent()) {
-      ordered =
-          new RowKeys(
-              spec.stored(), List.of(closestOrder(spec.closest().get().right())), block.vectors());
-      ends = Heap.ints(rows());
-      for (int row = rows() - 1; row >= 0; row--) {
-        ends[row] = row + 1 < rows() && next(row) == row + 1 ? ends[row + 1] : row + 1;
-      }
+      asof = new AsofIndex(spec, block, rows(), resources);
+    } else if (!spec.keys().isEmpty()) {
+      index = new JoinIndex(keys(spec, block), rows(), workers, read.cancellation());
     }
   }
 
-  private JoinKeys keys(Block rows) {
+  static JoinKeys keys(JoinSpec spec, Block rows) {
     return new JoinKeys(
         spec.keys().stream().map(key -> rows.vectors().get(key.right())).toList(),
         spec.nullSafe(),
         spec.closest().stream().map(by -> rows.vectors().get(by.right())).toList());
   }
 
-  private void add(Block some, RowBuffer all) {
+  private void add(SharedBlock shared, Slice all) {
+    Block some = shared.block();
     rowsRead += some.rows();
     bytesRead += some.sizeBytes();
     for (int i = 0; i < stringBytes.length; i++) {
@@ -160,15 +153,13 @@ public final class JoinTable implements AutoCloseable {
     if (spilled == null && mustSpill()) {
       files = resources.files().get();
       spilled = partitionsOf(spec.stored());
-      try (Block held = all.take()) {
-        spilled.add(held, keys(held));
-      }
+      all.moveTo((held, from, to) -> spilled.add(held, keys(spec, held)));
     }
     check();
     if (spilled == null) {
-      all.append(some, 0, some.rows());
+      all.add(shared, 0, some.rows());
     } else {
-      spilled.add(some, keys(some));
+      spilled.add(some, keys(spec, some));
     }
   }
 
@@ -178,7 +169,8 @@ public final class JoinTable implements AutoCloseable {
     }
     long longestStrings = Arrays.stream(stringBytes).max().orElse(0);
     long indexBytes = JoinIndex.heapBytes(Math.min(rowsRead, MAX_ROWS));
-    // Vectors grow by doubling.
+    // The rows are there twice while they are put together.
+
     return rowsRead > MAX_ROWS
         || longestStrings > MAX_STRING_BYTES
         || resources.threshold().exceeded(2 * bytesRead + indexBytes, indexBytes)
@@ -220,49 +212,6 @@ public final class JoinTable implements AutoCloseable {
     }
   }
 
-  /** The order of the inequality's column within a chain. */
-  static SortKey closestOrder(int column) {
-    return new SortKey(column, false, false);
-  }
-
-  /**
-   * Makes each chain a range of rows, in ascending order of the inequality. Rows that come in that
-   * order, as from a table with such a key, are only checked.
-   */
-  private void sort(RowBuffer all) {
-    List<OutputColumn> columns = new ArrayList<>(spec.stored());
-    List<SortKey> order = new ArrayList<>();
-    try (Block rows = all.take()) {
-      List<FieldVector> vectors = new ArrayList<>(rows.vectors());
-      for (JoinSpec.Key key : spec.keys()) {
-        order.add(new SortKey(columns.size(), false, false));
-        columns.add(new OutputColumn("", asBits(columns.get(key.right()).type())));
-        vectors.add(vectors.get(key.right()));
-      }
-      order.add(closestOrder(spec.closest().orElseThrow().right()));
-      all.append(
-          rows,
-          RowSorter.permutation(new RowKeys(columns, order, vectors), rows.rows()),
-          rows.rows());
-    }
-  }
-
-  /** Floats are sorted as integers, because 0 and -0 are different keys. */
-  private static DataType asBits(DataType type) {
-    if (type instanceof DataType.TupleType tuple) {
-      return new DataType.TupleType(
-          tuple.elements().stream()
-              .map(one -> new DataType.Element(Optional.empty(), asBits(one.type())))
-              .toList());
-    }
-    if (!type.bare().isFloat()) {
-      return type;
-    }
-    return type.withoutLowCardinality().nullable()
-        ? new DataType.NullableType(PlainType.INT64)
-        : PlainType.INT64;
-  }
-
   /** How many rows there are, which is the number of the row of default values. */
   public int rows() {
     return block.rows() - 1;
@@ -276,9 +225,32 @@ public final class JoinTable implements AutoCloseable {
   public int extreme(int column, boolean greatest) {
     RowKeys values =
         new RowKeys(spec.stored(), List.of(new SortKey(column, greatest, false)), block.vectors());
-    int best = 0;
-    for (int row = 1; row < rows(); row++) {
-      best = values.compare(0, row, values, best) < 0 ? row : best;
+    int[] candidates =
+        asof != null && spec.keys().stream().anyMatch(key -> key.right() == column)
+            ? asof.firstRows()
+            : null;
+    int count = candidates == null ? rows() : candidates.length;
+    int[] best = new int[(count + PIECE_ROWS - 1) / PIECE_ROWS];
+    resources
+        .threads()
+        .forEach(
+            best.length,
+            piece ->
+                best[piece] =
+                    first(
+                        values,
+                        candidates,
+                        piece * PIECE_ROWS,
+                        Math.min(count, (piece + 1) * PIECE_ROWS)));
+    return best.length == 0 ? 0 : first(values, best, 0, best.length);
+  }
+
+  /** The first in an order of the rows [from, to), or of those at these places of a list. */
+  private static int first(RowKeys order, int[] rows, int from, int to) {
+    int best = rows == null ? from : rows[from];
+    for (int at = from + 1; at < to; at++) {
+      int row = rows == null ? at : rows[at];
+      best = order.compare(0, row, order, best) < 0 ? row : best;
     }
     return best;
   }
@@ -337,9 +309,14 @@ public final class JoinTable implements AutoCloseable {
     }
   }
 
-  /** Whether no two rows have the same keys. */
+  /** Whether a left row has one partner at most. */
   boolean unique() {
-    return index != null && index.unique();
+    return asof != null || (index != null && index.unique());
+  }
+
+  /** Whether no more than so many rows have the same keys. */
+  boolean hasChainsOfAtMost(int rowCount) {
+    return index == null ? rows() <= rowCount : index.hasChainsOfAtMost(rowCount);
   }
 
   /** The next row with the same keys, or {@link JoinIndex#NONE}. */
@@ -347,22 +324,10 @@ public final class JoinTable implements AutoCloseable {
     return index != null ? index.next(row) : row + 1 < rows() ? row + 1 : JoinIndex.NONE;
   }
 
-  /** The row of a chain that is closest to a left row, or {@link JoinIndex#NONE}. */
-  int closest(int head, RowKeys left, int row) {
-    JoinSpec.Closest by = spec.closest().orElseThrow();
-    int above =
-        ordered.firstAtLeast(by.strict() == by.below() ? 0 : 1, head, ends[head], left, row);
-    if (!by.below()) {
-      return above == ends[head] ? JoinIndex.NONE : above;
-    }
-    if (above == head) {
-      return JoinIndex.NONE;
-    }
-    // Of equal rows the first counts.
-    int last = above - 1;
-    return last > head && ordered.compare(0, last - 1, ordered, last) == 0
-        ? ordered.firstAtLeast(0, head, last, ordered, last)
-        : last;
+  /** As {@link #find}, for the closest partner by the left side's column of the inequality. */
+  void findClosest(JoinKeys probe, FieldVector left, int rows, int[] found, Workers threads)
+      throws IOException {
+    asof.find(probe, left, rows, found, threads);
   }
 
   @Override
@@ -371,6 +336,8 @@ public final class JoinTable implements AutoCloseable {
       block.close();
     }
     Closing.all(
-        Stream.<AutoCloseable>of(reserved, feed, spilled, files).filter(Objects::nonNull).toList());
+        Stream.<AutoCloseable>of(asof, reserved, feed, spilled, files)
+            .filter(Objects::nonNull)
+            .toList());
   }
 }

@@ -3,8 +3,10 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** So many rows for each value of some columns, after so many: LIMIT BY. */
@@ -29,6 +31,34 @@ public final class LimitByRows extends PickRows {
         new GroupKeys(
             Arrays.stream(keys).mapToObj(key -> from.columns().get(key).type()).toList(),
             allocator);
+  }
+
+  /**
+   * Rows among which are the first ones for each value of some columns, in their order. The threads
+   * of the input's runs drop the later rows of each run. The input is taken over.
+   */
+  public static Rows candidates(Rows from, int[] keys, long count, GroupResources resources) {
+    BufferAllocator allocator = resources.allocator();
+    Rows thinned =
+        new ForwardedRows(from) {
+          @Override
+          public Optional<RunSource> runs(int maxBatches) throws IOException {
+            return RunStages.within(resources.threshold().bytes(), from)
+                .map(
+                    source ->
+                        RunStages.through(
+                            source,
+                            columns(),
+                            input -> new LimitByRows(input, keys, count, 0, allocator),
+                            allocator));
+          }
+        };
+    return new RunRows(
+        thinned,
+        true,
+        RunStages.affordable(resources.workers(), resources.threshold().bytes()),
+        resources.read(),
+        allocator);
   }
 
   @Override

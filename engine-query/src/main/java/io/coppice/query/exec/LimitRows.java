@@ -1,6 +1,9 @@
 package io.coppice.query.exec;
 
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunSource;
+import java.io.IOException;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** So many rows, after so many left out; and the first of the columns. */
@@ -33,5 +36,16 @@ public final class LimitRows extends PickRows {
       rows[i] = first + i;
     }
     return count;
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    return skip == 0 && left == Long.MAX_VALUE
+        ? RunStages.of(
+            from,
+            maxBatches,
+            input -> new LimitRows(input, Long.MAX_VALUE, 0, columns().size(), memory.allocator()),
+            memory.allocator())
+        : Optional.empty();
   }
 }

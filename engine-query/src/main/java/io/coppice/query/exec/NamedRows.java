@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -63,5 +64,10 @@ public final class NamedRows extends ForwardedRows {
   @Override
   public boolean resumes() {
     return from.resumes();
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    return from.runs(maxBatches).map(source -> RunStages.named(source, schema));
   }
 }

@@ -10,11 +10,13 @@ import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -109,7 +111,20 @@ final class NarrowSortRows extends ColumnRows {
     return sorted.next() ? sorted.columnBatch(memory) : null;
   }
 
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    begin();
+    return sorted.runs(maxBatches);
+  }
+
   private void begin() throws IOException {
+    Optional<RunSource> runs = RunStages.within(unused.threshold().bytes(), from);
+    if (runs.isPresent()) { // no strings are numbered, because one thread would have to do that
+      RunSource narrow = RunStages.through(runs.get(), columns, Narrowed::new, memory.allocator());
+      sorted = new Restored(SortRows.ofRuns(new Narrowed(new Input(false)), narrow, keys, unused));
+      unused = null;
+      return;
+    }
     boolean any = from.next();
     boolean narrows = any && from.batchRows() >= MIN_ROWS;
     if (!narrows) {
@@ -119,7 +134,7 @@ final class NarrowSortRows extends ColumnRows {
     maxDictionaryBytes = Math.min(MAX_DICTIONARY_BYTES, unused.threshold().bytes() / 64);
     chooseNumbered(from.columnBatch(memory));
     memory.release();
-    sorted = new Restored(sort(new Narrowed()));
+    sorted = new Restored(sort(new Narrowed(new Input(true))));
     any = sorted.next();
     sorted = new Repeated(sorted, any);
     if (overflowed) {
@@ -187,12 +202,13 @@ final class NarrowSortRows extends ColumnRows {
 
   /** The input in narrow columns, up to the batch for which a dictionary has no room. */
   private final class Narrowed extends ColumnRows {
-    private final Rows input = new Input(true);
+    private final Rows input;
     private final List<OutputColumn> held = new ArrayList<>();
     private final Schema heldSchema;
 
-    Narrowed() {
+    Narrowed(Rows input) {
       super(NarrowSortRows.this.memory.allocator());
+      this.input = input;
       for (OutputColumn column : columns) {
         boolean numbers = numbered[held.size()] != null;
         held.add(
@@ -213,8 +229,8 @@ final class NarrowSortRows extends ColumnRows {
         return null;
       }
       ColumnBatch batch = input.columnBatch(memory);
-      overflowed = IntStream.range(0, numbered.length).anyMatch(i -> overflows(i, batch));
-      if (overflowed) {
+      if (IntStream.range(0, numbered.length).anyMatch(i -> overflows(i, batch))) {
+        overflowed = true;
         return null;
       }
       List<BatchColumn> narrow = new ArrayList<>();
@@ -278,6 +294,11 @@ final class NarrowSortRows extends ColumnRows {
                 : coded(i, column));
       }
       return new ColumnBatch(schema, restored, batch.rows(), results);
+    }
+
+    @Override
+    public Optional<RunSource> runs(int maxBatches) throws IOException {
+      return RunStages.of(narrow, maxBatches, Restored::new, memory.allocator());
     }
 
     private BatchColumn coded(int column, BatchColumn numbers) {

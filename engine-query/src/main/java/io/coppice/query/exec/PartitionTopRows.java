@@ -1,52 +1,52 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.expression.vector.Selection;
-import io.coppice.parts.aggregate.Reserved;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunSink;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.scan.BatchSink;
+import io.coppice.parts.scan.Scan;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
- * Drops rows that cannot be among the first of their partition, before a window sorts them. It
- * compares only the {@linkplain RowKeys#firstWord first word} of the order, so further rows remain.
- * They stay in the order of the input. If the partitions do not fit into memory, all rows pass.
+ * Drops rows that cannot be among the first of their partition, before they are sorted. Further
+ * rows may remain. The rows of a partition stay in their order.
+ *
+ * <p>If the input has runs, each run drops what it can. The rest is divided by the hashes of the
+ * partitions, and each such share is a run of the result.
  */
-public final class PartitionTopRows implements Rows {
-  private static final int MIN_HELD_ROWS = 65_536;
-  private static final long MAX_HELD_BYTES = 64 << 20;
-  private static final long MAX_HEAP_BYTES = 256 << 20;
+public final class PartitionTopRows extends ColumnRows {
+  /** A run judges by so many rows whether it drops enough. */
+  private static final int TRIAL_ROWS = 16_384;
 
   private final Rows from;
   private final Schema schema;
   private final List<SortKey> partition;
-  private final KeyWords keys;
-  private final BatchMemory memory;
+  private final List<SortKey> order;
   private final Top top;
-  private final long heldBytes;
-  private final long heapBytes;
-  private final GroupKeys groups;
-  private final Reserved reserved;
-  private final RowBuffer held;
+  private final GroupResources resources;
+  private final long shareBytes;
+  private final DictionaryResults results = new DictionaryResults();
 
-  /** The least words of each partition, ascending. */
-  private long[] least = new long[0];
+  /** Null before the first batch. */
+  private PartitionTops tops;
 
-  private int[] chosen = new int[0];
-  private long[] words = new long[0];
-  private int compactAtRows = MIN_HELD_ROWS;
-  private boolean passesAll;
+  /** Null unless the rows come in runs. */
+  private Partitions shares;
+
   private boolean ended;
-  private Block given;
-  private VectorSchemaRoot batch;
 
   /**
    * How many rows of each partition are wanted, with those that tie with them.
@@ -63,23 +63,14 @@ public final class PartitionTopRows implements Rows {
    */
   public PartitionTopRows(
       Rows from, List<SortKey> partition, List<SortKey> order, Top top, GroupResources resources) {
+    super(resources.allocator());
     this.from = from;
     this.schema = Batches.schema(from.columns());
     this.partition = partition;
-    this.keys = new KeyWords(from.columns(), order);
-    this.memory = new BatchMemory(resources.allocator());
+    this.order = order;
     this.top = top;
-    long share = resources.threshold().bytes() / 8;
-    this.heldBytes = Math.min(MAX_HELD_BYTES, share);
-    this.heapBytes = Math.min(MAX_HEAP_BYTES, share);
-    this.groups =
-        partition.isEmpty()
-            ? null
-            : new GroupKeys(
-                partition.stream().map(key -> columns().get(key.column()).type()).toList(),
-                resources.allocator());
-    this.reserved = new Reserved(resources.allocator(), "the first rows of partitions");
-    this.held = new RowBuffer(from.columns(), resources.allocator());
+    this.resources = resources;
+    this.shareBytes = resources.threshold().bytes() / 8;
   }
 
   @Override
@@ -87,133 +78,139 @@ public final class PartitionTopRows implements Rows {
     return from.columns();
   }
 
+  private PartitionTops newTops() {
+    return new PartitionTops(columns(), partition, order, top, shareBytes, resources.allocator());
+  }
+
   @Override
-  public boolean next() throws IOException {
-    release();
-    // Rows go on once a compaction leaves half of their memory in use.
-    for (boolean full = false; !ended && !passesAll && !full; ) {
+  ColumnBatch nextBatch() throws IOException {
+    tops = tops == null ? newTops() : tops;
+    while (!ended) {
+      boolean passes = tops.passesAll();
       ended = !from.next();
-      if (!ended) {
-        add(from.columnBatch(memory));
-        memory.release();
+      if (passes) {
+        return ended ? null : from.columnBatch(memory);
       }
-      if (!passesAll && (ended || held.rows() >= compactAtRows || held.sizeBytes() > heldBytes)) {
-        compact();
-        full = held.sizeBytes() > heldBytes / 2;
-      }
-    }
-    if (held.rows() > 0) {
-      given = held.take();
-      batch = Batches.of(schema, given.vectors(), given.rows());
-      compactAtRows = MIN_HELD_ROWS;
-      return true;
-    }
-    ended = ended || !from.next();
-    batch = ended ? null : from.batch();
-    return !ended;
-  }
-
-  private void add(ColumnBatch input) {
-    int[] of = read(input.columns(), input.rows());
-    long needed = 2L * Long.BYTES * top.count * partitionCount();
-    passesAll = of == null || needed + sizeOfGroups() > heapBytes;
-    if (passesAll) {
-      held.append(input.columns(), input.rows());
-      return;
-    }
-    if (least.length < top.count * partitionCount()) {
-      int known = least.length;
-      least = Heap.copyOf(least, 2 * top.count * partitionCount());
-      Arrays.fill(least, known, least.length, Long.MAX_VALUE);
-    }
-    reserved.growTo((long) Long.BYTES * least.length + (groups == null ? 0 : groups.heapBytes()));
-    for (int row = 0; row < input.rows(); row++) {
-      offer(of[row] * top.count, words[row]);
-    }
-    keep(input.columns(), input.rows(), of);
-  }
-
-  private int partitionCount() {
-    return groups == null ? 1 : groups.count();
-  }
-
-  private long sizeOfGroups() {
-    return groups == null ? 0 : groups.heapBytes() + groups.keyBytes();
-  }
-
-  /** Fills {@link #words}, and gives the partition of each row; null if the order has no words. */
-  private int[] read(List<BatchColumn> all, int rows) {
-    keys.moveTo(all, memory);
-    if (!keys.hasFirstWord()) {
-      return null;
-    }
-    if (words.length < rows) {
-      words = new long[rows];
-      chosen = new int[rows];
-    }
-    keys.words(0, 0, Selection.fillWithAll(chosen, rows), rows, words);
-    return groups == null
-        ? new int[rows]
-        : groups.of(partition.stream().map(key -> all.get(key.column())).toList(), rows, memory);
-  }
-
-  /** Enters a word among the least ones of the partition that begins at {@code first}. */
-  private void offer(int first, long word) {
-    int last = first + top.count - 1;
-    if (word >= least[last]) {
-      return;
-    }
-    int place = last;
-    while (place > first && least[place - 1] > word) {
-      place--;
-    }
-    if (!top.distinct || place == first || least[place - 1] != word) {
-      System.arraycopy(least, place, least, place + 1, last - place);
-      least[place] = word;
-    }
-  }
-
-  private void keep(List<BatchColumn> all, int rows, int[] of) {
-    int count = 0;
-    for (int row = 0; row < rows; row++) {
-      if (words[row] <= least[(of[row] + 1) * top.count - 1]) {
-        chosen[count++] = row;
+      boolean due = ended || tops.add(from.columnBatch(memory));
+      memory.release();
+      if (due) {
+        Block rows = tops.take();
+        rows.vectors().forEach(memory::own);
+        if (rows.rows() > 0) {
+          return new ColumnBatch(
+              schema, BatchColumn.of(rows.vectors(), rows.rows(), memory), rows.rows(), results);
+        }
       }
     }
-    if (count > 0) {
-      held.append(all, chosen, count);
-    }
-  }
-
-  /** Drops the held rows that later rows have overtaken. */
-  private void compact() {
-    if (held.rows() > 0) {
-      try (Block block = held.take()) {
-        List<BatchColumn> all = BatchColumn.of(block.vectors(), block.rows(), memory);
-        keep(all, block.rows(), read(all, block.rows()));
-        memory.release();
-      }
-    }
-    compactAtRows = Math.max(MIN_HELD_ROWS, 2 * held.rows());
-  }
-
-  private void release() {
-    if (given != null) {
-      given.close();
-      given = null;
-    }
+    return null;
   }
 
   @Override
-  public VectorSchemaRoot batch() {
-    return batch;
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    long limit = resources.threshold().bytes();
+    Optional<RunSource> input = RunStages.within(limit, from);
+    if (input.isEmpty()) {
+      return input;
+    }
+    long rowCount = input.get().rowCount();
+    shares = new Partitions(PartitionedStates.bitsFor(rowCount / 4), resources);
+    try (RunReader<Thinned> reader =
+        new RunReader<>(
+            input.get(),
+            Thinned::new,
+            Thinned::scatter,
+            RunStages.affordable(resources.workers(), limit),
+            resources.read().cancellation())) {
+      for (Thinned next; (next = reader.next()) != null; ) {
+        try (Thinned run = next) {
+          while (!run.chunks.isEmpty()) {
+            shares.add(run.chunks.remove());
+          }
+        }
+        if (shares.due(limit / 3)) {
+          shares.flush();
+        }
+      }
+    }
+    shares.finish();
+    return Optional.of(
+        new RunSource() {
+          private int next;
+
+          @Override
+          public Run next() {
+            int share = next++;
+            return share >= shares.count() ? null : sink -> give(share, sink);
+          }
+
+          @Override
+          public long rowCount() {
+            return rowCount;
+          }
+        });
+  }
+
+  /** The rows that one run keeps. */
+  private final class Thinned extends RunSink {
+    private final PartitionTops kept = newTops();
+    private final Deque<Chunk> chunks = new ArrayDeque<>();
+    private long rowCount;
+
+    @Override
+    public void addColumns(ColumnBatch piece) {
+      kept.add(piece);
+      if (rowCount < TRIAL_ROWS && rowCount + piece.rows() >= TRIAL_ROWS) {
+        kept.giveUpUnlessThinning(rowCount + piece.rows());
+      }
+      rowCount += piece.rows();
+    }
+
+    void scatter() {
+      try (Block rows = kept.take()) {
+        if (rows.rows() > 0) {
+          List<FieldVector> keys =
+              partition.stream().map(key -> rows.vectors().get(key.column())).toList();
+          chunks.add(
+              new Chunk.Maker(shares.bits())
+                  .of(keys, rows.vectors(), rows.rows(), resources.allocator()));
+        }
+      }
+    }
+
+    @Override
+    public void close() {
+      kept.close();
+      chunks.forEach(Chunk::close);
+      chunks.clear();
+    }
+  }
+
+  private void give(int share, BatchSink sink) throws IOException {
+    try (PartitionTops kept = newTops();
+        BatchMemory lender = new BatchMemory(resources.allocator())) {
+      DictionaryResults own = new DictionaryResults();
+      shares.read(
+          share,
+          (vectors, rows) -> {
+            if (kept.add(
+                new ColumnBatch(schema, BatchColumn.of(vectors, rows, lender), rows, own))) {
+              give(kept, sink);
+            }
+            lender.release();
+          });
+      give(kept, sink);
+    }
+  }
+
+  private void give(PartitionTops kept, BatchSink sink) throws IOException {
+    try (Block rows = kept.take()) {
+      rows.giveTo(sink, schema, 0, rows.rows(), Scan.DEFAULT_BATCH_ROWS, resources.allocator());
+    }
   }
 
   @Override
   public void close() throws IOException {
     Closing.all(
-        Stream.<AutoCloseable>of(this::release, memory, held, groups, reserved, from)
-            .filter(Objects::nonNull)
-            .toList());
+        Stream.<AutoCloseable>of(memory, tops, shares, from).filter(Objects::nonNull).toList());
   }
 }

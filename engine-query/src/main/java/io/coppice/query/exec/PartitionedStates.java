@@ -1,14 +1,15 @@
 package io.coppice.query.exec;
 
-import io.coppice.parts.write.Workers;
+import io.coppice.parts.parallel.OrderedTasks;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.scan.BatchSink;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Aggregation of many groups. Rows are put into {@link Partitions} first. Then each partition is
@@ -51,12 +52,14 @@ final class PartitionedStates implements AutoCloseable {
   private int[] headMapping;
   private final Object headLock = new Object();
 
-  private final Deque<FutureTask<GroupStates>> running = new ArrayDeque<>();
+  /** Null before the first partition is finished. */
+  private OrderedTasks<GroupStates> running;
+
   private final Deque<GroupStates> idle = new ConcurrentLinkedDeque<>();
   private int ahead;
   private int next;
   private boolean spilled;
-  private volatile boolean stopped;
+  private long rowCount;
 
   /**
    * @param limitBytes the memory above which it spills
@@ -78,6 +81,7 @@ final class PartitionedStates implements AutoCloseable {
   /** Takes over the states of the rows before all others. */
   void begin(GroupStates first) {
     head = first;
+    rowCount = first.count();
     Chunk.Maker maker = new Chunk.Maker(partitions.bits());
     headStarts = maker.sort(first.keys(), first.count());
     headOrder = maker.order();
@@ -89,6 +93,7 @@ final class PartitionedStates implements AutoCloseable {
 
   /** Adds rows of the {@linkplain Grouping#heldColumns inputs}, which are taken over. */
   void add(Chunk chunk) throws IOException {
+    rowCount += chunk.rows();
     partitions.add(chunk);
     if (partitions.due(limitBytes / 3)) {
       partitions.flush(partition -> roomForStates(), this::drain);
@@ -129,23 +134,63 @@ final class PartitionedStates implements AutoCloseable {
 
   /** The finished states of the next partition, to be {@linkplain #giveBack given back}. */
   Optional<GroupStates> next() throws IOException {
-    Workers workers = resources.workers().several() ? resources.workers() : Workers.NONE;
-    if (ahead == 0) {
-      spilled = partitions.finish();
-      ahead = spilled || !workers.several() ? workers.threads() : 3 * workers.threads();
+    if (running == null) {
+      endInput();
+      running = new OrderedTasks<>(resources.workers(), ahead);
     }
-    while (running.size() < ahead && next < states.length) {
+    while (running.hasRoom() && next < states.length) {
       int partition = next++;
-      running.add(workers.begin(() -> finish(partition)));
+      running.add(() -> finish(partition), () -> {});
     }
-    return running.isEmpty() ? Optional.empty() : Optional.of(Workers.end(running.remove()));
+    return running.isEmpty() ? Optional.empty() : Optional.of(running.take());
   }
 
-  /** Null when nobody wants it any more. */
-  private GroupStates finish(int partition) throws IOException {
-    if (stopped) {
-      return null;
+  private void endInput() {
+    if (ahead == 0) {
+      spilled = partitions.finish();
+      ahead = resources.workers().threads() * (spilled ? 1 : 3);
     }
+  }
+
+  /**
+   * A run for each partition, in place of {@link #next}. It is empty if rows are on disk, because a
+   * reader of runs takes more partitions at once than fit then.
+   */
+  Optional<RunSource> runs(Schema schema) {
+    endInput();
+    if (spilled) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new RunSource() {
+          @Override
+          public Run next() {
+            resources.read().refuseIfCancelled();
+            int partition = next++;
+            return partition >= states.length ? null : sink -> give(partition, schema, sink);
+          }
+
+          @Override
+          public long rowCount() {
+            return rowCount;
+          }
+        });
+  }
+
+  private void give(int partition, Schema schema, BatchSink sink) throws IOException {
+    GroupStates finished = finish(partition);
+    try {
+      int count = finished.count();
+      if (count > 0) {
+        new Block(finished.finish(), count)
+            .giveTo(sink, schema, 0, count, count, resources.allocator());
+      }
+    } finally {
+      giveBack(finished);
+    }
+  }
+
+  private GroupStates finish(int partition) throws IOException {
     GroupStates into = states[partition];
     states[partition] = null;
     boolean fresh = into == null;
@@ -182,15 +227,9 @@ final class PartitionedStates implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    stopped = true;
-    for (FutureTask<GroupStates> task : running) {
-      try {
-        Optional.ofNullable(Workers.end(task)).ifPresent(GroupStates::close);
-      } catch (IOException | RuntimeException | OutOfMemoryError ignored) {
-        // Its failure is of no interest any more; its states were closed where it failed.
-      }
+    if (running != null) {
+      running.close();
     }
-    running.clear();
     idle.forEach(GroupStates::close);
     idle.clear();
     for (int partition = 0; partition < states.length; partition++) {

@@ -28,7 +28,7 @@ final class Partitions implements AutoCloseable {
 
   /** Takes rows, which are borrowed for the call. */
   interface Sink {
-    void add(List<FieldVector> vectors, int rows);
+    void add(List<FieldVector> vectors, int rows) throws IOException;
   }
 
   /** Takes the rows of a partition out of memory. */
@@ -164,7 +164,7 @@ final class Partitions implements AutoCloseable {
     readHeld(partition, sink);
   }
 
-  private void readHeld(int partition, Sink sink) {
+  private void readHeld(int partition, Sink sink) throws IOException {
     if (heldRows == 0) {
       return;
     }
@@ -195,7 +195,7 @@ final class Partitions implements AutoCloseable {
     }
   }
 
-  private void give(List<FieldVector> buffer, int rows, Sink sink) {
+  private void give(List<FieldVector> buffer, int rows, Sink sink) throws IOException {
     resources.read().cancellation().check();
     buffer.forEach(vector -> Vectors.finish(vector, rows));
     sink.add(buffer, rows);

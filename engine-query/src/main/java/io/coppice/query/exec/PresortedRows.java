@@ -1,8 +1,10 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
@@ -22,6 +24,11 @@ public final class PresortedRows implements Rows {
   private final Supplier<SortRows.Resources> sorts;
   private final int batchRows;
   private final BufferAllocator allocator;
+  private final SortRows.Resources resources;
+
+  /** Null unless the rows come in runs. It owns the input then. */
+  private PresortedRuns runs;
+
   private final Schema schema;
   private final RowBuffer output;
 
@@ -66,7 +73,7 @@ public final class PresortedRows implements Rows {
       int sortedCount,
       long limit,
       Supplier<SortRows.Resources> sorts) {
-    SortRows.Resources resources = sorts.get();
+    this.resources = sorts.get();
     this.from = from;
     this.keys = keys;
     this.sortedKeys = keys.subList(0, sortedCount);
@@ -241,8 +248,24 @@ public final class PresortedRows implements Rows {
   }
 
   @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    if (limit < Long.MAX_VALUE) {
+      return Optional.empty();
+    }
+    if (sorted == input) {
+      return from.runs(maxBatches);
+    }
+    SortedSlices cut = new SortedSlices(from, sortedKeys, resources.forFeed());
+    if (!cut.feed().divides()) {
+      return Optional.empty();
+    }
+    runs = new PresortedRuns(cut, from.columns(), keys, sorts, resources);
+    return Optional.of(runs);
+  }
+
+  @Override
   public void close() throws IOException {
     releaseGiven();
-    Closing.all(this::closePiece, output, from);
+    Closing.all(this::closePiece, output, runs == null ? from : runs);
   }
 }

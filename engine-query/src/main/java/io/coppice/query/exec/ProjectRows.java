@@ -3,8 +3,10 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -27,6 +29,14 @@ public final class ProjectRows extends ColumnRows {
     this.schema = Batches.schema(columns);
   }
 
+  private ProjectRows(Rows from, ProjectRows like) {
+    super(like.memory.allocator());
+    this.from = from;
+    this.columns = like.columns;
+    this.expressions = like.expressions;
+    this.schema = like.schema;
+  }
+
   @Override
   public List<OutputColumn> columns() {
     return columns;
@@ -44,6 +54,13 @@ public final class ProjectRows extends ColumnRows {
     }
     ColumnBatch input = from.columnBatch(memory);
     return input.with(schema, Batches.evaluate(expressions, input, memory), input.rows());
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    return RunStages.allRepeatable(expressions)
+        ? RunStages.of(from, maxBatches, input -> new ProjectRows(input, this), memory.allocator())
+        : Optional.empty();
   }
 
   @Override

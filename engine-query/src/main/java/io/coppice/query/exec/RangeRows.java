@@ -2,15 +2,19 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.merge.run.KeyRanges.Range;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.BatchStream;
+import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -33,6 +37,7 @@ public final class RangeRows implements Rows {
   /** The first one is being returned. */
   private final Deque<Reader> readers = new ArrayDeque<>();
 
+  private boolean hasRuns;
   private int begun;
   private int ahead = -1;
   private long bufferBytes;
@@ -62,6 +67,62 @@ public final class RangeRows implements Rows {
     this.progress = progress;
     this.allocator = allocator;
     this.uncountedRows = ranges.stream().mapToLong(Range::rowCount).sum();
+  }
+
+  /** Lets each range be a run, if the ranges take little memory. */
+  public RangeRows inRunsIf(boolean small) {
+    hasRuns = small;
+    return this;
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) {
+    if (!hasRuns) {
+      return Optional.empty();
+    }
+    long rowCount = uncountedRows;
+    return Optional.of(
+        new RunSource() {
+          @Override
+          public Run next() {
+            return begun < ranges.size() ? new RangeRun(ranges.get(begun++)) : null;
+          }
+
+          @Override
+          public long rowCount() {
+            return rowCount;
+          }
+        });
+  }
+
+  private final class RangeRun implements RunSource.Run {
+    private final Range range;
+    private ScanReport report;
+
+    RangeRun(Range range) {
+      this.range = range;
+    }
+
+    @Override
+    public void giveTo(BatchSink sink) throws IOException {
+      try (BatchStream stream = opener.open(range, allocator);
+          BatchMemory memory = new BatchMemory(allocator)) {
+        while (!sink.full() && stream.next()) {
+          progress.cancellation().check();
+          sink.addColumns(ColumnBatch.of(stream.batch(), memory));
+          sink.endBatch();
+          memory.release();
+        }
+        report = stream.report();
+      }
+    }
+
+    @Override
+    public void taken() {
+      long rows = Math.min(uncountedRows, report.rowsRead());
+      uncountedRows -= rows;
+      progress.add(rows, report.uncompressedBytes());
+    }
   }
 
   @Override
@@ -148,12 +209,7 @@ public final class RangeRows implements Rows {
         return false;
       }
       VectorSchemaRoot rows = stream.batch();
-      List<FieldVector> vectors = new ArrayList<>();
-      for (FieldVector vector : rows.getFieldVectors()) {
-        FieldVector kept = Vectors.emptyLike(vector, allocator);
-        vector.makeTransferPair(kept).transfer();
-        vectors.add(kept);
-      }
+      List<FieldVector> vectors = Block.moved(rows.getFieldVectors(), allocator);
       buffer.add(new VectorSchemaRoot(rows.getSchema(), vectors, rows.getRowCount()));
       return true;
     }

@@ -8,12 +8,15 @@ import io.coppice.engine.Event;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.parts.cache.ColumnCache;
+import io.coppice.parts.write.Workers;
 import io.coppice.query.profile.Meter;
 import io.coppice.query.profile.Profile;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
 /**
  * What a statement has read so far. The statement counts, batch by batch, and ends where it does so
@@ -35,6 +38,7 @@ public final class ReadProgress {
   private final long mostBytes;
   private final boolean breaks;
   private volatile boolean anyBreaks;
+  private final AtomicReference<Workers> workers = new AtomicReference<>();
   private boolean checksView;
   private boolean ignoresBreaks;
   private Optional<Profile> profile = Optional.empty();
@@ -160,6 +164,13 @@ public final class ReadProgress {
   /** The statement as the cache of columns knows it. */
   public ColumnCache.Statement scans() {
     return scans;
+  }
+
+  /**
+   * The statement's threads. They are asked for once, because their scheduling depends on its age.
+   */
+  public Workers workers(Supplier<Workers> first) {
+    return root().workers.updateAndGet(known -> known == null ? first.get() : known);
   }
 
   /** What ends the statement. */

@@ -5,9 +5,11 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.aggregate.RewrittenStates;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -52,6 +54,15 @@ public final class RewrittenRows extends ColumnRows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return source.rowsBeforeLimit();
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    return RunStages.of(
+        source,
+        maxBatches,
+        input -> new RewrittenRows(input, memory.allocator()),
+        memory.allocator());
   }
 
   @Override

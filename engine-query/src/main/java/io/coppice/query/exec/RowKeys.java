@@ -22,6 +22,10 @@ final class RowKeys {
     this.keys = all.toArray(new KeyColumn[0]);
   }
 
+  RowKeys(KeyColumn key) {
+    this.keys = new KeyColumn[] {key};
+  }
+
   /** How many keys there are, tuples being taken apart; none if all are always NULL. */
   int count() {
     return keys.length;

@@ -38,6 +38,14 @@ final class RowSorter {
     return sorter.order;
   }
 
+  /** Sorts the row numbers in {@code rows[from, to)}. */
+  static void sort(RowKeys keys, int[] rows, int from, int to) {
+    RowSorter sorter = new RowSorter(keys, to - from);
+    System.arraycopy(rows, from, sorter.order, 0, to - from);
+    sorter.sort(0, to - from, 0, 0);
+    System.arraycopy(sorter.order, 0, rows, from, to - from);
+  }
+
   /** Sorts rows that are equal before a word of a key. */
   private void sort(int from, int to, int firstKey, int firstLevel) {
     int level = firstLevel;

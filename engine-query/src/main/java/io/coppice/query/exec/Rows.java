@@ -6,6 +6,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.TypeStructure;
 import io.coppice.parts.column.InMemorySize;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,6 +40,18 @@ public interface Rows extends AutoCloseable {
   @Internal
   default boolean resumes() {
     return false;
+  }
+
+  /**
+   * The rows in runs that threads can compute at the same time. It is asked once, before the first
+   * batch, and may do the work that precedes that batch. If it is empty, the rows come by {@link
+   * #next}, and otherwise they do not.
+   *
+   * @param maxBatches how many batches of a scan a run may have
+   */
+  @Internal
+  default Optional<RunSource> runs(int maxBatches) throws IOException {
+    return Optional.empty();
   }
 
   /** The number of rows in the present batch. */

@@ -2,27 +2,36 @@ package io.coppice.query.exec;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.OrderedTasks;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Merges sorted runs; of equal rows, those of an earlier run come first. The calling thread only
- * cuts the runs into slices, each with a range of keys, and copies them by whole ranges. The slices
- * are sorted in parallel. One block of each run is open at a time. Confined to one thread.
+ * cuts the runs into slices, each with a range of keys. Other threads copy and sort the slices. One
+ * block of each run is open at a time. Confined to one thread.
  */
 final class RunMerge implements AutoCloseable {
-  private static final int SLICE_ROWS = 131_072;
+  private static final int SLICE_ROWS = 65_536;
   private static final int MIN_WINDOW_ROWS = 16;
 
-  private final List<OutputColumn> columns;
-  private final List<SortKey> order;
+  private final BlockSorter sorter;
   private final SortSizes sizes;
   private final Cancellation cancellation;
-  private final SortJobs jobs;
-  private final RowBuffer slice;
+  private final OrderedTasks<SortedRun> jobs;
+
+  /** The slice that is being listed. */
+  private Slice slice = new Slice();
+
+  /** The first cursor that has added rows to it, and whether another one has. */
+  private Cursor firstGiver;
+
+  private boolean mixed;
 
   /** In the order of the runs. */
   private final List<Cursor> cursors = new ArrayList<>();
@@ -32,7 +41,7 @@ final class RunMerge implements AutoCloseable {
   /** The rows of a run that are in no slice yet. */
   private final class Cursor implements AutoCloseable {
     final SortedRun run;
-    Block block;
+    SharedBlock block;
     RowKeys keys;
     int row;
     int windowEnd;
@@ -47,10 +56,14 @@ final class RunMerge implements AutoCloseable {
         return true;
       }
       release();
-      block = run.next();
+      Block next = run.next();
+      if (next == null) {
+        return false;
+      }
+      block = new SharedBlock(next);
       row = 0;
-      keys = block == null ? null : new RowKeys(columns, order, block.vectors());
-      return block != null;
+      keys = new RowKeys(sorter.columns(), sorter.order(), next.vectors());
+      return true;
     }
 
     private void release() {
@@ -67,21 +80,17 @@ final class RunMerge implements AutoCloseable {
     }
   }
 
-  /** The runs and the jobs are taken over. */
+  /** The runs are taken over. */
   RunMerge(
       List<SortedRun> runs,
-      List<OutputColumn> columns,
-      List<SortKey> order,
+      BlockSorter sorter,
       SortSizes sizes,
-      SortJobs jobs,
-      Cancellation cancellation,
-      BufferAllocator allocator) {
-    this.columns = columns;
-    this.order = order;
+      Workers workers,
+      Cancellation cancellation) {
+    this.sorter = sorter;
     this.sizes = sizes;
-    this.jobs = jobs;
+    this.jobs = new OrderedTasks<>(workers, Math.min(sizes.maxJobs(), 2 * workers.threads()));
     this.cancellation = cancellation;
-    this.slice = new RowBuffer(columns, allocator);
     runs.forEach(run -> cursors.add(new Cursor(run)));
   }
 
@@ -90,9 +99,9 @@ final class RunMerge implements AutoCloseable {
     Block block = sorted.next();
     while (block == null) {
       cancellation.check();
-      while (!jobs.full() && fillSlice()) {
-        Block rows = slice.take();
-        jobs.begin(rows, sizes.blockRows(rows), Optional.empty());
+      while (jobs.hasRoom() && fillSlice()) {
+        Slice rows = takeSlice();
+        jobs.add(() -> sort(rows), rows);
       }
       if (jobs.isEmpty()) {
         return null;
@@ -103,11 +112,52 @@ final class RunMerge implements AutoCloseable {
     return block;
   }
 
+  private SortedRun sort(Slice rows) throws IOException {
+    Block joined = rows.join(sorter.columns(), Workers.NONE, sorter.allocator());
+    return sorter.sort(joined, sizes.blockRows(joined), Optional.empty());
+  }
+
+  /** A run for each slice, in place of {@link #next}. */
+  RunSource asRuns(Schema schema, int batchRows, long rowCount) {
+    return new RunSource() {
+      @Override
+      public Run next() throws IOException {
+        cancellation.check();
+        if (!fillSlice()) {
+          return null;
+        }
+        return mixed
+            ? sorter.asRun(takeSlice(), schema, batchRows)
+            : takeSlice().asRun(schema, batchRows, sorter.allocator());
+      }
+
+      @Override
+      public long rowCount() {
+        return rowCount;
+      }
+    };
+  }
+
   private boolean fillSlice() throws IOException {
     while (slice.rows() < SLICE_ROWS / 2 && slice.sizeBytes() < sizes.chunkBytes() / 2 && load()) {
       step();
     }
     return slice.rows() > 0;
+  }
+
+  private Slice takeSlice() {
+    Slice taken = slice;
+    slice = new Slice();
+    firstGiver = null;
+    mixed = false;
+    return taken;
+  }
+
+  private void give(Cursor cursor, int end) {
+    firstGiver = firstGiver == null ? cursor : firstGiver;
+    mixed |= firstGiver != cursor;
+    slice.add(cursor.block, cursor.row, end);
+    cursor.row = end;
   }
 
   private boolean load() throws IOException {
@@ -126,7 +176,7 @@ final class RunMerge implements AutoCloseable {
   private void step() {
     Cursor least = null;
     for (Cursor cursor : cursors) {
-      long rows = Math.min(SLICE_ROWS, sizes.chunkBytes() / cursor.block.rowBytes()) / 2;
+      long rows = Math.min(SLICE_ROWS, sizes.chunkBytes() / cursor.block.rowBytes() / 2);
       int window = (int) Math.max(MIN_WINDOW_ROWS, rows / cursors.size());
       cursor.windowEnd = Math.min(cursor.block.rows(), cursor.row + window);
       if (least == null || compareWithLast(cursor, cursor.windowEnd - 1, least) < 0) {
@@ -134,14 +184,32 @@ final class RunMerge implements AutoCloseable {
       }
     }
     boolean earlier = true;
+    boolean alone = true;
     for (Cursor cursor : cursors) {
       earlier &= cursor != least;
       int end = cursor == least ? cursor.windowEnd : end(cursor, least, earlier);
       if (end > cursor.row) {
-        slice.append(cursor.block, cursor.row, end);
-        cursor.row = end;
+        alone &= cursor == least;
+        give(cursor, end);
       }
     }
+    if (alone && least.row < least.block.rows()) {
+      giveRestIfFirst(least);
+    }
+  }
+
+  /**
+   * Takes the rest of a block at once if it precedes all other rows, as in runs that cover
+   * different keys.
+   */
+  private void giveRestIfFirst(Cursor first) {
+    first.windowEnd = first.block.rows();
+    for (Cursor cursor : cursors) {
+      if (cursor != first && compareWithLast(cursor, cursor.row, first) <= 0) {
+        return;
+      }
+    }
+    give(first, first.windowEnd);
   }
 
   private static int compareWithLast(Cursor cursor, int row, Cursor other) {

@@ -1,16 +1,9 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.cache.ColumnCache;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
-import io.coppice.parts.scan.Scan;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
@@ -18,7 +11,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -32,7 +24,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * PartitionedStates partitions} its rows. That mostly shows in the first batch. The number of
  * groups at which it happens does not depend on threads.
  */
-public final class RunStates implements GroupRows.States {
+public final class RunStates extends PartitioningStates implements GroupRows.States {
   /** More groups than this are many, whatever has been done so far. */
   private static final int MAX_GROUPS = 2 << 20;
 
@@ -57,11 +49,10 @@ public final class RunStates implements GroupRows.States {
   private final GroupResources resources;
   private final ReadProgress counter;
   private final Deque<GroupStates> idle = new ConcurrentLinkedDeque<>();
-  private final Deque<Chunk.Maker> makers = new ConcurrentLinkedDeque<>();
+
   private long limitBytes = Long.MAX_VALUE;
   private Runs<GroupStates> runs;
   private Runs<?> again;
-  private PartitionedStates many;
 
   /** Null unless the groups of the runs are the finest of several grouping sets. */
   private Subtotals subtotals;
@@ -140,7 +131,7 @@ public final class RunStates implements GroupRows.States {
   }
 
   @Override
-  public GroupStates take() throws IOException {
+  GroupStates aggregate() throws IOException {
     limitBytes = resources == null ? Long.MAX_VALUE : resources.threshold().bytes();
     Optional<GroupStates> first = next(runs);
     if (first.isEmpty()) {
@@ -149,7 +140,7 @@ public final class RunStates implements GroupRows.States {
     GroupStates states = first.get();
     boolean given = false;
     try {
-      if (!states.full() && mergeRuns(states)) {
+      if (!states.full() && !isUnrepeated(states) && mergeRuns(states)) {
         given = subtotals == null;
         if (given) {
           return states;
@@ -163,7 +154,17 @@ public final class RunStates implements GroupRows.States {
         states.close();
       }
     }
-    return subtotals == null ? partitioned(states.grouping()) : partitionedBySets();
+    if (subtotals == null) {
+      partition(states.grouping());
+    } else {
+      partitionBySets();
+    }
+    return null;
+  }
+
+  /** A short first run has not had the whole trial of {@link GroupStates}. */
+  private boolean isUnrepeated(GroupStates first) {
+    return resources != null && runs.count() > 2 && first.hasFewRepeats();
   }
 
   /** Adds all further runs to the first; false if the groups are many or large. */
@@ -221,29 +222,28 @@ public final class RunStates implements GroupRows.States {
     }
   }
 
-  /** Reads all rows into partitions, and gives the states of the first. */
-  private GroupStates partitioned(Grouping grouping) throws IOException {
+  /** Reads all rows into partitions. */
+  private void partition(Grouping grouping) throws IOException {
     int bits = PartitionedStates.bitsFor(runs.rowCount());
     boolean brief = limitBytes < AMPLE_BYTES || runs.count() < 2 * PARTITIONED_BATCHES;
-    Runs<Scattered> anew =
-        runs.again(() -> new Scattered(grouping, bits), brief ? 1 : PARTITIONED_BATCHES);
+    Runs<ScatteredRows> anew =
+        runs.again(
+            () -> scattering(grouping, bits, resources.allocator()),
+            brief ? 1 : PARTITIONED_BATCHES);
     again = anew;
     dropIdle();
     many = new PartitionedStates(grouping, bits, limitBytes, resources);
-    for (Optional<Scattered> run = next(anew); run.isPresent(); run = next(anew)) {
-      try (Scattered scattered = run.get()) {
-        while (!scattered.chunks.isEmpty()) {
-          many.add(scattered.chunks.remove());
-        }
+    for (Optional<ScatteredRows> run = next(anew); run.isPresent(); run = next(anew)) {
+      try (ScatteredRows scattered = run.get()) {
+        scattered.moveTo(many);
       }
     }
-    return many.next().orElseThrow();
   }
 
   /**
    * The same of the rows once for each set. A batch is repeated here, where memory can be freed.
    */
-  private GroupStates partitionedBySets() throws IOException {
+  private void partitionBySets() throws IOException {
     Grouping grouping = subtotals.all();
     int bits = PartitionedStates.bitsFor(runs.rowCount() * 2);
     Runs<Copied> copies = runs.again(Copied::new, 1);
@@ -252,18 +252,17 @@ public final class RunStates implements GroupRows.States {
     many = new PartitionedStates(grouping, bits, limitBytes, resources);
     for (Optional<Copied> run = next(copies); run.isPresent(); run = next(copies)) {
       try (Copied copied = run.get();
-          Scattered scattered = new Scattered(grouping, bits)) {
+          ScatteredRows scattered = scattering(grouping, bits, resources.allocator())) {
         for (VectorSchemaRoot batch : copied.batches) {
           try (Rows repeated = subtotals.repeated(batch)) {
             while (repeated.next()) {
               scattered.add(repeated.batch());
-              many.add(scattered.chunks.remove());
+              scattered.moveTo(many);
             }
           }
         }
       }
     }
-    return many.next().orElseThrow();
   }
 
   /** The batches of a run. */
@@ -285,97 +284,6 @@ public final class RunStates implements GroupRows.States {
       batches.forEach(VectorSchemaRoot::close);
       batches.clear();
     }
-  }
-
-  /** The batches of a run, each ordered by partitions. */
-  private final class Scattered implements BatchSink {
-    private final Grouping grouping;
-    private final int bits;
-    private final Deque<Chunk> chunks = new ArrayDeque<>();
-
-    /** The rows of the present batch; null before its first piece. */
-    private List<FieldVector> inputs;
-
-    private int filled;
-
-    Scattered(Grouping grouping, int bits) {
-      this.grouping = grouping;
-      this.bits = bits;
-    }
-
-    @Override
-    public boolean takesColumns() {
-      return true;
-    }
-
-    @Override
-    public void add(VectorSchemaRoot batch) {
-      try (BatchMemory memory = new BatchMemory(resources.allocator())) {
-        scatter(
-            BatchColumn.vectors(grouping.hold(ColumnBatch.of(batch, memory), memory)),
-            batch.getRowCount());
-      }
-    }
-
-    /** A piece has too few rows for each partition, so those of a batch are put together. */
-    @Override
-    public void addColumns(ColumnBatch piece) {
-      if (inputs == null) {
-        inputs = Batches.vectors(grouping.heldColumns(), resources.allocator());
-        inputs.forEach(vector -> Vectors.reserve(vector, expectedRows(piece)));
-      }
-      try (BatchMemory memory = new BatchMemory(resources.allocator())) {
-        List<BatchColumn> held = grouping.hold(piece, memory);
-        for (int i = 0; i < held.size(); i++) {
-          held.get(i).appendTo(inputs.get(i), filled);
-        }
-      }
-      filled += piece.rows();
-      if (filled >= Scan.DEFAULT_BATCH_ROWS) { // a join may make any number of rows of a batch
-        endBatch();
-      }
-    }
-
-    /** The other pieces of a batch are likely to be as large as the first. */
-    private int expectedRows(ColumnBatch first) {
-      int pieces = Scan.DEFAULT_BATCH_ROWS / ColumnCache.SEGMENT_ROWS;
-      return (int) Math.min(Scan.DEFAULT_BATCH_ROWS, (long) first.rows() * pieces);
-    }
-
-    @Override
-    public void endBatch() {
-      if (filled > 0) {
-        inputs.forEach(vector -> Vectors.finish(vector, filled));
-        scatter(inputs, filled);
-        Vectors.close(inputs); // a run may wait long until it is taken
-        inputs = null;
-        filled = 0;
-      }
-    }
-
-    private void scatter(List<FieldVector> vectors, int rows) {
-      Chunk.Maker maker = makers.pollFirst();
-      maker = maker == null ? new Chunk.Maker(bits) : maker;
-      chunks.add(maker.of(grouping.keys(vectors), vectors, rows, resources.allocator()));
-      makers.addFirst(maker);
-    }
-
-    @Override
-    public void close() {
-      Optional.ofNullable(inputs).ifPresent(Vectors::close);
-      inputs = null;
-      chunks.forEach(Chunk::close);
-      chunks.clear();
-    }
-  }
-
-  @Override
-  public Optional<GroupStates> more(GroupStates used) throws IOException {
-    if (many == null) {
-      return GroupRows.States.super.more(used);
-    }
-    many.giveBack(used);
-    return many.next();
   }
 
   private void dropIdle() {

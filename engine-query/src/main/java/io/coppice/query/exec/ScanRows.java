@@ -2,16 +2,32 @@ package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.BatchStream;
+import io.coppice.parts.scan.Runs;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.scan.ScanReport;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** The rows of a table's scan. */
 public final class ScanRows extends ColumnRows {
+  private static final int MAX_UNDIVIDED_ROWS = 8192;
+
   private final List<OutputColumn> columns;
   private final BatchStream stream;
   private final ReadProgress counter;
+
+  /** Null if the scan is a stream only. */
+  private Supplier<Runs<BatchSink>> divided;
+
+  /** Null unless the rows come in runs. */
+  private Runs<BatchSink> runs;
+
   private long rowsCounted;
   private long bytesCounted;
 
@@ -25,6 +41,16 @@ public final class ScanRows extends ColumnRows {
     this.counter = counter;
     this.columns = List.copyOf(columns);
     this.stream = stream;
+  }
+
+  /** The rows of a scan with these columns, which can also come in runs. */
+  public static ScanRows open(
+      List<OutputColumn> columns, Scan scan, ReadProgress counter, BufferAllocator allocator)
+      throws IOException {
+    Scan.Divisible opened = scan.openDivisible(allocator);
+    ScanRows rows = new ScanRows(columns, opened.stream(), counter, allocator);
+    rows.divided = opened.runs();
+    return rows;
   }
 
   /** As the other constructor, for a caller that reads only Arrow batches. */
@@ -48,16 +74,29 @@ public final class ScanRows extends ColumnRows {
     } else {
       batch = stream.next() ? ColumnBatch.of(stream.batch(), memory) : null;
     }
-    long rows = stream.report().rowsRead();
-    long bytes = stream.report().uncompressedBytes();
-    counter.add(rows - rowsCounted, bytes - bytesCounted);
-    rowsCounted = rows;
-    bytesCounted = bytes;
+    count(stream.report());
     return batch;
+  }
+
+  private void count(ScanReport report) {
+    counter.add(report.rowsRead() - rowsCounted, report.uncompressedBytes() - bytesCounted);
+    rowsCounted = report.rowsRead();
+    bytesCounted = report.uncompressedBytes();
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) {
+    if (divided == null
+        || counter.mayBreak()
+        || stream.report().rowsChosen() <= MAX_UNDIVIDED_ROWS) {
+      return Optional.empty();
+    }
+    runs = divided.get();
+    return Optional.of(runs.asSource(maxBatches, () -> count(runs.report())));
   }
 
   @Override
   public void close() throws IOException {
-    Closing.all(memory, stream);
+    Closing.all(runs == null ? List.of(memory, stream) : List.of(memory, runs, stream));
   }
 }

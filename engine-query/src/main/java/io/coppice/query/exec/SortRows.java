@@ -5,13 +5,19 @@ import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.OrderedTasks;
+import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunSink;
+import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -27,6 +33,15 @@ public final class SortRows implements Rows {
   private static final int MAX_OPEN_FILES = 256;
 
   /**
+   * Up to this limit, the first rows of each run are few enough for one thread to choose among
+   * them.
+   */
+  private static final int MAX_TOP_ROWS = 8192;
+
+  /** A result with fewer rows is not worth dividing. */
+  private static final int MIN_DIVIDED_ROWS = 16_384;
+
+  /**
    * What a sort may use.
    *
    * @param files taken over
@@ -38,7 +53,13 @@ public final class SortRows implements Rows {
       SpillThreshold threshold,
       SpillFiles files,
       Cancellation cancellation,
-      int batchRows) {}
+      int batchRows) {
+    /** The same threads and memory, for reading an input. */
+    GroupResources forFeed() {
+      return new GroupResources(
+          workers, threshold, () -> files, new ReadProgress(cancellation, () -> {}), allocator);
+    }
+  }
 
   private final List<OutputColumn> columns;
   private final Schema schema;
@@ -48,12 +69,16 @@ public final class SortRows implements Rows {
   private final BufferAllocator allocator;
   private final List<SortedRun> runs = new ArrayList<>();
   private final RowBuffer output;
+  private final BlockSorter sorter;
 
   /** Null once it is read. */
   private Rows from;
 
+  /** The runs of the input, if the caller has asked for them; else null. */
+  private RunSource divided;
+
   private SortSizes sizes;
-  private boolean spilled;
+  private volatile boolean spilled;
 
   /** Null if all rows were one chunk. */
   private RunMerge merge;
@@ -78,6 +103,14 @@ public final class SortRows implements Rows {
     this.resources = resources;
     this.allocator = resources.allocator().newChildAllocator("ORDER BY", 0, Long.MAX_VALUE);
     this.output = new RowBuffer(columns, allocator);
+    this.sorter = new BlockSorter(columns, this.keys, limit, allocator);
+  }
+
+  /** A sort of all rows of a chain that has given its runs. */
+  static SortRows ofRuns(Rows from, RunSource runs, List<SortKey> keys, Resources resources) {
+    SortRows rows = new SortRows(from, keys, Long.MAX_VALUE, resources);
+    rows.divided = runs;
+    return rows;
   }
 
   /** A sort of rows that are sorted by so many of its keys already. */
@@ -98,8 +131,8 @@ public final class SortRows implements Rows {
   public static Rows merging(List<Rows> sorted, List<SortKey> keys, Resources resources) {
     SortRows rows = new SortRows(sorted.get(0), keys, Long.MAX_VALUE, resources);
     rows.from = null;
-    rows.sizes = SortSizes.of(resources.threshold().bytes(), rows.jobs().width(), Long.MAX_VALUE);
-    sorted.forEach(chain -> rows.runs.add(new SortedRun(chain, rows.allocator)));
+    rows.sizes = SortSizes.of(resources.threshold().bytes(), Long.MAX_VALUE);
+    sorted.forEach(chain -> rows.runs.add(SortedRun.of(chain, rows.allocator)));
     rows.merge = rows.merge(rows.runs);
     return rows;
   }
@@ -131,37 +164,48 @@ public final class SortRows implements Rows {
     return true;
   }
 
-  private SortJobs jobs() {
-    return new SortJobs(columns, keys, limit, resources.workers(), allocator);
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    if (limit < Long.MAX_VALUE || from == null) {
+      return Optional.empty();
+    }
+    sortInput();
+    if (rowsTaken < MIN_DIVIDED_ROWS) {
+      return Optional.empty();
+    }
+    merge = merge == null ? merge(runs) : merge;
+    return Optional.of(merge.asRuns(schema, resources.batchRows(), rowsTaken));
   }
 
   private void sortInput() throws IOException {
     try (TopRows chunk = new TopRows(columns, keys, limit, allocator);
-        SortJobs jobs = jobs()) {
+        OrderedTasks<SortedRun> jobs =
+            new OrderedTasks<>(resources.workers(), resources.workers().threads())) {
       try (Rows input = from;
           BatchMemory memory = new BatchMemory(allocator)) {
         from = null;
-        while (input.next()) {
+        Optional<RunSource> source =
+            divided != null
+                ? Optional.of(divided)
+                : RunStages.within(resources.threshold().bytes(), input);
+        if (source.isPresent()) {
+          addRuns(source.get(), chunk, jobs);
+        }
+        while (source.isEmpty() && input.next()) {
           ColumnBatch rows = input.columnBatch(memory);
           rowsTaken += rows.rows();
-          // The first batch shows what the operators below take.
-          if (sizes == null) {
-            sizes = SortSizes.of(resources.threshold().bytes(), jobs.width(), limit);
-          }
-          add(rows, chunk, jobs);
+          add(rows.columns(), rows.rows(), chunk, jobs);
           memory.release();
         }
       }
       if (runs.isEmpty() && jobs.isEmpty()) {
-        runs.add(jobs.sort(chunk.take(), resources.batchRows(), Optional.empty()));
+        runs.add(sorter.sort(chunk.take(), resources.batchRows(), Optional.empty()));
         return;
       }
       if (chunk.rows() > 0) {
         begin(chunk.take(), jobs);
       }
-      while (!jobs.isEmpty()) {
-        runs.add(jobs.take());
-      }
+      takeAll(jobs);
     }
     while (spilled && mergeable(0) < runs.size()) {
       mergeFiles();
@@ -169,46 +213,146 @@ public final class SortRows implements Rows {
     merge = merge(runs);
   }
 
-  private void add(ColumnBatch borrowed, TopRows chunk, SortJobs jobs) throws IOException {
-    long rowBytes = 1 + (long) borrowed.columns().stream().mapToDouble(BatchColumn::rowBytes).sum();
-    for (int row = 0, end; row < borrowed.rows(); row = end) {
+  /** The first rows show what the operators below take. */
+  private SortSizes sizes() {
+    if (sizes == null) {
+      sizes = SortSizes.of(resources.threshold().bytes(), limit);
+    }
+    return sizes;
+  }
+
+  /** Lets the threads of the input's runs sort them, or choose their first rows. */
+  private void addRuns(RunSource source, TopRows chunk, OrderedTasks<SortedRun> jobs)
+      throws IOException {
+    Workers workers = resources.workers().atMost(sizes().maxJobs());
+    AtomicLong bound = new AtomicLong(Long.MAX_VALUE);
+    try (RunReader<RunSorter> reader =
+        new RunReader<>(
+            source,
+            () -> new RunSorter(bound),
+            RunSorter::finish,
+            workers,
+            resources.cancellation())) {
+      for (RunSorter next; (next = reader.next()) != null; ) {
+        try (RunSorter run = next) {
+          rowsTaken += run.rowCount;
+          runs.addAll(run.sorted);
+          run.sorted.clear();
+          if (run.chunk.rows() > 0) {
+            try (Block top = run.chunk.take();
+                BatchMemory memory = new BatchMemory(allocator)) {
+              add(BatchColumn.of(top.vectors(), top.rows(), memory), top.rows(), chunk, jobs);
+            }
+            bound.set(chunk.bound());
+          }
+        }
+        if (spilled) {
+          spillRuns();
+        }
+      }
+    }
+  }
+
+  /** Sorts the rows of one run of the input, or leaves its first ones in a chunk. */
+  private final class RunSorter extends RunSink {
+    final TopRows chunk = new TopRows(columns, keys, limit, allocator);
+    final List<SortedRun> sorted = new ArrayList<>();
+    long rowCount;
+
+    RunSorter(AtomicLong bound) {
+      chunk.boundBy(bound.get());
+    }
+
+    @Override
+    public void addColumns(ColumnBatch piece) throws IOException {
+      rowCount += piece.rows();
+      chunk.add(piece.columns(), piece.rows(), 0, piece.rows());
+      if (limit > MAX_TOP_ROWS && isFull(chunk)) {
+        finish();
+      }
+    }
+
+    void finish() throws IOException {
+      if (limit > MAX_TOP_ROWS && chunk.rows() > 0) {
+        if (isOverThreshold()) {
+          spilled = true;
+        }
+        sorted.add(sort(chunk.take(), spilled));
+      }
+    }
+
+    @Override
+    public void close() {
+      chunk.close();
+      try {
+        Closing.all(sorted);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private boolean isFull(TopRows chunk) {
+    return chunk.rows() >= sizes.chunkRows() || chunk.sizeBytes() >= sizes.chunkBytes();
+  }
+
+  private boolean isOverThreshold() {
+    return resources.threshold().exceeded(allocator.getAllocatedMemory(), 0);
+  }
+
+  private void add(
+      List<BatchColumn> borrowed, int rows, TopRows chunk, OrderedTasks<SortedRun> jobs)
+      throws IOException {
+    long rowBytes = 1 + (long) borrowed.stream().mapToDouble(BatchColumn::rowBytes).sum();
+    for (int row = 0, end; row < rows; row = end) {
       long room =
           Math.min(
-              sizes.chunkRows() - chunk.rows(),
+              sizes().chunkRows() - chunk.rows(),
               (sizes.chunkBytes() - chunk.sizeBytes()) / rowBytes + 1);
-      end = row + (int) Math.min(borrowed.rows() - row, room);
-      chunk.add(borrowed.columns(), borrowed.rows(), row, end);
-      if (chunk.rows() >= sizes.chunkRows() || chunk.sizeBytes() >= sizes.chunkBytes()) {
+      end = row + (int) Math.min(rows - row, room);
+      chunk.add(borrowed, rows, row, end);
+      if (isFull(chunk)) {
         resources.cancellation().check();
-        if (jobs.full()) {
+        if (!jobs.hasRoom() || jobs.count() >= sizes.maxJobs()) {
           runs.add(jobs.take());
         }
-        if (!spilled && resources.threshold().exceeded(allocator.getAllocatedMemory(), 0)) {
-          spill(jobs);
+        if (!spilled && isOverThreshold()) {
+          spilled = true;
+          takeAll(jobs);
+          spillRuns();
         }
         begin(chunk.take(), jobs);
       }
     }
   }
 
-  private void begin(Block rows, SortJobs jobs) {
-    jobs.begin(
-        rows, sizes.blockRows(rows), spilled ? Optional.of(resources.files()) : Optional.empty());
+  private void begin(Block rows, OrderedTasks<SortedRun> jobs) {
+    boolean toFile = spilled;
+    jobs.add(() -> sort(rows, toFile), rows);
+    jobs.start();
   }
 
-  /** Writes the runs so far to files. Later runs are written as they are sorted. */
-  private void spill(SortJobs jobs) throws IOException {
-    spilled = true;
+  private SortedRun sort(Block rows, boolean toFile) throws IOException {
+    return sorter.sort(
+        rows, sizes.blockRows(rows), toFile ? Optional.of(resources.files()) : Optional.empty());
+  }
+
+  private void takeAll(OrderedTasks<SortedRun> jobs) throws IOException {
     while (!jobs.isEmpty()) {
       runs.add(jobs.take());
     }
+  }
+
+  /** Writes the runs that are in memory to files. Later runs are written as they are sorted. */
+  private void spillRuns() throws IOException {
+    List<SortedRun> held = runs.stream().filter(run -> !run.isInFile()).toList();
     resources
         .workers()
         .each(
-            runs.size(),
+            held.size(),
             number -> {
-              runs.get(number).spill(resources.files());
-              runs.get(number).finish();
+              held.get(number).spill(resources.files());
+              held.get(number).finish();
             });
   }
 
@@ -245,7 +389,7 @@ public final class SortRows implements Rows {
   /** A merge that takes the runs out of their list. */
   private RunMerge merge(List<SortedRun> taken) {
     RunMerge made =
-        new RunMerge(taken, columns, keys, sizes, jobs(), resources.cancellation(), allocator);
+        new RunMerge(taken, sorter, sizes(), resources.workers(), resources.cancellation());
     taken.clear();
     return made;
   }

@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.error.Closing;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,20 +15,54 @@ final class SortedRun implements AutoCloseable {
   private int blocksRead;
   private long largestBlockBytes;
 
-  /** Null unless the rows are those of a chain. */
-  private final Rows chain;
+  /** Null unless the blocks come from elsewhere. */
+  private final Source source;
 
-  private final RowBuffer copy;
+  /** Gives sorted rows. */
+  interface Source extends AutoCloseable {
+    /** The next rows, which the caller closes; null at the end. */
+    Block next() throws IOException;
+
+    @Override
+    default void close() throws IOException {}
+  }
 
   SortedRun() {
-    this.chain = null;
-    this.copy = null;
+    this(null);
+  }
+
+  /** The source is taken over. */
+  SortedRun(Source source) {
+    this.source = source;
   }
 
   /** The rows of a chain, which is taken over. */
-  SortedRun(Rows chain, BufferAllocator allocator) {
-    this.chain = chain;
-    this.copy = new RowBuffer(chain.columns(), allocator);
+  static SortedRun of(Rows chain, BufferAllocator allocator) {
+    return new SortedRun(
+        new Source() {
+          @Override
+          public Block next() throws IOException {
+            while (chain.next()) {
+              try (RowBuffer copy = new RowBuffer(chain.columns(), allocator)) {
+                int rows = chain.batch().getRowCount();
+                if (rows > 0) {
+                  copy.append(new Block(chain.batch().getFieldVectors(), rows), 0, rows);
+                  return copy.take();
+                }
+              }
+            }
+            return null;
+          }
+
+          @Override
+          public void close() throws IOException {
+            chain.close();
+          }
+        });
+  }
+
+  boolean isInFile() {
+    return file != null;
   }
 
   /** Appends a block, which is taken over. */
@@ -62,12 +95,8 @@ final class SortedRun implements AutoCloseable {
 
   /** The next block, which the caller closes; null at the end. */
   Block next() throws IOException {
-    while (chain != null && chain.next()) {
-      int rows = chain.batch().getRowCount();
-      if (rows > 0) {
-        copy.append(new Block(chain.batch().getFieldVectors(), rows), 0, rows);
-        return copy.take();
-      }
+    if (source != null) {
+      return source.next();
     }
     if (file == null || blocksRead == file.batchCount()) {
       return blocks.poll();
@@ -83,8 +112,8 @@ final class SortedRun implements AutoCloseable {
     if (file != null) {
       file.close();
     }
-    if (chain != null) {
-      Closing.all(copy, chain);
+    if (source != null) {
+      source.close();
     }
   }
 }

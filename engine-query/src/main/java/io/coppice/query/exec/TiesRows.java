@@ -1,12 +1,10 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.RowBytes;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * So many rows of an order, after so many left out, and behind the last of them those that are
@@ -38,10 +36,6 @@ public final class TiesRows extends PickRows {
 
   @Override
   int pick(ColumnBatch batch, int[] rows) {
-    List<FieldVector> vectors = new ArrayList<>();
-    for (int key : keys) {
-      vectors.add(batch.columns().get(key).vector());
-    }
     int row = (int) Math.min(skip, batch.rows());
     skip -= row;
     int count = 0;
@@ -49,11 +43,11 @@ public final class TiesRows extends PickRows {
       rows[count++] = row;
       left--;
       if (left == 0) {
-        last = key(vectors, row);
+        last = key(batch, row);
       }
     }
     for (; left == 0 && row < batch.rows(); row++) {
-      if (!Arrays.equals(last, key(vectors, row))) {
+      if (!Arrays.equals(last, key(batch, row))) {
         last = null;
         return count;
       }
@@ -62,9 +56,10 @@ public final class TiesRows extends PickRows {
     return count;
   }
 
-  private byte[] key(List<FieldVector> vectors, int row) {
+  /** Only the batches from the last wanted row on are asked for their keys. */
+  private byte[] key(ColumnBatch batch, int row) {
     bytes.clear();
-    bytes.put(vectors, row);
+    bytes.put(BatchColumn.vectors(Grouping.pick(batch.columns(), keys)), row);
     return bytes.toByteArray();
   }
 }

@@ -34,6 +34,8 @@ final class TopRows implements AutoCloseable {
 
   private RowKeys threshold;
 
+  private long outerBound = Long.MAX_VALUE;
+
   /**
    * @param limit {@link Long#MAX_VALUE} keeps all rows
    */
@@ -57,7 +59,12 @@ final class TopRows implements AutoCloseable {
 
   /** No row whose {@link RowKeys#firstWord} is greater than this is wanted. */
   long bound() {
-    return threshold == null ? Long.MAX_VALUE : threshold.firstWord(0);
+    return threshold == null ? outerBound : Math.min(outerBound, threshold.firstWord(0));
+  }
+
+  /** Takes the {@link #bound} of other rows of the same order, before any row is added. */
+  void boundBy(long bound) {
+    outerBound = bound;
   }
 
   /** Offers all rows of a block, which is borrowed. */
@@ -93,7 +100,7 @@ final class TopRows implements AutoCloseable {
       }
       int count =
           threshold == null
-              ? keys.atMost(Long.MAX_VALUE, start, end, chosen)
+              ? keys.atMost(outerBound, start, end, chosen)
               : beforeThreshold(
                   keys.atMost(testsBound ? bound() : Long.MAX_VALUE, start, end, tied));
       if (count > 4 * limit && keys.hasFirstWord()) {

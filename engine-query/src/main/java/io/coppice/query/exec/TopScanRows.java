@@ -88,7 +88,7 @@ public final class TopScanRows implements Rows {
     this.expressions = List.copyOf(expressions);
     this.probed = probed;
     this.limit = limit;
-    this.workers = workers;
+    this.workers = workers.atMost(tasks.maxThreads());
     this.progress = progress;
     this.allocator = allocator;
     for (TypedExpression key : expressions) {

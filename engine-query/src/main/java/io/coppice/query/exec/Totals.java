@@ -2,11 +2,12 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.expression.TypedExpression;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
@@ -60,6 +61,11 @@ public final class Totals implements AutoCloseable {
       }
 
       @Override
+      public ColumnBatch columnBatch(BatchMemory memory) {
+        return named.columnBatch(memory);
+      }
+
+      @Override
       public void close() {}
     };
   }
@@ -69,10 +75,12 @@ public final class Totals implements AutoCloseable {
     if (ended) {
       return false;
     }
-    int[] mapping = Heap.ints(named.batch().getRowCount());
+    int[] mapping = Heap.ints(named.batchRows());
     if (counted.isPresent()) {
-      BitSet holds = counted.get().filter(named.batch());
-      Arrays.setAll(mapping, group -> holds.get(group) ? 0 : -1);
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        boolean[] holds = counted.get().truths(named.columnBatch(memory), allocator);
+        Arrays.setAll(mapping, group -> holds[group] ? 0 : -1);
+      }
     }
     all.merge(groups.states(), mapping);
     return true;

@@ -3,10 +3,14 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
+import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -18,7 +22,17 @@ public final class UnionRows implements Rows {
   private final List<OutputColumn> columns;
   private final Schema schema;
 
+  /** Null if the rows do not come in runs. */
+  private final BufferAllocator allocator;
+
+  /** The chains are taken over. Their rows do not come in runs. */
   public UnionRows(List<Rows> parts) {
+    this(parts, null);
+  }
+
+  /** The chains are taken over. */
+  public UnionRows(List<Rows> parts, BufferAllocator allocator) {
+    this.allocator = allocator;
     this.parts = new ArrayDeque<>(parts);
     this.columns = parts.get(0).columns();
     this.schema = Batches.schema(columns);
@@ -50,6 +64,55 @@ public final class UnionRows implements Rows {
   public ColumnBatch columnBatch(BatchMemory memory) {
     ColumnBatch batch = parts.element().columnBatch(memory);
     return batch.with(schema, batch.columns(), batch.rows());
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    if (allocator == null) {
+      return Optional.empty();
+    }
+    Optional<RunSource> first = parts.element().runs(maxBatches);
+    return first.map(source -> RunStages.named(new Concatenated(source, maxBatches), schema));
+  }
+
+  /**
+   * The runs of each chain. A chain is asked for them once all runs of the one before have begun.
+   */
+  private final class Concatenated implements RunSource {
+    private final Iterator<Rows> later = List.copyOf(parts).listIterator(1);
+    private final int maxBatches;
+    private final long rowCount;
+
+    /** Null between two chains. */
+    private RunSource source;
+
+    Concatenated(RunSource first, int maxBatches) {
+      this.source = first;
+      this.maxBatches = maxBatches;
+      this.rowCount = first.rowCount() * parts.size();
+    }
+
+    @Override
+    public Run next() throws IOException {
+      if (source == null && !later.hasNext()) {
+        return null;
+      }
+      if (source == null) {
+        Rows part = later.next();
+        source = part.runs(maxBatches).orElseGet(() -> RunStages.ofCopies(part, allocator));
+      }
+      Run run = source.next();
+      if (run != null) {
+        return run;
+      }
+      source = null;
+      return RunStages.afterEarlierRuns(() -> parts.remove().close());
+    }
+
+    @Override
+    public long rowCount() {
+      return rowCount;
+    }
   }
 
   @Override

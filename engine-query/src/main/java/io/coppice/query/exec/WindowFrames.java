@@ -19,6 +19,7 @@ final class WindowFrames {
   private final WindowInput input;
   private final List<SortKey> partition;
   private final List<SortKey> order;
+  private final boolean findsPeers;
 
   /** For each bound of RANGE, where it stood for the last row of the piece before. */
   private final Map<Bound, Integer> reached = new HashMap<>();
@@ -28,7 +29,10 @@ final class WindowFrames {
   private int count;
   int[] partitionStarts;
   int[] partitionEnds;
+
+  /** Null if no function needs the peers, as is {@link #peerEnds}. */
   int[] peerStarts;
+
   int[] peerEnds;
 
   /**
@@ -37,17 +41,32 @@ final class WindowFrames {
   private record Bound(boolean rows, long offset, int behind) {}
 
   WindowFrames(
-      List<OutputColumn> columns, WindowInput input, List<SortKey> partition, List<SortKey> order) {
+      List<OutputColumn> columns,
+      WindowInput input,
+      List<SortKey> partition,
+      List<SortKey> order,
+      List<WindowCall> calls) {
+    this.findsPeers = calls.stream().anyMatch(WindowFrames::needsPeers);
     this.columns = columns;
     this.input = input;
     this.partition = partition;
     this.order = order;
   }
 
+  private static boolean needsPeers(WindowCall call) {
+    WindowCall.Frame frame = call.frame();
+    return switch (call.kind()) {
+      case RANK, DENSE_RANK, PERCENT_RANK, CUME_DIST -> true;
+      default ->
+          !frame.rows()
+              && (frame.start() != WindowCall.Frame.FIRST || frame.end() != WindowCall.Frame.LAST);
+    };
+  }
+
   /** Goes on to the next piece, which is borrowed. */
   void moveTo(WindowInput.Piece next) {
     int first = next.first();
-    int continuedUntil = first == 0 ? 0 : peerEnds[count - 1];
+    int continuedUntil = first == 0 || !findsPeers ? 0 : peerEnds[count - 1];
     int peerStart = continuedUntil > first ? peerStarts[count - 1] : first;
     piece = next;
     count = next.block().rows();
@@ -55,10 +74,12 @@ final class WindowFrames {
     boolean[] changes = new boolean[count];
     new RowKeys(columns, partition, next.block().vectors()).markChanges(changes);
     partitionStarts = starts(changes, 0, 0);
-    next.ordered().markChanges(changes);
-    peerStarts = starts(changes, first, peerStart);
     partitionEnds = ends(partitionStarts, input.rowCount());
-    peerEnds = ends(peerStarts, continuedUntil >= next.end() ? continuedUntil : lastPeersEnd());
+    if (findsPeers) {
+      next.ordered().markChanges(changes);
+      peerStarts = starts(changes, first, peerStart);
+      peerEnds = ends(peerStarts, continuedUntil >= next.end() ? continuedUntil : lastPeersEnd());
+    }
   }
 
   /** For each row, the last change up to it; {@code first} is the number of the piece's row 0. */
@@ -112,12 +133,17 @@ final class WindowFrames {
       return peers;
     }
     int[] found = Heap.ints(count);
+    if (of.rows()) {
+      long moved = of.offset() + of.behind() + piece.first();
+      for (int row = 0; row < count; row++) {
+        found[row] =
+            (int) Math.max(partitionStarts[row], Math.min(partitionEnds[row], moved + row));
+      }
+      return found;
+    }
     int bound = reached.getOrDefault(of, 0);
     for (int row = 0; row < count; row++) {
-      if (of.rows()) {
-        long moved = of.offset() + of.behind() + piece.first() + row;
-        bound = (int) Math.max(partitionStarts[row], Math.min(partitionEnds[row], moved));
-      } else if (unmeasured(piece, row)) {
+      if (unmeasured(piece, row)) {
         bound = peers[row];
       } else {
         bound = Math.max(bound, partitionStarts[row]);

@@ -111,6 +111,10 @@ final class WindowInput implements AutoCloseable {
     file.finish();
   }
 
+  DataType type(int column) {
+    return columns.get(column).type();
+  }
+
   boolean spilled() {
     return file != null;
   }

@@ -1,23 +1,28 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
-import io.coppice.expression.vector.ScratchArrays;
-import io.coppice.expression.vector.Selection;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.scan.BatchSink;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Rows with the values of window functions. The input is sorted by the partition and then by the
- * window's order. Whole partitions are computed in memory. One that is too large for that is
- * written to a temporary file, and computed in pieces.
+ * window's order. It is cut into slices of whole partitions, which any thread can compute. The
+ * calling thread computes a large partition. One that is too large for the memory is written to a
+ * temporary file, and computed in pieces.
  */
 public final class WindowRows extends ColumnRows {
   /** The bounds of a row's partition, peers and frame, and the number of its value. */
@@ -26,37 +31,29 @@ public final class WindowRows extends ColumnRows {
   /** The argument of a call for a row, and the number of its frame. */
   private static final long CALL_BYTES = 12;
 
-  private final Rows from;
+  /** A slice that needs more memory is no run, because several runs are held at once. */
+  private static final long MAX_RUN_BYTES = 64 << 20;
+
+  private final List<OutputColumn> inputColumns;
   private final List<OutputColumn> columns;
   private final List<SortKey> partition;
   private final List<SortKey> order;
   private final List<WindowCall> calls;
   private final int batchRows;
-  private final ReadProgress read;
+  private final GroupResources resources;
   private final BufferAllocator allocator;
   private final Schema schema;
-  private final RowBuffer pending;
-  private final Reserved reserved;
-
-  private final SpillThreshold threshold;
+  private final SortedSlices slices;
   private final SpillFiles files;
-
-  /** The partitions that are being given, what computes them, and their present piece. */
-  private WindowInput input;
-
-  private WindowValues values;
-  private WindowInput.Piece piece;
-
-  /** For the results of the piece. */
-  private final BatchMemory pieceMemory;
-
   private final DictionaryResults results = new DictionaryResults();
 
-  /** The piece with its results, and its first row that has not been given. */
-  private ColumnBatch computed;
+  /** The partitions that the calling thread is computing; or null. */
+  private Computation own;
+
+  /** Their present piece, and its first row that has not been given. */
+  private SharedBlock computed;
 
   private int row;
-  private boolean ended;
 
   /**
    * @param columns the first of the chain's, then one for each call
@@ -70,20 +67,17 @@ public final class WindowRows extends ColumnRows {
       int batchRows,
       GroupResources resources) {
     super(resources.allocator());
-    this.from = from;
+    this.inputColumns = from.columns();
     this.columns = columns;
     this.partition = partition;
     this.order = order;
     this.calls = calls;
     this.batchRows = batchRows;
-    this.threshold = resources.threshold();
+    this.resources = resources;
     this.files = resources.files().get();
-    this.read = resources.read();
     this.allocator = resources.allocator();
     this.schema = Batches.schema(columns);
-    this.pending = new RowBuffer(from.columns(), allocator);
-    this.pieceMemory = new BatchMemory(allocator);
-    this.reserved = new Reserved(allocator, "a window");
+    this.slices = new SortedSlices(from, partition, resources);
   }
 
   @Override
@@ -93,173 +87,201 @@ public final class WindowRows extends ColumnRows {
 
   @Override
   ColumnBatch nextBatch() throws IOException {
-    try {
-      if ((computed == null || row == computed.rows()) && !nextPiece()) {
+    while (!hasComputedRows()) {
+      Slice slice = slices.next(this::isTooLarge);
+      if (slice == null) {
         return null;
       }
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+      computeHere(slice);
     }
     int count = Math.min(computed.rows() - row, batchRows);
-    int[] rows = memory.lendingTo(() -> ScratchArrays.ints(count));
-    for (int i = 0; i < count; i++) {
-      rows[i] = row + i;
-    }
     row += count;
-    return count == computed.rows()
-        ? computed
-        : computed.pick(Selection.ascending(rows, count), memory);
+    return new ColumnBatch(
+        schema, computed.block().columns(row - count, count, memory), count, results);
   }
 
-  private boolean nextPiece() throws IOException {
-    int first = piece == null ? 0 : piece.end();
-    releaseHeld();
-    if (input == null || first == input.rowCount()) {
-      releaseInput();
-      if (!nextPartitions()) {
-        return false;
-      }
-      first = 0;
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    if (!slices.feed().divides()) {
+      return Optional.empty();
     }
-    piece = input.hold(first);
-    compute();
-    return true;
+    return Optional.of(
+        new RunSource() {
+          @Override
+          public Run next() throws IOException {
+            return nextRun();
+          }
+
+          @Override
+          public long rowCount() {
+            return slices.feed().rowCount();
+          }
+        });
   }
 
-  /** Reads until a partition is known to have ended, and makes all that have the input. */
-  private boolean nextPartitions() throws IOException {
-    while (!ended && from.next()) {
-      read.refuseIfCancelled();
-      Block rows = new Block(from.batch().getFieldVectors(), from.batch().getRowCount());
-      int last = lastPartition(rows);
-      if (last > 0) {
-        pending.append(rows, 0, last);
-        begin(pending.take());
+  private RunSource.Run nextRun() throws IOException {
+    while (!hasComputedRows()) {
+      Slice slice = slices.next(this::isTooLarge);
+      if (slice == null) {
+        return null;
       }
-      pending.append(rows, last, rows.rows());
-      if (last > 0) {
-        return true;
+      if (!slices.isUnfinished() && neededBytes(slice) <= MAX_RUN_BYTES) {
+        return runOf(slice);
       }
-      long heapBytes = (long) pending.rows() * (ROW_BYTES + CALL_BYTES * calls.size());
-      // Vectors grow by doubling, and their strings must stay below 2 GiB.
-      if (threshold.exceeded(2 * pending.sizeBytes() + heapBytes, heapBytes)
-          || pending.sizeBytes() > 1L << 30) {
-        relieve();
-        return true;
-      }
+      computeHere(slice);
     }
-    ended = true;
-    if (pending.rows() == 0) {
+    int first = row;
+    row = Math.min(computed.rows(), row + Scan.DEFAULT_BATCH_ROWS);
+    return Slice.of(computed, first, row).asRun(schema, batchRows, allocator);
+  }
+
+  private RunSource.Run runOf(Slice slice) {
+    return new RunSource.Run() {
+      @Override
+      public void giveTo(BatchSink sink) throws IOException {
+        try (Computation all =
+                inMemory(slice, Workers.NONE, resources.read().cancellation()::check);
+            Block rows = all.next()) {
+          rows.giveTo(sink, schema, 0, rows.rows(), batchRows, allocator);
+        }
+      }
+
+      @Override
+      public void close() {
+        slice.close();
+      }
+    };
+  }
+
+  private long heapBytes(int rows) {
+    return rows * (ROW_BYTES + CALL_BYTES * calls.size());
+  }
+
+  /** The rows are there twice while they are joined. */
+  private long neededBytes(Slice slice) {
+    return 2 * slice.sizeBytes() + heapBytes(slice.rows());
+  }
+
+  /** The strings of a vector must stay below 2 GiB. */
+  private boolean isTooLarge(Slice slice) {
+    return resources.threshold().exceeded(neededBytes(slice), heapBytes(slice.rows()))
+        || slice.sizeBytes() > 1L << 30;
+  }
+
+  /**
+   * Goes on to the next piece of the partitions that are computed here, if the present one is used
+   * up.
+   */
+  private boolean hasComputedRows() throws IOException {
+    if (computed != null && row < computed.rows()) {
+      return true;
+    }
+    dropComputed();
+    Block next = own == null ? null : own.next();
+    if (next == null) {
+      dropOwn();
       return false;
     }
-    begin(pending.take());
+    computed = new SharedBlock(next);
+    row = 0;
     return true;
   }
 
-  /** The first row of the last partition among some rows. */
-  private int lastPartition(Block rows) {
-    RowKeys keys = new RowKeys(from.columns(), partition, rows.vectors());
-    int low = 0;
-    int high = rows.rows() - 1;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (keys.compare(0, middle, keys, rows.rows() - 1) == 0) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    return low;
-  }
-
-  /** Makes an input of pending rows that are too many. */
-  private void relieve() throws IOException {
-    Block sample;
-    try (Block rows = pending.take()) {
-      int last = lastPartition(rows);
-      if (last > 0) { // a partition has ended together with a batch
-        pending.append(rows, 0, last);
-        begin(pending.take());
-        pending.append(rows, last, rows.rows());
+  private void computeHere(Slice slice) throws IOException {
+    try (slice) {
+      Runnable check = resources.read()::refuseIfCancelled;
+      if (!slices.isUnfinished()) {
+        own = inMemory(slice, resources.workers(), check);
         return;
       }
-      begin(new WindowInput(from.columns(), order, files.create(), threshold.bytes(), allocator));
-      input.add(rows, 0, rows.rows());
-      sample = Block.take(rows.vectors(), new int[1], 0, 1, allocator);
+      WindowInput input =
+          new WindowInput(
+              inputColumns, order, files.create(), resources.threshold().bytes(), allocator);
+      own = new Computation(input, check);
+      do {
+        slice.moveTo(input::add);
+      } while (slices.addEqualRows(slice));
+      input.finish();
     }
-    try (sample) {
-      spillRest(new RowKeys(from.columns(), partition, sample.vectors()));
-    }
-    input.finish();
   }
 
-  /** Adds the further rows of a partition to the input. What follows them is pending. */
-  private void spillRest(RowKeys sample) throws IOException {
-    while (from.next()) {
-      read.refuseIfCancelled();
-      Block rows = new Block(from.batch().getFieldVectors(), from.batch().getRowCount());
-      RowKeys keys = new RowKeys(from.columns(), partition, rows.vectors());
-      int end = rows.rows();
-      while (end > 0 && sample.compare(0, 0, keys, end - 1) != 0) {
-        end--;
+  private Computation inMemory(Slice slice, Workers workers, Runnable check) throws IOException {
+    return new Computation(
+        new WindowInput(
+            inputColumns, order, slice.join(inputColumns, workers, allocator), allocator),
+        check);
+  }
+
+  /** The results for some partitions. One thread at a time uses it. */
+  private final class Computation implements AutoCloseable {
+    private final WindowInput input;
+    private final WindowValues values;
+    private final Reserved reserved = new Reserved(allocator, "a window");
+    private int first;
+
+    /** The input is taken over. */
+    Computation(WindowInput input, Runnable check) {
+      this.input = input;
+      this.values =
+          new WindowValues(
+              input,
+              new WindowFrames(inputColumns, input, partition, order, calls),
+              check,
+              allocator);
+    }
+
+    /** The next piece with its results, which the caller closes; null at the end. */
+    Block next() throws IOException {
+      if (first == input.rowCount()) {
+        return null;
       }
-      input.add(rows, 0, end);
-      if (end < rows.rows()) {
-        pending.append(rows, end, rows.rows());
-        return;
+      List<FieldVector> vectors = new ArrayList<>();
+      WindowInput.Piece piece = null;
+      try {
+        piece = input.hold(first);
+        first = piece.end();
+        int rows = piece.block().rows();
+        reserved.growTo(heapBytes(rows));
+        values.moveTo(piece);
+        int keptCount = columns.size() - calls.size();
+        for (WindowCall call : calls) {
+          vectors.add(values.compute(call, columns.get(keptCount + vectors.size()).type()));
+        }
+        vectors.addAll(0, Block.moved(piece.block().vectors().subList(0, keptCount), allocator));
+        Block result = new Block(List.copyOf(vectors), rows);
+        vectors.clear();
+        return result;
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
+      } finally {
+        Vectors.close(vectors);
+        Optional.ofNullable(piece).ifPresent(input::release);
       }
     }
-    ended = true;
-  }
 
-  private void begin(Block rows) {
-    begin(new WindowInput(from.columns(), order, rows, allocator));
-  }
-
-  private void begin(WindowInput rows) {
-    input = rows;
-    values =
-        new WindowValues(
-            rows,
-            new WindowFrames(from.columns(), rows, partition, order),
-            read::refuseIfCancelled,
-            allocator);
-  }
-
-  private void compute() {
-    Block rows = piece.block();
-    reserved.growTo((long) rows.rows() * (ROW_BYTES + CALL_BYTES * calls.size()));
-    values.moveTo(piece);
-    int keptCount = columns.size() - calls.size();
-    List<BatchColumn> all =
-        BatchColumn.of(rows.vectors().subList(0, keptCount), rows.rows(), pieceMemory);
-    for (WindowCall call : calls) {
-      all.add(values.compute(call, columns.get(all.size()).type(), pieceMemory));
-    }
-    computed = new ColumnBatch(schema, all, rows.rows(), results);
-    row = 0;
-  }
-
-  private void releaseHeld() {
-    pieceMemory.release();
-    if (piece != null) {
-      input.release(piece);
-      piece = null;
+    @Override
+    public void close() throws IOException {
+      Closing.all(values, input, reserved);
     }
   }
 
-  private void releaseInput() throws IOException {
-    if (input != null) {
-      WindowInput done = input;
-      input = null;
-      Closing.all(values, done);
+  private void dropComputed() {
+    if (computed != null) {
+      computed.close();
+      computed = null;
+    }
+  }
+
+  private void dropOwn() throws IOException {
+    Computation done = own;
+    own = null;
+    if (done != null) {
+      done.close();
     }
   }
 
   @Override
   public void close() throws IOException {
-    memory.close();
-    releaseHeld();
-    Closing.all(this::releaseInput, files, pending, reserved, from);
+    Closing.all(memory, this::dropComputed, this::dropOwn, files, slices);
   }
 }

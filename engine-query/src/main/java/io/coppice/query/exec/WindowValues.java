@@ -1,11 +1,11 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.ResultVectors;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.FieldVector;
 
 /** Computes window functions over a {@link WindowInput}, one piece after the other. */
@@ -27,6 +26,7 @@ final class WindowValues implements AutoCloseable {
   private final Runnable check;
   private final BufferAllocator allocator;
   private final Map<WindowCall, FrameAggregation> aggregations = new IdentityHashMap<>();
+  private final Map<WindowCall, SlidingAggregation> sliding = new IdentityHashMap<>();
   private WindowInput.Piece piece;
 
   /** The dense ranks of the row before the piece, and of its last row. */
@@ -52,37 +52,39 @@ final class WindowValues implements AutoCloseable {
     frames.moveTo(next);
   }
 
-  /** The value for each row of the piece; valid until the memory is released. */
-  BatchColumn compute(WindowCall call, DataType type, BatchMemory memory) {
+  /** The value for each row of the piece, in a vector that the caller closes. */
+  FieldVector compute(WindowCall call, DataType type) {
     check.run();
     List<FieldVector> arguments = WindowInput.of(piece, call.arguments()).vectors();
     int rows = piece.block().rows();
-    BatchColumn result =
-        switch (call.kind()) {
-          case AGGREGATE, LAG, LEAD, NTH_VALUE ->
-              BatchColumn.of(ofFrames(call, arguments, type, memory), rows, memory);
-          case PERCENT_RANK, CUME_DIST -> BatchColumn.of(shares(call.kind()), type, rows, memory);
-          default -> BatchColumn.of(ranks(call.kind(), arguments), type, rows, memory);
-        };
+    FieldVector to = ArrowMapping.field("value", type).createVector(allocator);
+    try {
+      Vectors.reserve(to, rows);
+      switch (call.kind()) {
+        case AGGREGATE -> aggregate(call, to);
+        case LAG, LEAD, NTH_VALUE -> pick(call, arguments, to);
+        case PERCENT_RANK, CUME_DIST -> ResultVectors.write(shares(call.kind()), type, to, rows);
+        default -> ResultVectors.write(ranks(call.kind(), arguments), type, to, rows);
+      }
+      Vectors.finish(to, rows);
+    } catch (RuntimeException | Error e) {
+      to.close();
+      throw e;
+    }
     if (piece.end() == input.rowCount()) {
       close();
     }
-    return result;
+    return to;
   }
 
-  private FieldVector ofFrames(
-      WindowCall call, List<FieldVector> arguments, DataType type, BatchMemory memory) {
-    FieldVector to = memory.own(ArrowMapping.field("value", type).createVector(allocator));
-    Vectors.reserve(to, piece.block().rows());
-    if (call.kind() == WindowCall.Kind.AGGREGATE) {
-      aggregations
-          .computeIfAbsent(call, this::aggregation)
-          .compute(frames.starts(call.frame()), frames.ends(call.frame()), to);
-    } else {
-      pick(call, arguments, to);
+  private void aggregate(WindowCall call, FieldVector to) {
+    int[] starts = frames.starts(call.frame());
+    int[] ends = frames.ends(call.frame());
+    if (!sliding
+        .computeIfAbsent(call, any -> new SlidingAggregation(call, input))
+        .compute(piece, starts, ends, to)) {
+      aggregations.computeIfAbsent(call, this::aggregation).compute(starts, ends, to);
     }
-    Vectors.finish(to, piece.block().rows());
-    return to;
   }
 
   private FrameAggregation aggregation(WindowCall call) {
@@ -96,21 +98,23 @@ final class WindowValues implements AutoCloseable {
     for (int at = 0; at < ranks.length; at++) {
       int row = piece.first() + at;
       int start = frames.partitionStarts[at];
-      dense = row == start ? 1 : row == frames.peerStarts[at] ? dense + 1 : dense;
       ranks[at] =
           switch (kind) {
             case ROW_NUMBER -> row - start + 1;
             case RANK -> frames.peerStarts[at] - start + 1;
-            case DENSE_RANK -> dense;
+            case DENSE_RANK -> {
+              dense = row == start ? 1 : row == frames.peerStarts[at] ? dense + 1 : dense;
+              yield dense;
+            }
             default ->
                 (int)
                     bucket(
                         row - start,
                         frames.partitionEnds[at] - start,
-                        number(kind, arguments.get(0), at, 1));
+                        number(kind, Vectors.data(arguments.get(0)), at, 1));
           };
     }
-    denseLast = dense;
+    denseLast = kind == WindowCall.Kind.DENSE_RANK ? dense : denseLast;
     return new Values.Longs(NumberBuffer.of(ranks), null);
   }
 
@@ -134,8 +138,11 @@ final class WindowValues implements AutoCloseable {
     return 1 + (place < inLarge ? place / (small + 1) : size % buckets + (place - inLarge) / small);
   }
 
-  private static long number(WindowCall.Kind kind, FieldVector numbers, int row, int least) {
-    long number = ((BigIntVector) numbers).get(row);
+  /**
+   * @param numbers the address of an Int64 for each row
+   */
+  private static long number(WindowCall.Kind kind, long numbers, int row, int least) {
+    long number = Memory.getLong(numbers + (long) row * Long.BYTES);
     if (number < least) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
@@ -158,13 +165,12 @@ final class WindowValues implements AutoCloseable {
     int[] picked = Heap.ints(count);
     long[] outside = Heap.longs(input.spilled() ? count : 0);
     int outsideCount = 0;
+    long distances = Vectors.data(arguments.get(1));
+    boolean nth = call.kind() == WindowCall.Kind.NTH_VALUE;
+    int sign = call.kind() == WindowCall.Kind.LAG ? -1 : 1;
     for (int at = 0; at < count; at++) {
-      long other =
-          switch (call.kind()) {
-            case LAG -> piece.first() + at - number(call.kind(), arguments.get(1), at, 0);
-            case LEAD -> piece.first() + at + number(call.kind(), arguments.get(1), at, 0);
-            default -> starts[at] + number(call.kind(), arguments.get(1), at, 1) - 1;
-          };
+      long distance = number(call.kind(), distances, at, nth ? 1 : 0);
+      long other = nth ? starts[at] + distance - 1 : piece.first() + at + sign * distance;
       if (other < starts[at] || other >= ends[at]) {
         picked[at] = count + (ownDefaults ? at : 0);
       } else if (other >= piece.first() && other < piece.end()) {

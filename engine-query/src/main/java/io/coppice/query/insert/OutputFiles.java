@@ -90,6 +90,7 @@ public final class OutputFiles {
                 out,
                 Batches.schema(rows.columns()),
                 new BatchWriter.Options(context.surroundings().zone(), context.formats(), false),
+                context.workers(),
                 context.allocator());
         BatchMemory memory = new BatchMemory(context.allocator())) {
       while (rows.next()) {

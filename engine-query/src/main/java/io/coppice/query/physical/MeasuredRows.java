@@ -1,6 +1,10 @@
 package io.coppice.query.physical;
 
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunSink;
+import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.scan.BatchSink;
 import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.profile.Meter;
@@ -46,6 +50,44 @@ public final class MeasuredRows extends ForwardedRows {
   @Override
   public boolean resumes() {
     return from.resumes();
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    try (Meter.Span span = meter.enter()) {
+      return from.runs(maxBatches).map(source -> measured(source).through(this::give));
+    }
+  }
+
+  private RunSource measured(RunSource source) {
+    return new RunSource() {
+      @Override
+      public Run next() throws IOException {
+        try (Meter.Span span = meter.enter()) {
+          return source.next();
+        }
+      }
+
+      @Override
+      public long rowCount() {
+        return source.rowCount();
+      }
+    };
+  }
+
+  private void give(RunSource.Run run, BatchSink sink) throws IOException {
+    try (Meter.Span span = meter.enter()) {
+      run.giveTo(
+          new RunSink.Forwarding(sink) {
+            @Override
+            public void addColumns(ColumnBatch piece) throws IOException {
+              meter.gave(piece);
+              try (Meter.Span consumer = meter.enterConsumer()) {
+                to.addColumns(piece);
+              }
+            }
+          });
+    }
   }
 
   @Override

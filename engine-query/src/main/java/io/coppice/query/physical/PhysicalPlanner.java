@@ -6,7 +6,6 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.RewrittenStates;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.ValueSet;
@@ -28,11 +27,13 @@ import io.coppice.query.exec.LimitByRows;
 import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.PartitionTopRows;
 import io.coppice.query.exec.ProjectRows;
-import io.coppice.query.exec.ProjectedScanRows;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.RunRows;
 import io.coppice.query.exec.SemiJoinRows;
 import io.coppice.query.exec.SharedRows;
+import io.coppice.query.exec.SortKey;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TiesRows;
 import io.coppice.query.exec.Totals;
@@ -44,7 +45,6 @@ import io.coppice.query.plan.Source;
 import io.coppice.query.profile.Meter;
 import io.coppice.query.source.RowsSource;
 import io.coppice.query.source.SummaryPlan;
-import io.coppice.query.source.TableSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -53,6 +53,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Builds the operators of a logical plan. It decides nothing that EXPLAIN shows. */
@@ -62,6 +63,7 @@ public final class PhysicalPlanner {
   private final JoinFilters filters;
   private final PipelinePlanner pipelines;
   private final LimitCount limited = new LimitCount();
+  private final Demands demands = new Demands();
 
   /** The totals of the plan that is being opened, by the identity of their nodes. */
   private final List<Map.Entry<PlanNode, Totals>> totals = new ArrayList<>();
@@ -92,6 +94,7 @@ public final class PhysicalPlanner {
   public Rows open(PlanNode plan) throws IOException {
     try {
       limited.of(plan);
+      demands.add(plan);
       meters.add(plan);
       filters.opening(plan);
       if (QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(context.settings())) {
@@ -193,8 +196,27 @@ public final class PhysicalPlanner {
       // A pipeline measures its own operators.
       Rows rows = MeasuredRows.of(operator(node), PipelinePlanner.needs(node) ? Meter.NONE : meter);
       limited.opened(node, rows);
-      return rows;
+      return computes(node)
+          ? new RunRows(
+              rows,
+              demands.mayEndEarly(node),
+              context.workers(),
+              context.read(),
+              context.allocator())
+          : rows;
     }
+  }
+
+  /** Whether a node does enough for each batch that the workers should compute it ahead. */
+  private static boolean computes(PlanNode node) {
+    if (node instanceof PlanNode.Project project) {
+      return project.items().stream()
+          .map(PlanNode.Project.Item::compiled)
+          .anyMatch(TypedExpression.FunctionResult.class::isInstance);
+    }
+    return node instanceof PlanNode.Filter
+        || node instanceof PlanNode.Window
+        || PipelinePlanner.needs(node);
   }
 
   private Rows operator(PlanNode node) throws IOException {
@@ -228,12 +250,8 @@ public final class PhysicalPlanner {
     if (node instanceof PlanNode.Union union) {
       return union(union);
     }
-    Optional<Rows> projected =
-        node instanceof PlanNode.Project project ? projectedScan(project) : Optional.empty();
     PlanNode.Unary unary = (PlanNode.Unary) node;
-    return projected.isPresent()
-        ? projected.get()
-        : over(rows(unary.input()), input -> operator(unary, input));
+    return over(rows(unary.input()), input -> operator(unary, input));
   }
 
   private Rows groups(PlanNode.Aggregate node) throws IOException {
@@ -250,29 +268,6 @@ public final class PhysicalPlanner {
       shared.put(origin, new SharedRows(groups(origin), uses, resources));
     }
     return shared.get(origin).open(use.columns());
-  }
-
-  /** Lets the threads that read a table compute the functions of a projection. */
-  private Optional<Rows> projectedScan(PlanNode.Project project) throws IOException {
-    List<TypedExpression> compiled =
-        project.items().stream().map(PlanNode.Project.Item::compiled).toList();
-    if (project.input() instanceof PlanNode.Read read
-        && read.order().isEmpty()
-        && read.source() instanceof TableSource
-        && compiled.stream().anyMatch(TypedExpression.FunctionResult.class::isInstance)
-        && project.expressions().stream().allMatch(Expressions::deterministic)
-        && read.columns().stream().noneMatch(column -> RewrittenStates.differ(column.type()))) {
-      return ProjectedScanRows.open(
-          sinks ->
-              meters
-                  .source(read)
-                  .openRuns(read.names(), filters.applied(read).condition(), false, sinks),
-          project.columns(),
-          compiled,
-          context.read(),
-          context.allocator());
-    }
-    return Optional.empty();
   }
 
   /** An operator over an input, which is closed if the operator can't be made. */
@@ -300,17 +295,18 @@ public final class PhysicalPlanner {
       return new ProjectRows(input, project.columns(), compiled, context.allocator());
     }
     if (node instanceof PlanNode.Distinct distinct) {
-      int[] keys = IntStream.range(0, distinct.columnCount()).toArray();
-      return limited(SizeLimit.DISTINCT, new DistinctRows(input, keys, context.groupResources()));
+      return limited(SizeLimit.DISTINCT, distinct(distinct, input));
     }
     if (node instanceof PlanNode.Sort sort) {
       boolean sortsAll = sort.limit() == Long.MAX_VALUE && sort.sortedKeys() < sort.keys().size();
-      Rows held = sortsAll ? limited(SizeLimit.SORT, input) : input;
+      Rows held = sortsAll ? limited(SizeLimit.SORT, firstRows(sort, input)) : input;
       return SortRows.of(
           held, sort.keys(), sort.sortedKeys(), sort.limit(), context::sortResources);
     }
     if (node instanceof PlanNode.LimitBy by) {
-      return new LimitByRows(input, numbers(by.by()), by.limit(), by.offset(), context.allocator());
+      int[] keys = numbers(by.by());
+      Rows candidates = LimitByRows.candidates(input, keys, by.wanted(), context.groupResources());
+      return new LimitByRows(candidates, keys, by.limit(), by.offset(), context.allocator());
     }
     if (node instanceof PlanNode.Limit limit) {
       return limit.ties().isPresent()
@@ -348,6 +344,40 @@ public final class PhysicalPlanner {
       return new LimitRows(input, Long.MAX_VALUE, 0, trim.columnCount(), context.allocator());
     }
     throw new AssertionError("a plan node of " + node.getClass());
+  }
+
+  /**
+   * Threads can share all work of a DISTINCT as that of a GROUP BY, which gives no row before it
+   * has all.
+   */
+  private Rows distinct(PlanNode.Distinct node, Rows input) {
+    GroupResources resources = context.groupResources();
+    if (!demands.allowsGrouping(node) || SizeLimit.DISTINCT.isSet(context.settings())) {
+      int[] keys = IntStream.range(0, node.columnCount()).toArray();
+      return new DistinctRows(LimitByRows.candidates(input, keys, 1, resources), keys, resources);
+    }
+    Rows placed = new NamedRows(input, FillRows.byPlace(input.columns()));
+    ExpressionCompiler compiler = context.compiler(placed.types());
+    List<TypedExpression> keys =
+        placed.columns().stream()
+            .map(column -> compiler.compile(Identifier.of(column.name())))
+            .toList();
+    return new GroupRows(
+        GroupRows.ofRows(placed, keys, List.of(), resources), input.columns(), List.of());
+  }
+
+  /** The input of a sort, without rows that a LIMIT BY over it is sure to drop. */
+  private Rows firstRows(PlanNode.Sort sort, Rows input) {
+    Optional<PlanNode.LimitBy> by = demands.limitOver(sort);
+    if (by.isEmpty()) {
+      return input;
+    }
+    Map<Boolean, List<SortKey>> isBy =
+        sort.keys().stream()
+            .collect(Collectors.partitioningBy(key -> by.get().by().contains(key.column())));
+    PartitionTopRows.Top top = new PartitionTopRows.Top((int) by.get().wanted(), false);
+    return new PartitionTopRows(
+        input, isBy.get(true), isBy.get(false), top, context.windowResources());
   }
 
   private Rows limited(SizeLimit limit, Rows rows) {
@@ -488,7 +518,7 @@ public final class PhysicalPlanner {
       }
       Rows all =
           union.order().isEmpty() || parts.size() == 1
-              ? new UnionRows(parts)
+              ? new UnionRows(parts, context.allocator())
               : SortRows.merging(parts, union.order(), context.sortResources());
       return new NamedRows(all, union.columns());
     } catch (IOException | RuntimeException | Error e) {

@@ -54,6 +54,7 @@ final class Pipeline implements Source {
 
   private List<OutputColumn> columns;
   private boolean concurrent;
+  private long rowNanos;
 
   /** Whether what it holds has been handed over. */
   private boolean opened;
@@ -88,6 +89,11 @@ final class Pipeline implements Source {
     operators.add(operator);
     columns = giving;
     concurrent &= anyOrder;
+  }
+
+  /** Adds to what the operators take for a row. */
+  void cost(long moreNanos) {
+    rowNanos += moreNanos;
   }
 
   /** Replaces the last operator, if there is one, by another that gives the same rows. */
@@ -148,7 +154,9 @@ final class Pipeline implements Source {
             ? source.openRuns(read.names(), read.condition(), false, sinks)
             : Optional.empty();
     opened = runs.isPresent();
-    return operators.isEmpty() ? runs : runs.map(some -> some.through(new Stage()));
+    return operators.isEmpty()
+        ? runs
+        : runs.map(some -> some.through(new Stage()).costing(rowNanos));
   }
 
   /** All its rows, for who wants them at once. */
@@ -161,7 +169,7 @@ final class Pipeline implements Source {
             () -> new Feed.Collected(columns, context.allocator()));
     return runs.isPresent()
         ? Feed.of(runs.get().ofBatches(feedBatches()), context.read())
-        : Feed.of(open(List.of(), Optional.empty()), context.read());
+        : Feed.of(open(List.of(), Optional.empty()), context.joinResources());
   }
 
   /** How many batches each thread of a feed holds until they are taken. */

@@ -19,6 +19,7 @@ import io.coppice.query.exec.JoinSpec;
 import io.coppice.query.exec.JoinTable;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
+import io.coppice.query.exec.RowCosts;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.JoinCondition;
@@ -117,6 +118,7 @@ final class PipelinePlanner {
     if (node instanceof PlanNode.Filter filter) {
       TypedExpression condition =
           Conditions.compile(context, filter.condition(), node.input().types());
+      to.cost(RowCosts.of(List.of(condition)));
       to.add(
           (rows, workers, check) -> new FilterRows(rows, condition, context.allocator()),
           columns,
@@ -131,6 +133,7 @@ final class PipelinePlanner {
       project(columns, compiled(node.input(), compute.expressions()), compute.expressions(), to);
     } else if (node instanceof PlanNode.ArrayJoin arrays) {
       List<TypedExpression> compiled = compiled(node.input(), arrays.expressions());
+      to.cost(RowCosts.of(compiled) + RowCosts.ofReading(compiled));
       int batchRows = context.blockRows();
       to.add(
           (rows, workers, check) ->
@@ -156,6 +159,7 @@ final class PipelinePlanner {
       List<TypedExpression> compiled,
       List<Expression> written,
       Pipeline to) {
+    to.cost(RowCosts.of(compiled));
     to.add(
         (rows, workers, check) -> new ProjectRows(rows, columns, compiled, context.allocator()),
         columns,
@@ -253,6 +257,7 @@ final class PipelinePlanner {
       throw e;
     }
     to.own(table);
+    to.cost(RowCosts.LOOKUP_NANOS);
     int batchRows = context.blockRows();
     to.add(
         (rows, workers, check) ->

@@ -1,6 +1,7 @@
 package io.coppice.query.physical;
 
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.RunSource;
 import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
@@ -35,6 +36,11 @@ final class QueryRows extends ForwardedRows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return limited.rows();
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    return from.runs(maxBatches);
   }
 
   @Override

@@ -77,7 +77,7 @@ public final class Optimizer {
     }
     plan = new ColumnPruning(across).of(plan);
     if (across) {
-      plan = rewrite(plan, new SortedInputs(new SortedBy(compilers)));
+      plan = SortsForLimitBy.of(rewrite(plan, new SortedInputs(new SortedBy(compilers))));
     }
     rewrite(plan, UseProjections.required(plan));
     return plan;

@@ -472,6 +472,11 @@ public sealed interface PlanNode {
 
   /** Some rows for each value of the columns numbered in {@code by}. */
   record LimitBy(PlanNode input, List<Integer> by, long limit, long offset) implements Unary {
+    /** How many rows of each value it looks at. */
+    public long wanted() {
+      return limit > Long.MAX_VALUE - offset ? Long.MAX_VALUE : limit + offset;
+    }
+
     @Override
     public PlanNode withInputs(UnaryOperator<PlanNode> change) {
       return new LimitBy(change.apply(input), by, limit, offset);

@@ -152,6 +152,11 @@ public final class Meter {
     return measures() ? profile.enter(this) : NO_SPAN;
   }
 
+  /** As {@link #enter}, for the operator that takes this one's rows. */
+  public Span enterConsumer() {
+    return parent == null ? NO_SPAN : parent.enter();
+  }
+
   synchronized void threadEntered() {
     if (threadCount++ == 0) {
       busySinceNanos = profile.nowNanos();

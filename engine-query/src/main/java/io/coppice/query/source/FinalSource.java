@@ -70,9 +70,12 @@ public final class FinalSource implements Source {
 
   // Each thread of a scan has the parts of a range open, and may hold all its rows. Beyond these
   // limits RangeRows plans the memory.
-  private static final int MAX_PARTS_OF_RUN = 8;
   private static final long MAX_ROWS_OF_RUN = 1 << 20;
   private static final long MIN_BYTES_FOR_RUNS = 128L << 20;
+  private static final long OPEN_COLUMN_BYTES = 512 << 10;
+
+  /** Other operators choose how many runs they take at once, so those must be small. */
+  private static final int MIN_AFFORDABLE_RUNS = 8;
 
   /** A query that may end early checks so many keys at most before its first row. */
   private static final long MAX_ROWS_CHECKED_AHEAD = 1 << 21;
@@ -189,7 +192,8 @@ public final class FinalSource implements Source {
       try (PartStreams parts = openParts(scan, context.allocator())) {
         pieces = pieces(parts, held.parts(), Long.MAX_VALUE);
       }
-      if (isOneMerge(pieces) || !fitRuns(pieces)) {
+      long threads = affordableRuns(pieces, merged.stored);
+      if (isOneMerge(pieces) || threads == 0) {
         return Optional.empty();
       }
       Map<String, List<GranuleRange>> lone = new HashMap<>();
@@ -211,6 +215,7 @@ public final class FinalSource implements Source {
       Runs<S> runs =
           lone(wanted, filter, held.parts())
               .granules(lone)
+              .on(context.workers().executor(), context.workers().atMost(threads).threads())
               .releasing(held.lease())
               .openRunsOf(all, sinks, context.allocator());
       owned.clear();
@@ -220,16 +225,20 @@ public final class FinalSource implements Source {
     }
   }
 
-  private boolean fitRuns(List<Piece> pieces) {
-    boolean ample = context.groupResources().threshold().bytes() >= MIN_BYTES_FOR_RUNS;
-    return pieces.stream()
-        .filter(Piece::merged)
-        .map(Piece::range)
-        .allMatch(
-            range ->
-                ample
-                    && range.granules().size() <= MAX_PARTS_OF_RUN
-                    && range.rowCount() <= MAX_ROWS_OF_RUN);
+  /** How many of the pieces can be runs at once; 0 if they should be none. */
+  private long affordableRuns(List<Piece> pieces, List<String> columns) {
+    long available = context.groupResources().threshold().bytes();
+    long partBytes = OPEN_COLUMN_BYTES * Math.max(1, FinalRead.columns(definition, columns).size());
+    long count = Integer.MAX_VALUE;
+    for (Piece piece : pieces) {
+      if (piece.merged()) {
+        boolean fits =
+            available >= MIN_BYTES_FOR_RUNS && piece.range().rowCount() <= MAX_ROWS_OF_RUN;
+        count =
+            Math.min(count, fits ? available / 2 / partBytes / piece.range().granules().size() : 0);
+      }
+    }
+    return count;
   }
 
   /** How merged rows are read, and what is done with them. Any thread may use it. */
@@ -378,15 +387,16 @@ public final class FinalSource implements Source {
               .on(Runnable::run, 1)
               .batchRows(2 * BATCH_ROWS);
       return new RangeRows(
-          columns(columns),
-          pieces.stream().map(Piece::range).toList(),
-          (range, own) ->
-              unmerged.contains(range)
-                  ? lone.granules(range.granules()).open(own)
-                  : merge(scan, range, columns, own),
-          context.workers(),
-          context.read(),
-          allocator);
+              columns(columns),
+              pieces.stream().map(Piece::range).toList(),
+              (range, own) ->
+                  unmerged.contains(range)
+                      ? lone.granules(range.granules()).open(own)
+                      : merge(scan, range, columns, own),
+              context.workers(),
+              context.read(),
+              allocator)
+          .inRunsIf(affordableRuns(pieces, columns) >= MIN_AFFORDABLE_RUNS);
     } finally {
       Closing.all(unused);
     }

@@ -111,7 +111,7 @@ public final class ProjectionSource implements Source {
               all.add(
                   wish.projection().aggregating() ? states(rest, names) : rows(rest, names, types));
             }
-            return new RowsWithResource(new UnionRows(all), lease);
+            return new RowsWithResource(new UnionRows(all, context.allocator()), lease);
           } catch (IOException | RuntimeException | Error e) {
             Closing.all(all);
             throw e;
@@ -122,11 +122,8 @@ public final class ProjectionSource implements Source {
   private Rows rows(Scan scan, List<String> names, Map<String, DataType> known) throws IOException {
     table.checkLimits(names, scan);
     return RewrittenRows.of(
-        new ScanRows(
-            columns(names, known),
-            scan.columns(names).open(context.allocator()),
-            context.read(),
-            context.allocator()),
+        ScanRows.open(
+            columns(names, known), scan.columns(names), context.read(), context.allocator()),
         context.allocator());
   }
 

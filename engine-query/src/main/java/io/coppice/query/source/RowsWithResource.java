@@ -1,6 +1,7 @@
 package io.coppice.query.source;
 
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.RunSource;
 import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
@@ -25,6 +26,11 @@ public final class RowsWithResource extends ForwardedRows {
   @Override
   public OptionalLong rowsBeforeLimit() {
     return from.rowsBeforeLimit();
+  }
+
+  @Override
+  public Optional<RunSource> runs(int maxBatches) throws IOException {
+    return from.runs(maxBatches);
   }
 
   @Override

@@ -31,10 +31,14 @@ import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.KeyOrder;
+import io.coppice.query.exec.MergedPartRows;
 import io.coppice.query.exec.MergedRows;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.PresortedRows;
 import io.coppice.query.exec.RewrittenRows;
+import io.coppice.query.exec.RowCosts;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.RunRows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.exec.SortKey;
 import io.coppice.query.exec.SortRows;
@@ -59,6 +63,11 @@ public final class TableSource implements Source {
 
   /** About what a column of an open part takes, with its buffers and a batch. */
   private static final long OPEN_COLUMN_BYTES = 1 << 20;
+
+  /** Parts are read ahead only if the memory would do for so many. */
+  private static final int MIN_PARTS_AHEAD = 8;
+
+  private static final long BATCH_BYTES = 8 << 20;
 
   private final Context context;
   private final StoredTable table;
@@ -268,14 +277,40 @@ public final class TableSource implements Source {
         context.allocator().getHeadroom() / 2 / OPEN_COLUMN_BYTES / Math.max(1, names.size());
     int maxParts =
         wanted < Long.MAX_VALUE ? MAX_MERGED : (int) Math.max(1, Math.min(MAX_MERGED, affordable));
+    // With a limit few rows may be needed, and reading ahead takes another batch of each part.
+    boolean ahead =
+        wanted == Long.MAX_VALUE
+            && affordable / 4 >= Math.max(MIN_PARTS_AHEAD, table.parts().size());
     Optional<PartStreams> parts =
         scan.batchRows(few ? (int) Math.max(1, wanted) : Scan.DEFAULT_BATCH_ROWS)
+            .readingAhead(ahead)
             .openParts(order.reversed(), maxParts, context.allocator());
     if (parts.isEmpty()) {
       return Optional.empty();
     }
     List<OutputColumn> read =
         names.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
+    if (ahead
+        && !order.reversed()
+        && parts.get().report(0).rowsChosen() > Scan.DEFAULT_BATCH_ROWS) {
+      Rows merged =
+          new MergedPartRows(
+              parts.get(),
+              read,
+              keys.subList(0, order.elements()),
+              context.sortResources(),
+              context.read());
+      if (order.elements() < keys.size()) {
+        merged = new PresortedRows(merged, keys, order.elements(), wanted, context::sortResources);
+      }
+      return Optional.of(
+          new RunRows(
+              RewrittenRows.of(merged, context.allocator()),
+              true,
+              context.workers(),
+              context.read(),
+              context.allocator()));
+    }
     return Optional.of(
         RewrittenRows.of(
             new MergedRows(
@@ -323,24 +358,24 @@ public final class TableSource implements Source {
   private Rows rows(List<OutputColumn> read, Scan scan) throws IOException {
     checkLimits(read.stream().map(OutputColumn::name).toList(), scan);
     return RewrittenRows.of(
-        new ScanRows(read, scan.open(context.allocator()), context.read(), context.allocator()),
-        context.allocator());
+        ScanRows.open(read, scan, context.read(), context.allocator()), context.allocator());
   }
 
   @Override
   public <S extends BatchSink> Optional<Runs<S>> openRuns(
       List<String> wanted, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
       throws IOException {
-    boolean ofRows =
-        filter
-            .map(condition -> !Conditions.compile(context, condition, types).columns().isEmpty())
-            .orElse(true);
+    Optional<TypedExpression> compiled =
+        filter.map(condition -> Conditions.compile(context, condition, types));
+    boolean ofRows = compiled.map(condition -> !condition.columns().isEmpty()).orElse(true);
     if (!ofRows || context.read().mayBreak()) {
       return Optional.empty();
     }
     Scan scan = filter.map(scan(wanted)::where).orElseGet(() -> scan(wanted));
     checkLimits(wanted, scan);
-    return Optional.of(scan.counting(counting).openRuns(sinks, context.allocator()));
+    long filterNanos = RowCosts.of(compiled.stream().toList());
+    return Optional.of(
+        scan.counting(counting).openRuns(sinks, context.allocator()).costing(filterNanos));
   }
 
   @Override
@@ -409,6 +444,7 @@ public final class TableSource implements Source {
         .observing(table.scan(), name())
         .on(workers.executor(), workers.threads())
         .columns(names)
+        .batchBytes(BATCH_BYTES)
         .database(database())
         .in(context.surroundings())
         .skipIndexes(QueryKeys.USE_SKIP_INDEXES.in(context.settings()))

@@ -220,7 +220,8 @@ final class QueryCall {
         BatchWriter writer =
             format == DataFormat.NATIVE && asked.protocolVersion() > 0
                 ? new NativeBlocks(out, asked.protocolVersion(), options, engine.allocator())
-                : BatchWriter.open(format, out, result.schema(), options, engine.allocator())) {
+                : BatchWriter.open(
+                    format, out, result.schema(), options, result.workers(), engine.allocator())) {
       for (ColumnBatch batch; (batch = result.nextColumns()) != null; ) {
         resultRows.add(batch.rows());
         resultBytes.add(result.batchBytes());

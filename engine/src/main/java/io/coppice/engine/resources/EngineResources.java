@@ -18,6 +18,7 @@ import io.coppice.engine.disks.Disks;
 import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.DirectoryLock;
+import io.coppice.engine.runtime.WorkerPool;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.scan.ConditionCache;
 import io.coppice.parts.scan.FrameCache;
@@ -68,7 +69,7 @@ public final class EngineResources {
   private final FrameCache frames = new FrameCache(FRAME_CACHE_BYTES);
   private final ConditionCache conditions = new ConditionCache(FRAME_CACHE_BYTES / 4);
   private final ColumnCache columns;
-  private final ExecutorService workers;
+  private final WorkerPool workers;
   private final ExecutorService syncs;
   private final ScheduledExecutorService housekeeping;
   private final EngineStatistics statistics;
@@ -128,7 +129,9 @@ public final class EngineResources {
             statistics.counter(Event.COLUMNS_CACHE_HITS),
             statistics.counter(Event.COLUMNS_CACHE_MISSES));
     pool.beforeGrowing(columns::shrink);
-    workers = Executors.newFixedThreadPool(config.threads(), task -> thread(task, "coppice-work"));
+    workers =
+        new WorkerPool(
+            config.threads(), task -> thread(task, "coppice-work"), config.time()::monotonicNanos);
     syncs = Executors.newCachedThreadPool(task -> thread(task, "coppice-sync"));
     housekeeping =
         Executors.newSingleThreadScheduledExecutor(task -> thread(task, "coppice-housekeeping"));
@@ -236,7 +239,7 @@ public final class EngineResources {
     return marks;
   }
 
-  public ExecutorService workers() {
+  public WorkerPool workers() {
     return workers;
   }
 
@@ -308,7 +311,8 @@ public final class EngineResources {
         () ->
             EngineException.of(
                 ErrorCode.NO_ZOOKEEPER,
-                "can't %s: the engine has no ZooKeeper; give it one by EngineConfig.withReplication, or --zookeeper",
+                "can't %s: the engine has no ZooKeeper; give it one by"
+                    + " EngineConfig.withReplication, or --zookeeper",
                 what));
   }
 

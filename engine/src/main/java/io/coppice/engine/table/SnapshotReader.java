@@ -46,7 +46,7 @@ public final class SnapshotReader {
         .frameCache(resources.frames())
         .columnCache(resources.columns())
         .conditionCache(resources.conditions())
-        .on(resources.workers(), resources.config().threads());
+        .on(resources.workers().forStatement(), resources.config().threads());
   }
 
   /**

@@ -1,0 +1,281 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Groups;
+import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.write.Workers;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.NullVector;
+
+/**
+ * Finds the closest row of the right side of an ASOF join. It lists the rows of each key in
+ * ascending order of the inequality's column, beside the {@linkplain KeyColumn first words} of that
+ * column. The rows themselves do not move. Any thread may probe it.
+ */
+final class AsofIndex implements AutoCloseable {
+  private static final int PIECE_ROWS = 1 << 17;
+
+  private final JoinSpec spec;
+  private final JoinSpec.Closest by;
+  private final KeyColumn values;
+  private final Groups keys;
+
+  /** Finds the number of a key. */
+  private final JoinIndex index;
+
+  /** The rows of key k are those from {@code order[starts[k]]} up to the next key's. */
+  private int[] starts;
+
+  private int[] order;
+  private long[] words;
+
+  /** Some rows, with numbers for the keys that they have. */
+  private static final class Piece {
+    /** The number of each row's key; -1 if the row matches nothing. */
+    int[] numbers;
+
+    Block keys;
+
+    /** For each number, how many rows have it; and later, where the next of them goes. */
+    int[] places;
+  }
+
+  /**
+   * @param all the stored columns, which are borrowed
+   */
+  AsofIndex(JoinSpec spec, Block all, int rows, GroupResources resources) throws IOException {
+    this.spec = spec;
+    this.by = spec.closest().orElseThrow();
+    this.values = column(all.vectors().get(by.right()), spec.stored().get(by.right()).type());
+    this.keys = new Groups(keyTypes(), resources.allocator());
+    Workers workers = resources.workers().forValues(rows);
+    Piece[] pieces = new Piece[(rows + PIECE_ROWS - 1) / PIECE_ROWS];
+    Cancellation cancellation = resources.read().cancellation();
+    try {
+      JoinKeys present = JoinTable.keys(spec, all);
+      workers.each(
+          pieces.length,
+          i -> {
+            cancellation.check();
+            pieces[i] =
+                number(
+                    all,
+                    present,
+                    i * PIECE_ROWS,
+                    Math.min(PIECE_ROWS, rows - i * PIECE_ROWS),
+                    resources.allocator());
+          });
+      place(pieces);
+      workers.each(pieces.length, i -> list(pieces[i], i * PIECE_ROWS));
+      workers.each(pieces.length, i -> sortKeysFrom(i * PIECE_ROWS, cancellation));
+      index =
+          new JoinIndex(
+              new JoinKeys(keys.keys(), spec.nullSafe(), List.of()),
+              keys.count(),
+              workers,
+              cancellation);
+    } catch (IOException | RuntimeException | Error e) {
+      keys.close();
+      throw e;
+    } finally {
+      Stream.of(pieces).filter(Objects::nonNull).forEach(piece -> piece.keys.close());
+    }
+  }
+
+  private static KeyColumn column(FieldVector vector, DataType type) {
+    return new KeyColumn(vector, TypeOperators.of(type), new SortKey(0, false, false));
+  }
+
+  private List<DataType> keyTypes() {
+    return spec.keys().stream().map(key -> spec.stored().get(key.right()).type()).toList();
+  }
+
+  private Piece number(
+      Block all, JoinKeys present, int first, int count, BufferAllocator allocator) {
+    Piece piece = new Piece();
+    Block ofKeys =
+        new Block(
+            spec.keys().stream().map(key -> all.vectors().get(key.right())).toList(), all.rows());
+    try (BatchMemory memory = new BatchMemory(allocator);
+        Groups groups = new Groups(keyTypes(), allocator)) {
+      piece.numbers = groups.of(BatchColumn.vectors(ofKeys.columns(first, count, memory)), count);
+      piece.places = Heap.ints(groups.count());
+      boolean gaps = present.anyAbsent();
+      for (int row = 0; row < count; row++) {
+        if (gaps && present.absent(first + row)) {
+          piece.numbers[row] = -1;
+        } else {
+          piece.places[piece.numbers[row]]++;
+        }
+      }
+      piece.numbers = Arrays.copyOf(piece.numbers, count);
+      piece.keys = new Block(Block.moved(groups.keys(), allocator), groups.count());
+    }
+    return piece;
+  }
+
+  /** Gives the rows of each key of each piece their places in {@link #order}. */
+  private void place(Piece[] pieces) {
+    int[][] numbers = new int[pieces.length][];
+    for (int i = 0; i < pieces.length; i++) {
+      Block own = pieces[i].keys;
+      numbers[i] = Heap.copyOf(keys.of(own.vectors(), own.rows()), own.rows());
+    }
+    starts = Heap.ints(keys.count() + 1);
+    for (int i = 0; i < pieces.length; i++) {
+      for (int key = 0; key < numbers[i].length; key++) {
+        starts[numbers[i][key] + 1] += pieces[i].places[key];
+      }
+    }
+
+    for (int key = 1; key < starts.length; key++) {
+      starts[key] += starts[key - 1];
+    }
+    int[] next = starts.clone();
+    for (int i = 0; i < pieces.length; i++) {
+      for (int key = 0; key < numbers[i].length; key++) {
+        int count = pieces[i].places[key];
+        pieces[i].places[key] = next[numbers[i][key]];
+        next[numbers[i][key]] += count;
+      }
+    }
+    order = Heap.ints(starts[keys.count()]);
+    words = Heap.longs(order.length);
+  }
+
+  private void list(Piece piece, int first) {
+    for (int row = 0; row < piece.numbers.length; row++) {
+      if (piece.numbers[row] >= 0) {
+        order[piece.places[piece.numbers[row]]++] = first + row;
+      }
+    }
+  }
+
+  /** Sorts the rows of the keys that begin within a piece's length from a place. */
+  private void sortKeysFrom(int place, Cancellation cancellation) {
+    int key = Arrays.binarySearch(starts, place);
+    key = key < 0 ? -key - 1 : key; // among equal starts, only the last key has rows
+
+    for (; key < starts.length - 1 && starts[key] < place + PIECE_ROWS; key++) {
+      cancellation.check();
+      sort(starts[key], starts[key + 1]);
+    }
+  }
+
+  /** Rows that come in order, as from a table that is sorted by time, are only checked. */
+  private void sort(int from, int to) {
+    readWords(from, to);
+    for (int at = from + 1; at < to; at++) {
+      if (compare(at - 1, words[at], values, order[at]) > 0) {
+        RowSorter.sort(new RowKeys(values), order, from, to);
+        readWords(from, to);
+        return;
+      }
+    }
+  }
+
+  private void readWords(int from, int to) {
+    if (values.hasWords(0)) {
+      values.words(0, order, from, to, words);
+    }
+  }
+
+  /** Compares the row at a place of the order with a row that has this first word. */
+  private int compare(int at, long word, KeyColumn other, int row) {
+    if (words[at] != word) {
+      return words[at] < word ? -1 : 1;
+    }
+    return values.hasWords(0) && values.isLast(0, word) ? 0 : values.compare(order[at], other, row);
+  }
+
+  /** A row for each key that has any. */
+  int[] firstRows() {
+    return IntStream.range(0, starts.length - 1)
+        .filter(key -> starts[key] < starts[key + 1])
+        .map(key -> order[starts[key]])
+        .toArray();
+  }
+
+  /**
+   * Puts the closest row for each left row into {@code found}, or {@link JoinIndex#NONE}.
+   *
+   * @param probe the keys of the left rows, absent also where their column of the inequality is
+   */
+  void find(JoinKeys probe, FieldVector left, int rows, int[] found, Workers workers)
+      throws IOException {
+    index.find(probe, rows, found, workers);
+    if (left instanceof NullVector) {
+      return; // every row is absent
+    }
+    KeyColumn wanted = column(left, by.left().type());
+    int sign = by.strict() == by.below() ? 0 : 1;
+    for (int row = 0, lastKey = JoinIndex.NONE, above = 0; row < rows; row++) {
+      int key = found[row];
+      if (key != JoinIndex.NONE) {
+        long word = values.hasWords(0) ? wanted.word(0, row) : 0;
+        above = firstAtLeast(sign, key, key == lastKey ? above : -1, word, wanted, row);
+        found[row] = closest(key, above);
+        lastKey = key;
+      }
+    }
+  }
+
+  /**
+   * The first place of a key whose row is not below a left row, if {@code sign} is 0, or is above
+   * it, if it is 1.
+   *
+   * @param near the result for the left row before, from which it looks in growing steps; or -1
+   */
+  private int firstAtLeast(int sign, int key, int near, long word, KeyColumn left, int row) {
+    int low = starts[key];
+    int high = starts[key + 1];
+    if (near > low && compare(near - 1, word, left, row) < sign) {
+      low = near;
+      for (int step = 1; low + step <= high; step *= 2) {
+        if (compare(low + step - 1, word, left, row) >= sign) {
+          high = low + step - 1;
+          break;
+        }
+        low += step;
+      }
+    }
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (compare(middle, word, left, row) >= sign) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
+  private int closest(int key, int above) {
+    if (!by.below()) {
+      return above == starts[key + 1] ? JoinIndex.NONE : order[above];
+    }
+    if (above == starts[key]) {
+      return JoinIndex.NONE;
+    }
+    // Of equal rows the first counts.
+    int last = above - 1;
+    boolean tied = last > starts[key] && compare(last - 1, words[last], values, order[last]) == 0;
+    return order[tied ? firstAtLeast(0, key, -1, words[last], values, order[last]) : last];
+  }
+
+  @Override
+  public void close() {
+    keys.close();
+  }
+}

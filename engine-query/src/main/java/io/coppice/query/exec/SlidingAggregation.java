@@ -1,0 +1,242 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.ResultVectors;
+import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.expression.Values;
+import java.util.Arrays;
+import org.apache.arrow.vector.FieldVector;
+
+/**
+ * {@code count}, {@code sum}, {@code avg}, {@code min} and {@code max} over the frame of each row,
+ * in constant time for a row. It takes numbers without NULLs. For a partition on disk, it takes
+ * only counts, and sums from the first row up to the current one.
+ */
+final class SlidingAggregation {
+  /**
+   * The floats of so short a frame are added from its start, as ClickHouse adds those of any frame.
+   */
+  private static final int MAX_SHORT_ROWS = 16;
+
+  private final WindowCall call;
+  private final WindowInput input;
+  private final String function;
+
+  /** The sum of the earlier pieces of a partition on disk. */
+  private long integerCarry;
+
+  private double floatCarry;
+
+  SlidingAggregation(WindowCall call, WindowInput input) {
+    this.call = call;
+    this.input = input;
+    this.function = call.aggregate().orElseThrow().name();
+  }
+
+  /**
+   * Fills a vector with the result for the rows [starts[i], ends[i]) of each row i of a piece;
+   * false if it cannot. Neither bound moves back from row to row.
+   */
+  boolean compute(WindowInput.Piece piece, int[] starts, int[] ends, FieldVector to) {
+    int rows = starts.length;
+    if (function.equals("count") && call.arguments().isEmpty()) {
+      int[] counts = Heap.ints(rows);
+      Arrays.setAll(counts, row -> Math.max(0, ends[row] - starts[row]));
+      ResultVectors.write(new Values.Longs(NumberBuffer.of(counts), null), call.type(), to, rows);
+      return true;
+    }
+    if (call.arguments().size() != 1 || call.type().nullable()) {
+      return false;
+    }
+    DataType type = input.type(call.arguments().get(0)).withoutLowCardinality();
+    FieldVector vector = piece.block().vectors().get(call.arguments().get(0));
+    if (function.equals("min") || function.equals("max")) {
+      return !input.spilled() && pickExtremes(vector, type, starts, ends, to);
+    }
+    boolean runs =
+        call.frame().rows()
+            && call.frame().start() == WindowCall.Frame.FIRST
+            && call.frame().end() == 0;
+    Values results =
+        (function.equals("sum") || function.equals("avg")) && (runs || !input.spilled())
+            ? sums(vector, type, piece.first(), starts, ends)
+            : null;
+    if (results != null) {
+      ResultVectors.write(results, call.type(), to, rows);
+    }
+    return results != null;
+  }
+
+  /** The sums or the averages; null for other types, and where a sum may need more than 64 bits. */
+  private Values sums(FieldVector vector, DataType type, int first, int[] starts, int[] ends) {
+    boolean mean = function.equals("avg");
+    int rows = starts.length;
+    double[] means;
+    if (type == PlainType.FLOAT64 || type == PlainType.FLOAT32) {
+      double[] values =
+          ((Values.Doubles) ArrowValues.readNarrow(vector, type, rows)).buffer().asDoubles();
+      means = input.spilled() ? runningSums(values, rows) : floatSums(values, starts, ends);
+    } else {
+      boolean decimal =
+          type.isDecimal() && type.widthBytes() <= Long.BYTES && !mean && !input.spilled();
+      if (!decimal && !(type.isNativeInteger() && (!mean || type.widthBytes() < Long.BYTES))) {
+        return null;
+      }
+      NumberBuffer numbers = ((Values.Longs) ArrowValues.readNarrow(vector, type, rows)).buffer();
+      if (decimal
+          && Math.max(-numbers.bounds().min(), numbers.bounds().max()) > Long.MAX_VALUE / rows) {
+        return null;
+      }
+      long[] sums = integerSums(numbers.asLongs(), first, starts, ends);
+      if (!mean) {
+        return new Values.Longs(sums, false, null);
+      }
+      means = Heap.doubles(rows);
+      Arrays.setAll(means, row -> (double) sums[row]);
+    }
+    for (int row = 0; mean && row < rows; row++) {
+      means[row] /= Math.max(0, ends[row] - starts[row]);
+    }
+    return new Values.Doubles(means, false, null);
+  }
+
+  /** Sums wrap round, so the difference of two is exact. */
+  private long[] integerSums(long[] values, int first, int[] starts, int[] ends) {
+    long[] sums = Heap.longs(starts.length);
+    long sum = integerCarry;
+    for (int row = 0, start = 0, end = first; row < sums.length; row++) {
+      for (int stop = Math.max(starts[row], ends[row]); end < stop; end++) {
+        sum += values[end - first];
+      }
+      for (; start < starts[row]; start++) {
+        sum -= values[start];
+      }
+      sums[row] = sum;
+    }
+    integerCarry = sum;
+    return sums;
+  }
+
+  private double[] runningSums(double[] values, int rows) {
+    double[] sums = Heap.doubles(rows);
+    for (int row = 0; row < rows; row++) {
+      floatCarry += values[row];
+      sums[row] = floatCarry;
+    }
+    return sums;
+  }
+
+  /**
+   * A float cannot be taken out of a sum again. So a frame is split at {@code middle}: the sums
+   * from each row up to there are kept, and the sum of the later rows grows.
+   */
+  private static double[] floatSums(double[] values, int[] starts, int[] ends) {
+    double[] sums = Heap.doubles(starts.length);
+    double[] upToMiddle = null;
+    int middle = 0;
+    int end = 0;
+    double later = 0;
+    for (int row = 0; row < sums.length; row++) {
+      int start = starts[row];
+      int stop = Math.max(start, ends[row]);
+      if (start >= end || (start != middle && stop - start <= MAX_SHORT_ROWS)) {
+        middle = start;
+        end = start;
+        later = 0;
+      } else if (start > middle) {
+        upToMiddle = upToMiddle == null ? Heap.doubles(sums.length) : upToMiddle;
+        double sum = 0;
+        for (int at = stop - 1; at >= start; at--) {
+          sum += values[at];
+          upToMiddle[at] = sum;
+        }
+        middle = stop;
+        end = stop;
+        later = 0;
+      }
+      for (; end < stop; end++) {
+        later += values[end];
+      }
+      sums[row] = start < middle ? upToMiddle[start] + later : later;
+    }
+    return sums;
+  }
+
+  /** False for NaN and for an empty frame. */
+  private boolean pickExtremes(
+      FieldVector vector, DataType type, int[] starts, int[] ends, FieldVector to) {
+    if (type.nullable()
+        || !(TypePredicates.heldAsLongs(type)
+            || type == PlainType.FLOAT64
+            || type == PlainType.FLOAT32)) {
+      return false;
+    }
+    int rows = starts.length;
+    KeyColumn key =
+        new KeyColumn(
+            vector, TypeOperators.of(type), new SortKey(0, function.equals("max"), false));
+    int[] best = Selection.fillWithAll(Heap.ints(rows), rows);
+    long[] words = Heap.longs(rows);
+    key.words(0, best, 0, rows, words);
+    for (long word : words) {
+      if (word >= Long.MAX_VALUE - 1 || word == Long.MIN_VALUE) { // NaN, or a saturated word
+        return false;
+      }
+    }
+    boolean found =
+        call.frame().start() == WindowCall.Frame.FIRST
+            ? findLeastSoFar(words, starts, ends, best)
+            : findLeast(words, starts, ends, best);
+    if (found) {
+      Gather.append(vector, best, 0, rows, to, 0);
+    }
+    return found;
+  }
+
+  /** As {@link #findLeast}, for frames that begin with their partition. */
+  private static boolean findLeastSoFar(long[] words, int[] starts, int[] ends, int[] best) {
+    for (int row = 0, least = -1, end = 0; row < best.length; row++) {
+      if (starts[row] >= ends[row]) {
+        return false;
+      }
+      least = Math.max(least, starts[row]);
+      for (end = Math.max(end, least); end < ends[row]; end++) {
+        least = words[end] < words[least] ? end : least;
+      }
+      best[row] = least;
+    }
+    return true;
+  }
+
+  /**
+   * Finds the first row with the least word of each frame. It keeps the rows that no later one
+   * beats.
+   */
+  private static boolean findLeast(long[] words, int[] starts, int[] ends, int[] best) {
+    int rows = best.length;
+    int[] kept = Heap.ints(rows);
+    for (int row = 0, first = 0, last = 0, end = 0; row < rows; row++) {
+      if (starts[row] >= ends[row]) {
+        return false;
+      }
+      for (; end < ends[row]; end++) {
+        while (last > first && words[kept[last - 1]] > words[end]) {
+          last--;
+        }
+        kept[last++] = end;
+      }
+      while (kept[first] < starts[row]) {
+        first++;
+      }
+      best[row] = kept[first];
+    }
+    return true;
+  }
+}

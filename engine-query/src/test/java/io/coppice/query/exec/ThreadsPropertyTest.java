@@ -1,0 +1,204 @@
+package io.coppice.query.exec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.Sweep;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The rows of a query, their order and their bytes do not depend on the number of threads. They are
+ * those of operators that take one batch at a time. A query that is cancelled or closed at any time
+ * gives all its memory back. {@code -Dcoppice.minutes=N} goes on with further seeds.
+ */
+@Tag("sweep")
+class ThreadsPropertyTest {
+  private static final int MAX_THREADS = 16;
+
+  /** A scan that may end at a limit has no runs, and operators with so little memory take none. */
+  private static final String IN_BATCHES =
+      "max_threads = 1, read_overflow_mode = 'break', max_rows_to_read = 1000000000000,"
+          + " max_bytes_before_external_sort = 60000000, max_bytes_before_external_group_by ="
+          + " 60000000, max_bytes_before_external_join = 60000000";
+
+  private static final List<String> LOW_MEMORY =
+      List.of(
+          "max_bytes_before_external_sort = 3000000",
+          "max_bytes_before_external_group_by = 3000000",
+          "max_bytes_before_external_join = 3000000");
+
+  @TempDir private static Path directory;
+  private static Engine engine;
+
+  @BeforeAll
+  static void createTables() throws IOException {
+    engine =
+        Engine.open(
+            EngineConfig.at(directory)
+                .withDurability(Durability.FAST)
+                .withBackgroundThreads(0)
+                .withThreads(MAX_THREADS));
+    Session session = new Session(engine);
+    for (String statement : RandomPipelines.tables(Sweep.size(150_000, 400_000))) {
+      session.update(statement);
+    }
+  }
+
+  @AfterAll
+  static void closeEngine() {
+    engine.close();
+  }
+
+  @Test
+  void answersDoNotDependOnThreadsAndAllMemoryComesBack() throws Exception {
+    System.out.println("ThreadsPropertyTest: seeds from " + Seeds.seed());
+    long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
+    long last = Seeds.seed() + Seeds.count(Sweep.size(5, 30));
+    long heapBefore = Heap.reservedBytes();
+    for (long seed = Seeds.seed(); seed < last || System.nanoTime() < end; seed++) {
+      String query = new RandomPipelines(seed).next();
+      Random random = new Random(~seed);
+      String context = "seed %d: %s".formatted(seed, query);
+      try {
+        check(query, random, context);
+      } catch (RuntimeException e) {
+        throw new AssertionError(context, e);
+      }
+      assertThat(engine.allocator().getAllocatedMemory()).as(context).isZero();
+      assertThat(engine.allocator().getChildAllocators()).as(context).isEmpty();
+      assertThat(Heap.reservedBytes()).as(context).isEqualTo(heapBefore);
+    }
+  }
+
+  private void check(String query, Random random, String context) throws Exception {
+    String alone = answer(query, "max_threads = 1");
+    assertThat(sorted(alone).equals(sorted(answer(query, IN_BATCHES))))
+        .as("in batches, " + context)
+        .isTrue();
+    String threads = "max_threads = " + (2 + random.nextInt(MAX_THREADS - 1));
+    assertThat(answer(query, threads).equals(alone)).as(threads + ", " + context).isTrue();
+    String tight = threads + ", " + LOW_MEMORY.get(random.nextInt(LOW_MEMORY.size()));
+    assertThat(sorted(answer(query, tight)).equals(sorted(alone)))
+        .as(tight + ", " + context)
+        .isTrue();
+    for (int i = 0; i < 3; i++) {
+      String settings =
+          random.nextBoolean() ? "max_threads = " + (1 + random.nextInt(MAX_THREADS)) : tight;
+      stopEarly(query, settings, random);
+    }
+  }
+
+  private static List<String> sorted(String lines) {
+    return lines.lines().sorted().toList();
+  }
+
+  private static Session session(String settings) throws IOException {
+    Session session = new Session(engine);
+    session.update("SET " + settings);
+    return session;
+  }
+
+  private static String answer(String query, String settings) throws IOException {
+    return Texts.tsv(session(settings), engine.allocator(), query);
+  }
+
+  /**
+   * Ends a query by KILL, by an interrupt, at a limit of rows or of memory, or by closing its
+   * result.
+   */
+  private static void stopEarly(String query, String settings, Random random) throws Exception {
+    int way = random.nextInt(5);
+    Session session =
+        session(
+            settings
+                + (way == 0
+                    ? ", max_rows_to_read = " + (1 + random.nextInt(200_000))
+                    : way == 1 ? ", max_memory_usage = " + (1 << 20 + random.nextInt(7)) : ""));
+    FutureTask<Void> reading =
+        new FutureTask<>(
+            () -> {
+              try (QueryResult result = session.execute(query)) {
+                boolean more = result.next();
+                while (more && way != 2) {
+                  more = result.next();
+                }
+              } catch (EngineException e) {
+                assertThat(e.code())
+                    .as("%s: %s", query, e)
+                    .isIn(
+                        ErrorCode.QUERY_WAS_CANCELLED,
+                        ErrorCode.TOO_MANY_ROWS,
+                        ErrorCode.MEMORY_LIMIT_EXCEEDED);
+              }
+              return null;
+            });
+    Thread thread = new Thread(reading);
+    thread.start();
+    thread.join(1 + random.nextInt(1 << random.nextInt(9)));
+    if (way == 3) {
+      session.cancel();
+    } else if (way == 4) {
+      thread.interrupt();
+    }
+    reading.get();
+  }
+
+  @Test
+  void everyFormatPrintsTheSameBytesOnThreads() throws IOException {
+    String query = "SELECT id, word, x, [v, NULL] AS a FROM parts WHERE id % 7 = 0";
+    for (DataFormat format : DataFormat.values()) {
+      if (format.output()
+          && !format
+              .text()
+              .startsWith("Pretty")) { // tables are slow to draw, and are drawn on one thread
+        String alone = Texts.text(session("max_threads = 1"), engine.allocator(), query, format);
+        assertThat(
+                Texts.text(session("max_threads = 3"), engine.allocator(), query, format)
+                    .equals(alone))
+            .as(format.text())
+            .isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aWideRowMakesShortBatches() throws IOException {
+    Session session = session("max_threads = 16");
+    session.update("CREATE TABLE wide (k UInt32, s String) ENGINE = MergeTree ORDER BY tuple()");
+    session.update(
+        "INSERT INTO wide SELECT number, concat(toString(number * 7919 % 20011), repeat('x', 5000))"
+            + " FROM numbers(20000)");
+    session.update("SET max_memory_usage = 100000000");
+    assertThat(
+            Texts.tsv(
+                session, engine.allocator(), "SELECT k, length(s) FROM wide ORDER BY s LIMIT 1"))
+        .isEqualTo("0\t5001");
+    assertThat(
+            Texts.tsv(
+                session,
+                engine.allocator(),
+                "SELECT max(b) <= 4096, count() FROM (SELECT blockSize() AS b, s FROM wide) WHERE s"
+                    + " LIKE '%x'"))
+        .isEqualTo("1\t20000");
+  }
+}
