@@ -24,13 +24,13 @@ abstract class PartitioningStates implements GroupRows.States {
   }
 
   @Override
-  public final GroupStates take() throws IOException {
+  public GroupStates take() throws IOException {
     GroupStates few = aggregate();
     return few != null ? few : many.next().orElseThrow();
   }
 
   @Override
-  public final Optional<GroupStates> more(GroupStates used) throws IOException {
+  public Optional<GroupStates> more(GroupStates used) throws IOException {
     if (many == null) {
       return GroupRows.States.super.more(used);
     }
