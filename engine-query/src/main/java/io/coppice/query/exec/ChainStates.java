@@ -129,6 +129,7 @@ final class ChainStates extends PartitioningStates {
         }
         boolean mergesMuch =
             runs.rowCount() > MAX_GROUPS
+                && few.count() > GroupStates.FEWEST_UNREPEATED
                 && groups > (long) MAX_RUN_GROUPS * round
                 && groups > (few.rowCount() - rowsBefore) / MIN_ROWS_OF_GROUP;
         if (mergesMuch || areMany(limit)) {

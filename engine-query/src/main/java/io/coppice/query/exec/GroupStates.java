@@ -31,7 +31,7 @@ public final class GroupStates implements BatchSink {
   private static final int[] TRIAL_GROUPS = {24_000, 40_000};
 
   /** Or more than this by the last of those batches, if most rows have a group of their own. */
-  private static final int FEWEST_UNREPEATED = 6_000;
+  static final int FEWEST_UNREPEATED = 6_000;
 
   /** Or more than this, if the last of those batches adds nearly as many as the first. */
   private static final int MIN_GROWING = 20_000;
