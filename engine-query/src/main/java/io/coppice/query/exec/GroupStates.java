@@ -55,6 +55,7 @@ public final class GroupStates implements BatchSink {
   private int trialBatch = TRIAL_GROUPS.length;
   private long rowsBeforeBatch;
   private int groupsBeforeBatch;
+  private boolean repeatsOften;
   private boolean full;
   private long rowCount;
 
@@ -184,9 +185,15 @@ public final class GroupStates implements BatchSink {
     if (trialBatch < TRIAL_GROUPS.length && rowCount != rowsBeforeBatch) {
       boolean keepsGrowing = count() > MIN_GROWING && count() > 1.6 * groupsBeforeBatch;
       full |= ++trialBatch == TRIAL_GROUPS.length && (keepsGrowing || hasFewRepeats());
+      repeatsOften = keepsGrowing && count() < rowCount / 3;
       groupsBeforeBatch = count();
     }
     rowsBeforeBatch = rowCount;
+  }
+
+  /** Whether the trial has found many groups, but with several rows each. */
+  boolean repeatsOften() {
+    return repeatsOften;
   }
 
   /** Whether most of many rows have a group of their own. */

@@ -25,6 +25,10 @@ final class JoinIndex {
 
   private static final long FEW_BITS = 1 << 23;
   private static final int MAX_TABLES = 16;
+
+  /** The tables of so many rows stay in a core's cache. */
+  private static final int CACHED_ROWS = 1 << 14;
+
   private static final int PIECE_ROWS = 16 * JoinKeys.BLOCK;
 
   private final JoinKeys keys;
@@ -231,6 +235,7 @@ final class JoinIndex {
   private void find(JoinKeys probe, int from, int to, int[] first) {
     KeyHashes hashes = probe.exact() ? null : new KeyHashes();
     long[] block = new long[JoinKeys.BLOCK];
+    int[] candidates = tables == null ? null : new int[JoinKeys.BLOCK];
     for (int row = from; row < to; row += JoinKeys.BLOCK) {
       int size = Math.min(JoinKeys.BLOCK, to - row);
       probe.words(row, size, hashes, block, 0);
@@ -239,7 +244,7 @@ final class JoinIndex {
       } else if (ranks != null) {
         findInBitmap(block, size, first, row);
       } else {
-        findInTables(probe, block, size, first, row);
+        findInTables(probe, block, size, first, row, candidates);
       }
     }
     if (probe.anyAbsent()) {
@@ -266,16 +271,44 @@ final class JoinIndex {
     }
   }
 
-  private void findInTables(JoinKeys probe, long[] block, int size, int[] first, int at) {
+  /**
+   * Each pass reads one array for all rows, without a branch. The cache misses of a pass then
+   * overlap, which those of one search after the other do not.
+   */
+  private void findInTables(
+      JoinKeys probe, long[] block, int size, int[] first, int at, int[] candidates) {
+    int count = 0;
     for (int i = 0; i < size; i++) {
       long hash = hash(block[i]);
-      long wanted = bitmapBits(hash);
-      if ((bits[bitmapWord(hash)] & wanted) == wanted) {
-        int[] slots = tables[table(hash)];
-        first[at + i] = slots[slot(slots, hash, block[i], probe, at + i)] - 1;
-      } else {
-        first[at + i] = NONE;
-      }
+      long missing = bitmapBits(hash) & ~bits[bitmapWord(hash)];
+      first[at + i] = NONE;
+      candidates[count] = i;
+      count += (int) (~(missing | -missing) >>> 63);
+    }
+    if (words.length > CACHED_ROWS) {
+      touch(block, candidates, count, first, at);
+    }
+    for (int c = 0; c < count; c++) {
+      int i = candidates[c];
+      long hash = hash(block[i]);
+      int[] slots = tables[table(hash)];
+      first[at + i] = slots[slot(slots, hash, block[i], probe, at + i)] - 1;
+    }
+  }
+
+  /**
+   * Reads the first slot of each candidate, and then the word of its row. The results are of no
+   * use.
+   */
+  private void touch(long[] block, int[] candidates, int count, int[] to, int at) {
+    for (int c = 0; c < count; c++) {
+      long hash = hash(block[candidates[c]]);
+      int[] slots = tables[table(hash)];
+      to[at + candidates[c]] = slots[(int) hash & slots.length - 1];
+    }
+    for (int c = 0; c < count; c++) {
+      int place = at + candidates[c];
+      to[place] = (int) words[to[place] - 1 & ~(to[place] - 1 >> 31)];
     }
   }
 }

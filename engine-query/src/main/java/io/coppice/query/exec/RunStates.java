@@ -155,7 +155,7 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
       }
     }
     if (subtotals == null) {
-      partition(states.grouping());
+      partition(states.grouping(), states.repeatsOften() ? runs.rowCount() / 4 : runs.rowCount());
     } else {
       partitionBySets();
     }
@@ -222,9 +222,9 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
     }
   }
 
-  /** Reads all rows into partitions. */
-  private void partition(Grouping grouping) throws IOException {
-    int bits = PartitionedStates.bitsFor(runs.rowCount());
+  /** Reads all rows into partitions for about so many groups at most. */
+  private void partition(Grouping grouping, long groupCount) throws IOException {
+    int bits = PartitionedStates.bitsFor(groupCount);
     boolean brief = limitBytes < AMPLE_BYTES || runs.count() < 2 * PARTITIONED_BATCHES;
     Runs<ScatteredRows> anew =
         runs.again(
