@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
@@ -24,9 +25,8 @@ import org.objectweb.asm.Type;
  * its class, its method and a line, as in {@code NumberFolds.sum:41}.
  */
 public final class LoopCounts extends ClassLoader {
-  /** Public for the code that is loaded. Threads may lose a few counts. */
-  public static final long[] ITERATIONS = new long[1 << 16];
-
+  private static final ThreadLocal<long[]> OWN = ThreadLocal.withInitial(LoopCounts::ofNewThread);
+  private static final List<long[]> OF_THREADS = new CopyOnWriteArrayList<>();
   private static final List<String> LOOPS = new ArrayList<>();
 
   private final Predicate<String> counted;
@@ -38,12 +38,25 @@ public final class LoopCounts extends ClassLoader {
     this.counted = counted;
   }
 
+  /** Called by the code that is loaded. */
+  public static void count(int loop) {
+    OWN.get()[loop]++;
+  }
+
+  private static long[] ofNewThread() {
+    long[] counts = new long[1 << 16];
+    OF_THREADS.add(counts);
+    return counts;
+  }
+
   /** The iterations of each loop of the classes that have been loaded. */
   static Map<String, Long> iterations() {
     Map<String, Long> all = new TreeMap<>();
     synchronized (LOOPS) {
       for (int i = 0; i < LOOPS.size(); i++) {
-        all.merge(LOOPS.get(i), ITERATIONS[i], Long::sum);
+        for (long[] counts : OF_THREADS) {
+          all.merge(LOOPS.get(i), counts[i], Long::sum);
+        }
       }
     }
     return all;
@@ -131,18 +144,13 @@ public final class LoopCounts extends ClassLoader {
     @Override
     public void visitJumpInsn(int opcode, Label target) {
       if (lines.containsKey(target)) {
-        super.visitFieldInsn(
-            Opcodes.GETSTATIC, Type.getInternalName(LoopCounts.class), "ITERATIONS", "[J");
+
         synchronized (LOOPS) {
           super.visitLdcInsn(LOOPS.size());
           LOOPS.add(method + ":" + lines.get(target));
         }
-        for (int code :
-            new int[] {
-              Opcodes.DUP2, Opcodes.LALOAD, Opcodes.LCONST_1, Opcodes.LADD, Opcodes.LASTORE
-            }) {
-          super.visitInsn(code);
-        }
+        super.visitMethodInsn(
+            Opcodes.INVOKESTATIC, Type.getInternalName(LoopCounts.class), "count", "(I)V", false);
       }
       super.visitJumpInsn(opcode, target);
     }

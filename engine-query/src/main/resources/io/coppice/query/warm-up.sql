@@ -19,17 +19,19 @@ INSERT INTO facts SELECT
   concat(['http://a.example/', 'https://www.b.example/Some/longer/Path/', 'a line of Text, ', ''][h % 4 + 1], toString(h % 50021), if(h % 3 = 0, '?q=1', '')),
   if(h % 23 = 0, toString(h % 3000), ''), h % 31 = 0, if(h % 11 = 0, NULL, h % 5000),
   range(h % 4), map('a', toString(h % 7), 'b', 'c')
-FROM (SELECT number, intHash32(number) AS h FROM numbers(70000))
+FROM (SELECT number, intHash32(number) AS h FROM numbers(70100))
 SETTINGS max_block_size = 8192;
 -- A second part that links the same files doubles the rows at no cost.
 ALTER TABLE facts ATTACH PARTITION tuple() FROM facts;
 
 -- Whole columns, and filters of numbers.
 SELECT count(), sum(u8), sum(u16), sum(u32), sum(i32), sum(u64), sum(i64), sum(f64), avg(i16), avg(f32), sum(dec), avg(maybe) FROM facts;
-SELECT min(u16), max(u32), min(i64), max(f64), min(day), max(time), max(dec), min(word), max(text) FROM facts;
+SELECT min(u16), max(u32), min(u64), min(i64), max(f64), min(day), max(time), max(dec), min(word), max(text) FROM facts;
 SELECT count(), sum(u32), max(ms) FROM facts WHERE u8 != 0 AND u16 >= 100 AND i32 < 90000 AND f64 > 1.5 AND day BETWEEN '2023-12-20' AND '2024-09-01';
 SELECT count(), avg(f64), max(text), sum(dec) FROM facts WHERE u8 = 3 AND (i16 <= 0 OR time >= '2024-03-01 00:00:00' OR NOT rare_u8);
 SELECT count(), sum(maybe) FROM facts WHERE rare_u8 != 0 AND ms >= '2024-01-01 00:00:00' AND small_dec BETWEEN 0.1 AND 0.9 AND maybe IS NOT NULL;
+SELECT count(), max(toFloat32(u32)), sum(toDecimal128(dec, 2) * toDecimal128(u64, 0)), max(L2Norm(list)), max(sipHash64(u64)), max(trimBoth(reverse(word)))
+FROM facts WHERE f32 > 1 AND f64 < f32 * 99 AND NOT endsWith(word, '77');
 SELECT * FROM facts WHERE u32 = 77;
 SELECT low, count() FROM facts WHERE hasToken(rare, '1234') GROUP BY low;
 SELECT count() FROM facts WHERE u64 = 5 OR i64 = 5;
