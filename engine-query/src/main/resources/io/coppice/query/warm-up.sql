@@ -30,7 +30,7 @@ SELECT min(u16), max(u32), min(u64), min(i64), max(f64), min(day), max(time), ma
 SELECT count(), sum(u32), max(ms) FROM facts WHERE u8 != 0 AND u16 >= 100 AND i32 < 90000 AND f64 > 1.5 AND day BETWEEN '2023-12-20' AND '2024-09-01';
 SELECT count(), avg(f64), max(text), sum(dec) FROM facts WHERE u8 = 3 AND (i16 <= 0 OR time >= '2024-03-01 00:00:00' OR NOT rare_u8);
 SELECT count(), sum(maybe) FROM facts WHERE rare_u8 != 0 AND ms >= '2024-01-01 00:00:00' AND small_dec BETWEEN 0.1 AND 0.9 AND maybe IS NOT NULL;
-SELECT count(), max(toFloat32(u32)), sum(toDecimal128(dec, 2) * toDecimal128(u64, 0)), max(L2Norm(list)), max(sipHash64(u64)), max(trimBoth(reverse(word)))
+SELECT count(), max(toFloat32(u32)), sum(toDecimal128(dec, 2) * toDecimal128(u64, 0)), max(L2Norm(list)), max(sipHash64(u64)), max(base64Encode(word))
 FROM facts WHERE f32 > 1 AND f64 < f32 * 99 AND NOT endsWith(word, '77');
 SELECT * FROM facts WHERE u32 = 77;
 SELECT low, count() FROM facts WHERE hasToken(rare, '1234') GROUP BY low;
@@ -39,7 +39,7 @@ SELECT count() FROM facts WHERE u64 = 5 OR i64 = 5;
 -- Filters of strings and sets.
 SELECT count(), sum(u8) FROM facts WHERE low IN ('east', 'west') AND wide_low != 'number 1' AND u8 IN (1, 2, 5) AND text != '';
 SELECT count(), min(word) FROM facts WHERE wide_low = 'number 7' OR word = '144' OR rare != '';
-SELECT few_low, count() FROM facts WHERE u16 > 9 AND few_low != '1' GROUP BY few_low;
+SELECT maybe, count() FROM facts WHERE u16 > 9 AND few_low != '1' GROUP BY maybe ORDER BY maybe LIMIT 10;
 SELECT count() FROM facts WHERE text LIKE '%longer%' AND text NOT LIKE '%77%';
 SELECT count(), max(u16) FROM facts WHERE few_low != '3' AND wide_low != 'number 3' AND few_low NOT IN ('4', '5') AND match(text, 'Path/[0-9]+');
 SELECT count(), sum(i32) FROM facts WHERE u32 IN (SELECT u32 FROM facts WHERE low = 'east' AND sorted < 900);

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.Crc32c;
+import io.coppice.expression.vector.RawBytes;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
@@ -17,15 +18,14 @@ import java.util.Arrays;
 public final class BytesSets {
   private static final int FIRST_SLOTS = 8;
 
-  /** A key has the number of a string, from 1 on, in its upper half, and its hash in the lower. */
+  /** A key has the index of a string's first byte in its upper half, and its hash in the lower. */
   private final NumberSets keys =
       new NumberSets(NumberSets.Hashing.OWN, Long.BYTES, FIRST_SLOTS, false);
 
-  /** Where each string ends. It begins where the one before it ends, and string 0 is empty. */
-  private int[] ends = new int[1];
-
+  /** The strings, each after its size in four bytes. */
   private byte[] bytes = new byte[0];
-  private int count;
+
+  private int used;
 
   /** Holds a state that is read before it is merged; null until then. */
   private BytesSets stored;
@@ -59,28 +59,41 @@ public final class BytesSets {
     int start = keys.tables.start(group);
     int slot = hash & mask;
     for (long key; (key = cells[start + slot]) != 0; slot = slot + 1 & mask) {
-      int string = (int) (key >>> 32);
-      if ((int) key == hash
-          && Arrays.equals(bytes, ends[string - 1], ends[string], from, at, at + size)) {
+      if ((int) key == hash && equal((int) (key >>> 32), from, at, size)) {
         return;
       }
     }
-    append(from, at, size);
-    cells[start + slot] = (long) count << 32 | hash & 0xFFFFFFFFL;
+    cells[start + slot] = (long) append(from, at, size) << 32 | hash & 0xFFFFFFFFL;
     keys.added(group, mask + 1);
   }
 
-  private void append(byte[] from, int at, int size) {
-    if (count + 1 == ends.length) {
-      ends = Heap.copyOf(ends, Math.max(16, 2 * ends.length));
+  private int sizeAt(int string) {
+    return Memory.getInt(bytes, string - Integer.BYTES);
+  }
+
+  private boolean equal(int string, byte[] from, int at, int size) {
+    if (sizeAt(string) != size) {
+      return false;
     }
-    long end = (long) ends[count] + size;
+    return size > 2 * Long.BYTES
+        ? Arrays.equals(bytes, string, string + size, from, at, at + size)
+        : RawBytes.word(bytes, string, string + size) == RawBytes.word(from, at, at + size)
+            && (size <= Long.BYTES
+                || Memory.getLong(bytes, string + size - Long.BYTES)
+                    == Memory.getLong(from, at + size - Long.BYTES));
+  }
+
+  /** Returns where the string begins. */
+  private int append(byte[] from, int at, int size) {
+    long end = (long) used + Integer.BYTES + size;
     if (end > bytes.length) {
       Heap.taking(end > Vectors.MOST_BYTES ? Long.MAX_VALUE / 2 : 0); // no result is that long
       bytes = Heap.copyOf(bytes, (int) Math.min(Vectors.MOST_BYTES, Math.max(64, 2 * end)));
     }
-    System.arraycopy(from, at, bytes, ends[count], size);
-    ends[++count] = (int) end;
+    Memory.putInt(bytes, used, size);
+    used = (int) end;
+    System.arraycopy(from, at, bytes, used - size, size);
+    return used - size;
   }
 
   /**
@@ -110,8 +123,7 @@ public final class BytesSets {
     for (int at = tables.start(otherGroup), end = tables.end(otherGroup); at < end; at++) {
       int string = (int) (cells[at] >>> 32);
       if (string != 0 && size(group) < most) {
-        int start = other.ends[string - 1];
-        add(group, other.bytes, start, other.ends[string] - start, (int) cells[at]);
+        add(group, other.bytes, string, other.sizeAt(string), (int) cells[at]);
       }
     }
   }
@@ -122,8 +134,7 @@ public final class BytesSets {
         group,
         key -> {
           int string = (int) (key >>> 32);
-          int start = ends[Math.max(0, string - 1)];
-          sink.accept(bytes, start, ends[string] - start);
+          sink.accept(bytes, string, string == 0 ? 0 : sizeAt(string));
         });
   }
 
@@ -147,7 +158,7 @@ public final class BytesSets {
       stored = new BytesSets();
       stored.grow(1);
     }
-    stored.count = 0;
+    stored.used = 0;
     stored.keys.empty(0);
     stored.restore(0, from);
     merge(group, stored, 0, most);
@@ -155,14 +166,11 @@ public final class BytesSets {
 
   /** Forgets all strings and keeps their room. After false, the instance is of no more use. */
   public boolean clear() {
-    count = 0;
+    used = 0;
     return keys.clear();
   }
 
   public long heapBytes() {
-    return keys.heapBytes()
-        + 4L * ends.length
-        + bytes.length
-        + (stored == null ? 0 : stored.heapBytes());
+    return keys.heapBytes() + bytes.length + (stored == null ? 0 : stored.heapBytes());
   }
 }
