@@ -14,7 +14,7 @@ import java.util.function.UnaryOperator;
  * The part of a warm-up that sends requests through an HTTP interface without a port. Stateless.
  */
 public final class HttpWarmUp {
-  private static final int REQUESTS = 120;
+  private static final int REQUESTS = 40;
   private static final List<String> FORMATS = List.of("TSV", "JSON", "CSV", "Native");
 
   private HttpWarmUp() {}
