@@ -34,12 +34,15 @@ class InnerLoopsTest {
           """
               .split("\\s+"));
 
-  /** The methods of those classes that loop over groups, blocks or keys, and not over rows. */
+  /**
+   * The methods of those classes that no query runs for each row. Most loop over groups or blocks.
+   */
   private static final Pattern NOT_OVER_ROWS =
       Pattern.compile(
           """
           (Counts|Long.*|Double.*)\\.(absorb|write)|NumberWidths\\.copy|NumberMemory\\.(read|store)\
           |DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
+          |LongTable\\.rebuild|PairSet\\.merge|RadixSort\\.(sortWords|ties)\
           """);
 
   /** Runs the warm-up. It is loaded beside the classes that count. */

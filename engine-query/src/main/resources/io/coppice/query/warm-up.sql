@@ -64,7 +64,7 @@ SELECT l, avg(s), sum(t), max(d), min(f), max(a) FROM (SELECT u32, sum(dec) AS s
 SELECT intDiv(sorted * 40 + u8, 4) AS k, count() AS c, sum(u16), sum(dec), max(u32), minIf(time, u8 = 1), max(f64), uniq(u16) FROM facts GROUP BY k ORDER BY c DESC LIMIT 10;
 SELECT text, count() AS c FROM facts GROUP BY text ORDER BY c DESC, text LIMIT 10;
 SELECT c, count() FROM (SELECT u64, count() AS c, sum(u8) FROM keys GROUP BY u64) GROUP BY c;
-SELECT u64, u32, u8, word, count() AS c, avg(u8), argMax(text, u32) FROM facts GROUP BY u64, u32, u8, word ORDER BY c DESC LIMIT 10;
+SELECT u64, u32, u8, word, count() AS c, avg(u8), max(dec) * 2 AS d, argMax(text, u32) FROM facts GROUP BY u64, u32, u8, word ORDER BY d DESC, c LIMIT 10;
 
 -- Distinct values and quantiles.
 SELECT count(DISTINCT u64), count(DISTINCT text), uniq(u32), uniq(u64) FROM facts;
@@ -131,6 +131,6 @@ SELECT * FROM typed WHERE time >= '2024-02-01 00:00:00' AND id = 2 FORMAT Pretty
 SELECT * FROM facts LIMIT 100;
 SELECT low, day, u16, dec, word FROM facts WHERE low = 'north';
 SELECT * FROM facts LIMIT 50 FORMAT JSONEachRow;
-SELECT * FROM facts LIMIT 50 FORMAT CSV;
-SELECT * FROM facts LIMIT 50 FORMAT Native;
-SELECT * FROM facts LIMIT 50 FORMAT RowBinary;
+SELECT id, f64, word, low, maybe, toDate(id), toDateTime(id) FROM granules LIMIT 50 FORMAT CSV;
+SELECT id, f64, word, low, maybe, toDate(id), toDateTime(id) FROM granules LIMIT 50 FORMAT Native;
+SELECT id, f64, word, low, maybe, toDate(id), toDateTime(id) FROM granules LIMIT 50 FORMAT RowBinary;

@@ -13,6 +13,7 @@ import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.FilteredRows.FirstByte;
 import io.coppice.parts.aggregate.set.KeyedCounters;
+import io.coppice.parts.aggregate.values.StateUse;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.function.FunctionDeclaration;

@@ -7,6 +7,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.language.type.TypeKind;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
 import io.coppice.parts.aggregate.ChosenValues.Choice;
+import io.coppice.parts.aggregate.values.StateUse;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.function.FunctionDeclaration;
 import io.coppice.parts.state.StateLayout;

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
+import io.coppice.parts.aggregate.values.StateUse;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import java.util.ArrayList;
 import java.util.List;

@@ -20,7 +20,7 @@ abstract class PairCounts extends Aggregator {
 
   @Override
   void absorb(Aggregator other, int[] groups) {
-    pairs.add(((PairCounts) other).pairs, groups);
+    pairs.merge(((PairCounts) other).pairs, groups);
   }
 
   @Override

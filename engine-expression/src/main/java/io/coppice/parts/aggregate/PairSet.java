@@ -109,7 +109,7 @@ final class PairSet {
   }
 
   /** Adds the pairs of another set; {@code groups} has the number here of each group, or -1. */
-  void add(PairSet other, int[] groups) {
+  void merge(PairSet other, int[] groups) {
     boolean all = Arrays.stream(groups).allMatch(group -> group >= 0);
     for (Block block : other.blocks) {
       Pairs pairs = block.pairs;

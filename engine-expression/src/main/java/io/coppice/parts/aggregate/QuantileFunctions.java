@@ -11,6 +11,7 @@ import io.coppice.parts.aggregate.quantile.RoundedCounts;
 import io.coppice.parts.aggregate.quantile.Sketch;
 import io.coppice.parts.aggregate.quantile.TDigest;
 import io.coppice.parts.aggregate.values.OrderedValues;
+import io.coppice.parts.aggregate.values.StateUse;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import java.util.List;
 import java.util.Optional;

@@ -12,6 +12,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
 import io.coppice.parts.aggregate.BaseFunctions.Call;
 import io.coppice.parts.aggregate.values.OrderedValues;
+import io.coppice.parts.aggregate.values.StateUse;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import java.util.List;
 import java.util.Set;

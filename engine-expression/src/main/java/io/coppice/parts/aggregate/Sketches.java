@@ -10,6 +10,7 @@ import io.coppice.parts.aggregate.quantile.Sketch;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
+import io.coppice.parts.aggregate.values.StateUse;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

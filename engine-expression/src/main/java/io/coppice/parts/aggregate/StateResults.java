@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.AggregateType;
+import io.coppice.parts.aggregate.values.StateUse;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;

@@ -1,7 +1,7 @@
-package io.coppice.parts.aggregate;
+package io.coppice.parts.aggregate.values;
 
 /** What becomes of a function's states in ClickHouse's bytes. Each further use takes longer. */
-enum StateUse {
+public enum StateUse {
   /** The function takes rows and gives results. */
   NONE,
   /** States are read and merged into results. */
