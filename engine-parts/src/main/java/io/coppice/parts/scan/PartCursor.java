@@ -53,9 +53,13 @@ final class PartCursor implements AutoCloseable {
   /** The further files of a column are opened for each read. */
   private static final int MAX_OPEN_FILES = 64;
 
+  /** So are the further files of all columns, because each thread of a scan has a cursor. */
+  private static final int MAX_OPEN_FILES_IN_ALL = 256;
+
   private final LoadedPart part;
   private final MarkCache marks;
   private final FrameCache frames;
+  private int openedInAll;
   private final BufferAllocator allocator;
   private final Decompressor decompressor;
   private final FrameSource.Counters counters;
@@ -497,7 +501,8 @@ final class PartCursor implements AutoCloseable {
     @Override
     public FrameSource open(Substream stream) throws IOException {
       String name = stem(stream) + ".bin";
-      return ++opened > MAX_OPEN_FILES && !part.remote()
+      boolean keptOpen = ++opened <= MAX_OPEN_FILES && ++openedInAll <= MAX_OPEN_FILES_IN_ALL;
+      return !keptOpen && !part.remote()
           ? source(new ReopenedFile(part, name), name)
           : openFile(name);
     }
