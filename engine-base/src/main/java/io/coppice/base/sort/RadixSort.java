@@ -2,74 +2,103 @@ package io.coppice.base.sort;
 
 import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
-import java.util.BitSet;
 
 /**
- * A stable sort of row numbers by signed 64-bit values. It looks only at the bits in which the
- * values differ, and leaves rows that are in order already. Confined to one thread.
+ * A stable sort of row numbers by signed 64-bit words. It looks only at the bits in which the words
+ * differ, and leaves rows that are in order already. Confined to one thread.
  */
 public final class RadixSort {
   /*
-   * A word holds up to 32 bits of a value above its row number, so each pass moves one array. Wider
-   * values are sorted by their high bits, and only the rows that are equal in those by the rest.
+   * Many words that differ in at most 32 bits are packed above their row numbers, and sorted from the
+   * lowest digit: each pass then moves one array. Other words are distributed by their highest digit,
+   * until the buckets are small enough for an insertion sort.
    */
+
+  /** The heap that a sort takes for each row, beside the row numbers. */
+  static final int ROW_BYTES = 20;
 
   /** Wider digits need fewer passes, but their counters and targets would leave the cache. */
   private static final int MAX_DIGIT_BITS = 11;
 
-  private static final int INSERTION_TO = 24;
+  private static final int MAX_INSERTED = 32;
+  private static final int MIN_PACKED = 1 << (MAX_DIGIT_BITS - 1);
 
-  private final int[] counts = new int[1 << MAX_DIGIT_BITS];
-  private long[] words = new long[0];
-  private long[] spare = new long[0];
-  private int size;
-
-  /** The bits of {@link #words} that are equal where neighbouring values are. */
-  private long valueBits;
+  private long[] gathered = new long[0];
+  private long[] spareWords = new long[0];
+  private int[] spareRows = new int[0];
+  private int[] counts = new int[0];
 
   /** Sorts the first row numbers, which may be none, and announces the memory that it takes. */
   public void sortAll(int[] order, int count, long[] values) {
-    if (count > words.length) {
-      Heap.taking(16L * count);
+    if (count > gathered.length) {
+      Heap.taking((long) ROW_BYTES * count);
     }
-    if (count > 1) {
-      sort(order, 0, count, values);
-    }
+    sort(order, 0, count, values);
   }
 
-  /** Sorts the row numbers in {@code order[from, to)}, of which there is at least one. */
+  /** Sorts the row numbers in {@code order[from, to)} by {@code values[row]}. */
   public void sort(int[] order, int from, int to, long[] values) {
-    size = to - from;
-    if (words.length < size) {
-      words = new long[size];
-      spare = new long[0];
-    }
-    gather(order, from, values);
-    valueBits = -1;
-    if (ascending()) {
+    if (to - from < 2) {
       return;
     }
-    long least = least();
-    long differing = subtract(least);
-    int lowest = Long.numberOfTrailingZeros(differing);
-    int shift = Math.max(lowest, Integer.SIZE - Long.numberOfLeadingZeros(differing));
-    pack(order, from, shift);
-    sortWords(0, size, differing >>> shift);
-    valueBits = -1L << Integer.SIZE;
-    if (shift > lowest) {
-      sortTies(values, least, (1L << shift) - 1);
+    if (gathered.length < to - from) {
+      gathered = new long[to - from];
     }
-    unpack(order, from);
+    long[] words = gathered;
+    for (int i = from; i < to; i++) {
+      words[i - from] = values[order[i]];
+    }
+    sortWords(words, 0, to - from, order, from);
   }
 
-  private void gather(int[] order, int from, long[] values) {
-    for (int i = 0; i < size; i++) {
-      words[i] = values[order[from + i]];
+  /**
+   * Sorts {@code words[from, to)}, at least one, and moves their row numbers with them.
+   *
+   * @param offset the row of {@code words[i]} is {@code rows[offset + i]}
+   */
+  void sortWords(long[] words, int from, int to, int[] rows, int offset) {
+    if (to - from <= MAX_INSERTED) {
+      insert(words, from, to, rows, offset);
+      return;
+    }
+    if (isAscending(words, from, to)) {
+      return;
+    }
+    long first = words[from];
+    long min = first;
+    long max = first;
+    long differing = 0;
+    for (int i = from + 1; i < to; i++) {
+      min = Math.min(min, words[i]);
+      max = Math.max(max, words[i]);
+      differing |= words[i] ^ first;
+    }
+    int low = Long.numberOfTrailingZeros(differing);
+    int high = Long.SIZE - Long.numberOfLeadingZeros(max - min);
+    int digitBits =
+        Math.min(MAX_DIGIT_BITS, Integer.SIZE - Integer.numberOfLeadingZeros(to - from));
+
+    if (spareWords.length < to - from) {
+      spareWords = new long[(int) Math.min(words.length, 2L * (to - from))];
+    }
+    if (high - low <= Integer.SIZE && to - from >= MIN_PACKED) {
+      int passes = (high - low + digitBits - 1) / digitBits;
+      pack(words, from, to, rows, offset, min, low);
+      long[] sorted =
+          sortPacked(words, from, to - from, passes, (high - low + passes - 1) / passes);
+      unpack(sorted, sorted == words ? 0 : -from, words, from, to, rows, offset, min, low);
+      return;
+    }
+    int shift = Math.max(low, high - digitBits);
+    int[] ends = new int[(int) ((max - min) >>> shift) + 1];
+    distribute(words, from, to, rows, offset, min, shift, ends);
+    if (shift > low) {
+      sortBuckets(words, from, rows, offset, ends);
     }
   }
 
-  private boolean ascending() {
-    for (int i = 1; i < size; i++) {
+  private static boolean isAscending(long[] words, int from, int to) {
+    for (int i = from + 1; i < to; i++) {
       if (words[i] < words[i - 1]) {
         return false;
       }
@@ -77,137 +106,117 @@ public final class RadixSort {
     return true;
   }
 
-  private long least() {
-    long least = words[0];
-    for (int i = 1; i < size; i++) {
-      least = Math.min(least, words[i]);
-    }
-    return least;
-  }
-
-  /** Makes the values unsigned distances from the least, and returns the bits that any has. */
-  private long subtract(long least) {
-    long any = 0;
-    for (int i = 0; i < size; i++) {
-      words[i] -= least;
-      any |= words[i];
-    }
-    return any;
-  }
-
-  private void pack(int[] order, int from, int shift) {
-    for (int i = 0; i < size; i++) {
-      words[i] = words[i] >>> shift << Integer.SIZE | order[from + i];
-    }
-  }
-
-  private void unpack(int[] order, int from) {
-    for (int i = 0; i < size; i++) {
-      order[from + i] = (int) words[i];
-    }
-  }
-
-  /** Sorts each run of equal high bits by the low bits. The words then hold each value's rank. */
-  private void sortTies(long[] values, long least, long lowBits) {
-    long rank = 0;
-    for (int start = 0, end; start < size; start = end) {
-      end = start + 1;
-      while (end < size && (words[end] ^ words[start]) >>> Integer.SIZE == 0) {
-        end++;
-      }
-      if (end - start > 1) {
-        long differing = 0;
-        for (int i = start; i < end; i++) {
-          int row = (int) words[i];
-          words[i] = ((values[row] - least) & lowBits) << Integer.SIZE | row;
-          differing |= words[i] ^ words[start];
-        }
-        sortWords(start, end, differing >>> Integer.SIZE);
-      }
-      long previous = -1;
-      for (int i = start; i < end; i++) {
-        long bits = words[i] >>> Integer.SIZE;
-        rank += bits == previous ? 0 : 1;
-        previous = bits;
-        words[i] = rank << Integer.SIZE | (int) words[i];
-      }
-    }
-  }
-
-  /** Sorts words by their upper halves, which differ in the given bits at most. */
-  private void sortWords(int from, int to, long differing) {
-    if (differing == 0) {
-      return;
-    }
-    if (to - from <= INSERTION_TO) {
-      insert(from, to);
-      return;
-    }
-    if (spare.length < words.length) {
-      spare = new long[words.length];
-    }
-    int bits =
-        Long.SIZE - Long.numberOfLeadingZeros(differing) - Long.numberOfTrailingZeros(differing);
-    int most = Math.min(MAX_DIGIT_BITS, Integer.SIZE - Integer.numberOfLeadingZeros(to - from));
-    int passes = (bits + most - 1) / most;
-    int mask = (1 << (bits + passes - 1) / passes) - 1;
-    long[] source = words;
-    long[] target = spare;
-    for (long left = differing << Integer.SIZE; left != 0; ) {
-      int shift = Long.numberOfTrailingZeros(left);
-      left &= ~((long) mask << shift);
-      count(source, from, to, shift, mask);
-      scatter(source, from, to, shift, mask, target);
-      long[] moved = target;
-      target = source;
-      source = moved;
-    }
-    if (to - from == size) {
-      words = source;
-      spare = target;
-    } else if (source != words) {
-      System.arraycopy(source, from, words, from, to - from);
-    }
-  }
-
-  private void insert(int from, int to) {
+  private static void insert(long[] words, int from, int to, int[] rows, int offset) {
     for (int i = from + 1; i < to; i++) {
       long word = words[i];
-      int at = i;
-      for (; at > from && words[at - 1] >>> Integer.SIZE > word >>> Integer.SIZE; at--) {
-        words[at] = words[at - 1];
+      if (word < words[i - 1]) {
+        int row = rows[offset + i];
+        int at = i;
+        for (; at > from && words[at - 1] > word; at--) {
+          words[at] = words[at - 1];
+          rows[offset + at] = rows[offset + at - 1];
+        }
+        words[at] = word;
+        rows[offset + at] = row;
       }
-      words[at] = word;
     }
   }
 
-  /** Finds where the first word with each value of a digit goes. */
-  private void count(long[] source, int from, int to, int shift, int mask) {
-    Arrays.fill(counts, 0, mask + 1, 0);
-    for (int i = from; i < to; i++) {
-      counts[(int) (source[i] >>> shift) & mask]++;
+  /** Puts words into buckets by their highest digit. The ends of the buckets count from 0. */
+  private void distribute(
+      long[] words, int from, int to, int[] rows, int offset, long min, int shift, int[] ends) {
+    if (spareRows.length < to - from) {
+      spareRows = new int[spareWords.length];
     }
-    int place = from;
-    for (int digit = 0; digit <= mask; digit++) {
+    long[] movedWords = spareWords;
+    int[] movedRows = spareRows;
+    for (int i = from; i < to; i++) {
+      ends[(int) ((words[i] - min) >>> shift)]++;
+    }
+    countsToStarts(ends, ends.length, 0);
+    for (int i = from; i < to; i++) {
+      int at = ends[(int) ((words[i] - min) >>> shift)]++;
+      movedWords[at] = words[i];
+      movedRows[at] = rows[offset + i];
+    }
+    System.arraycopy(movedWords, 0, words, from, to - from);
+    System.arraycopy(movedRows, 0, rows, offset + from, to - from);
+  }
+
+  /** Sorts each large bucket, and the small ones between them by one insertion sort. */
+  private void sortBuckets(long[] words, int from, int[] rows, int offset, int[] ends) {
+    int sorted = from;
+    int start = from;
+    for (int end : ends) {
+      if (from + end - start > MAX_INSERTED) {
+        insert(words, sorted, start, rows, offset);
+        sorted = from + end;
+        sortWords(words, start, sorted, rows, offset);
+      }
+      start = from + end;
+    }
+    insert(words, sorted, start, rows, offset);
+  }
+
+  private static void countsToStarts(int[] counts, int size, int first) {
+    for (int digit = 0, start = first; digit < size; digit++) {
       int count = counts[digit];
-      counts[digit] = place;
-      place += count;
+      counts[digit] = start;
+      start += count;
     }
   }
 
-  private void scatter(long[] source, int from, int to, int shift, int mask, long[] target) {
+  private static void pack(
+      long[] words, int from, int to, int[] rows, int offset, long min, int low) {
     for (int i = from; i < to; i++) {
-      target[counts[(int) (source[i] >>> shift) & mask]++] = source[i];
+      words[i] = (words[i] - min) >>> low << Integer.SIZE | rows[offset + i];
     }
   }
 
-  /** The places in the range last sorted whose value equals that of the next. */
-  public BitSet ties() {
-    long[] ties = new long[(size + 63) / 64];
-    for (int i = 0; i < size - 1; i++) {
-      long difference = (words[i] ^ words[i + 1]) & valueBits;
-      ties[i >>> 6] |= (~(difference | -difference) >>> 63) << i;
+  private static void unpack(
+      long[] packed,
+      int packedOffset,
+      long[] words,
+      int from,
+      int to,
+      int[] rows,
+      int offset,
+      long min,
+      int low) {
+    for (int i = from; i < to; i++) {
+      long word = packed[packedOffset + i];
+      rows[offset + i] = (int) word;
+      words[i] = (word >>> Integer.SIZE << low) + min;
     }
-    return BitSet.valueOf(ties);
+  }
+
+  /** Sorts packed words, and returns the array that has them: the given one or the spare one. */
+  private long[] sortPacked(long[] words, int from, int size, int passes, int digitBits) {
+    int mask = (1 << digitBits) - 1;
+    if (counts.length <= mask) {
+      counts = new int[mask + 1];
+    }
+    for (int pass = 0; pass < passes; pass++) {
+      int shift = Integer.SIZE + pass * digitBits;
+      if (pass % 2 == 0) {
+        scatter(words, from, size, shift, mask, spareWords, 0);
+      } else {
+        scatter(spareWords, 0, size, shift, mask, words, from);
+      }
+    }
+    return passes % 2 == 0 ? words : spareWords;
+  }
+
+  private void scatter(
+      long[] source, int from, int size, int shift, int mask, long[] target, int at) {
+    int[] starts = counts;
+    Arrays.fill(starts, 0, mask + 1, 0);
+    for (int i = from; i < from + size; i++) {
+      starts[(int) (source[i] >>> shift) & mask]++;
+    }
+    countsToStarts(starts, mask + 1, at);
+    for (int i = from; i < from + size; i++) {
+      target[starts[(int) (source[i] >>> shift) & mask]++] = source[i];
+    }
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.seed.Seeds;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -12,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class RadixSortTest {
   @Test
-  void theOrderAndTheTiesAreThoseOfAStableSort() {
+  void theOrderIsThatOfAStableSort() {
     long seed = Seeds.seed();
     Random random = new Random(seed);
     RadixSort sort = new RadixSort();
@@ -36,13 +35,16 @@ class RadixSortTest {
               .mapToInt(row -> row)
               .toArray();
       System.arraycopy(range, 0, expected, 3, size);
-      BitSet ties = new BitSet();
-      for (int i = 0; i < size - 1; i++) {
-        ties.set(i, values[range[i]] == values[range[i + 1]]);
-      }
       sort.sort(order, 3, size + 3, values);
       assertThat(order).as("round %d", round).isEqualTo(expected);
-      assertThat(sort.ties()).as("round %d", round).isEqualTo(ties);
+
+      long[] words = Arrays.copyOf(values, size + 3);
+      int[] rows = IntStream.range(0, size + 5).toArray();
+      sort.sortWords(words, 3, size + 3, rows, 0);
+      assertThat(rows).as("round %d", round).isEqualTo(expected);
+      assertThat(words)
+          .as("round %d", round)
+          .isEqualTo(Arrays.stream(expected, 0, size + 3).mapToLong(row -> values[row]).toArray());
     }
   }
 }

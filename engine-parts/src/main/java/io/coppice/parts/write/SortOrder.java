@@ -1,14 +1,15 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.bytes.Memory;
-import io.coppice.base.sort.RadixSort;
+import io.coppice.base.sort.MultiKeySort;
+import io.coppice.base.sort.StringWords;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.TypeOperators.Representation;
 import io.coppice.parts.column.ValueComparator;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -24,14 +25,11 @@ import org.apache.arrow.vector.NullVector;
 public final class SortOrder {
   /*
    * Each key column is taken apart into levels: numbers as longs whose signed order is the column's
-   * (NULL flags, halves of wide integers and the first eight bytes of strings among them), the rest as
-   * comparers of two rows. Rows are sorted by the first level, then each run of equal rows by the next:
-   * by radix where a run is long, by merging where it is short or compared.
+   * (NULL flags, halves of wide integers and the first eight bytes of strings among them), longer strings as
+   * sequences of words, and the rest as comparers of two rows. MultiKeySort sorts by these levels.
    */
 
-  private static final int RADIX_FROM = 32;
   private static final int JOIN_FROM = 1024;
-  private static final int INSERTION_TO = 12;
 
   /** Candidates are looked for among so many times the rows that are wanted. */
   private static final int MAX_CANDIDATES = 8;
@@ -39,7 +37,8 @@ public final class SortOrder {
   /** One column of a sorting key. The vector is borrowed. */
   public record Key(FieldVector vector, DataType type, boolean descending) {}
 
-  private interface Level {
+  private interface Level extends MultiKeySort.Key {
+    @Override
     int compare(int a, int b);
   }
 
@@ -48,15 +47,72 @@ public final class SortOrder {
     public int compare(int a, int b) {
       return Long.compare(values[a], values[b]);
     }
+
+    @Override
+    public boolean hasWords(int level) {
+      return true;
+    }
+
+    @Override
+    public void words(int level, int[] rows, int from, int to, long[] words) {
+      for (int i = from; i < to; i++) {
+        words[i] = values[rows[i]];
+      }
+    }
   }
 
-  private final List<Level> levels;
-  private int[] spareRows = new int[0];
-  private final RadixSort radix = new RadixSort();
+  /** Whole strings. The rows of one call are all NULL, or none is. */
+  private static final class Strings implements Level {
+    private final FieldVector vector;
+    private final boolean nullable;
+    private final StringWords strings;
+    private final long direction;
+    private final Level compared;
 
-  private SortOrder(List<Level> levels) {
-    this.levels = levels;
+    Strings(FieldVector vector, TypeOperators type, boolean descending, Level compared) {
+      this.vector = vector;
+      this.nullable = type.nullable();
+      this.strings =
+          vector instanceof BaseFixedWidthVector fixed
+              ? new StringWords(Vectors.data(vector), 0, fixed.getTypeWidth())
+              : new StringWords(Vectors.data(vector), Vectors.offsets(vector), 0);
+      this.direction = descending ? -1 : 0;
+      this.compared = compared;
+    }
+
+    @Override
+    public int compare(int a, int b) {
+      return compared.compare(a, b);
+    }
+
+    @Override
+    public boolean hasWords(int level) {
+      return level < StringWords.MAX_LEVELS;
+    }
+
+    @Override
+    public void words(int level, int[] rows, int from, int to, long[] words) {
+      if (nullable && vector.isNull(rows[from])) {
+        Arrays.fill(words, from, to, 0);
+        return;
+      }
+      for (int i = from; i < to; i++) {
+        words[i] = strings.word(level, rows[i]) ^ direction;
+      }
+    }
+
+    @Override
+    public boolean isLast(int level, long word) {
+      return StringWords.isLast(word ^ direction);
+    }
+
+    @Override
+    public int nextLevel(int level, int[] rows, int from, int to) {
+      return strings.nextLevel(level, rows, from, to);
+    }
   }
+
+  private SortOrder() {}
 
   /** Row numbers in the order of the key; empty when the rows are in that order already. */
   public static Optional<int[]> permutation(List<Key> keys, int rows) {
@@ -72,13 +128,8 @@ public final class SortOrder {
     if (needed == 0) {
       return Optional.empty();
     }
-    SortOrder order = new SortOrder(joined(levels.subList(0, needed), rows));
-    int[] permutation = new int[rows];
-    for (int i = 0; i < rows; i++) {
-      permutation[i] = i;
-    }
-    order.sort(permutation, 0, rows, 0);
-    return Optional.of(permutation);
+    Level[] keyLevels = joined(levels.subList(0, needed), rows).toArray(Level[]::new);
+    return Optional.of(MultiKeySort.permutation(keyLevels, rows));
   }
 
   /**
@@ -173,73 +224,6 @@ public final class SortOrder {
     return true;
   }
 
-  private void sort(int[] order, int from, int to, int depth) {
-    if (to - from < 2 || depth == levels.size()) {
-      return;
-    }
-    Level level = levels.get(depth);
-    if (level instanceof Longs longs && to - from >= RADIX_FROM) {
-      radix.sort(order, from, to, longs.values());
-      if (depth + 1 < levels.size()) {
-        BitSet ties = radix.ties();
-        for (int first = ties.nextSetBit(0); first >= 0; ) {
-          int last = ties.nextClearBit(first);
-          sort(order, from + first, from + last + 1, depth + 1);
-          first = ties.nextSetBit(last);
-        }
-      }
-      return;
-    }
-    merge(order, from, to, level);
-    if (depth + 1 == levels.size()) {
-      return;
-    }
-    int start = from;
-    for (int i = from + 1; i <= to; i++) {
-      if (i == to || level.compare(order[start], order[i]) != 0) {
-        sort(order, start, i, depth + 1);
-        start = i;
-      }
-    }
-  }
-
-  private void merge(int[] order, int from, int to, Level level) {
-    if (to - from <= INSERTION_TO) {
-      for (int i = from + 1; i < to; i++) {
-        int row = order[i];
-        int j = i - 1;
-        while (j >= from && level.compare(order[j], row) > 0) {
-          order[j + 1] = order[j];
-          j--;
-        }
-        order[j + 1] = row;
-      }
-      return;
-    }
-    int middle = (from + to) >>> 1;
-    merge(order, from, middle, level);
-    merge(order, middle, to, level);
-    if (level.compare(order[middle - 1], order[middle]) <= 0) {
-      return;
-    }
-    int left = middle - from;
-    if (spareRows.length < left) {
-      spareRows = new int[Math.max(left, Math.min(order.length / 2, 4 * left))];
-    }
-    System.arraycopy(order, from, spareRows, 0, left);
-    int a = 0;
-    int b = middle;
-    int out = from;
-    while (a < left && b < to) {
-      if (level.compare(spareRows[a], order[b]) <= 0) {
-        order[out++] = spareRows[a++];
-      } else {
-        order[out++] = order[b++];
-      }
-    }
-    System.arraycopy(spareRows, a, order, out, left - a);
-  }
-
   private static List<Level> levels(
       FieldVector vector, TypeOperators type, int rows, boolean descending) {
     if (vector instanceof NullVector) {
@@ -265,7 +249,9 @@ public final class SortOrder {
           case BYTES -> {
             boolean whole = longest(vector, rows) < 8;
             Level prefixes = longs(prefixes(vector, rows, whole), descending);
-            yield whole ? List.of(prefixes) : List.of(prefixes, compared);
+            yield whole
+                ? List.of(prefixes)
+                : List.of(prefixes, new Strings(vector, type, descending, compared));
           }
           case TUPLE -> elements(vector, type, rows, descending);
           case LIST, NONE, SEMI_STRUCTURED -> List.of(compared);

@@ -178,7 +178,7 @@ final class AsofIndex implements AutoCloseable {
     readWords(from, to);
     for (int at = from + 1; at < to; at++) {
       if (compare(at - 1, words[at], values, order[at]) > 0) {
-        RowSorter.sort(new RowKeys(values), order, from, to);
+        new RowKeys(values).sort(order, from, to);
         readWords(from, to);
         return;
       }

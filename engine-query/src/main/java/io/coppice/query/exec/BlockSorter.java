@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.sort.MultiKeySort;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -47,8 +48,8 @@ record BlockSorter(
   }
 
   private int[] permutation(Block rows, Reserved heap) {
-    heap.growTo((long) rows.rows() * RowSorter.ROW_BYTES);
-    return RowSorter.permutation(new RowKeys(columns, order, rows.vectors()), rows.rows());
+    heap.growTo((long) rows.rows() * MultiKeySort.ROW_BYTES);
+    return new RowKeys(columns, order, rows.vectors()).permutation(rows.rows());
   }
 
   /** A run that gives all rows of a slice in order. The slice is taken over. */

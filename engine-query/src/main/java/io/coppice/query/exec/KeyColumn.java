@@ -1,6 +1,8 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.sort.MultiKeySort;
+import io.coppice.base.sort.StringWords;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.column.TypeOperators;
@@ -26,15 +28,10 @@ import org.apache.arrow.vector.NullVector;
  * <ul>
  *   <li>A number's first word is its value, saturated. If that is an extreme, the second word tells
  *       NULL from values, and further words are those of a wide integer from the highest.
- *   <li>A string's word has seven of its bytes, and then says how many are left.
+ *   <li>A string has {@link StringWords}.
  * </ul>
  */
-final class KeyColumn {
-  /** Strings that are equal for so many words are compared whole. */
-  private static final int MAX_LEVELS = 32;
-
-  /** The last byte of a string's word, if the string goes on. */
-  private static final int CONTINUED = 9;
+final class KeyColumn implements MultiKeySort.Key {
 
   /** So many equal rows are taken for the start of a run. */
   private static final int MIN_RUN = 4;
@@ -69,7 +66,7 @@ final class KeyColumn {
   private final long validity;
 
   private final long data;
-  private final long offsets;
+  private final StringWords strings;
   private final int stride;
   private final long mask;
   private final long flip;
@@ -85,8 +82,9 @@ final class KeyColumn {
     this.validity =
         nullable && vector.getNullCount() > 0 ? vector.getValidityBuffer().memoryAddress() : 0;
     this.data = kind == Kind.NESTED ? 0 : Vectors.data(vector);
-    this.offsets = vector instanceof BaseVariableWidthVector ? Vectors.offsets(vector) : 0;
+    long offsets = vector instanceof BaseVariableWidthVector ? Vectors.offsets(vector) : 0;
     this.stride = vector instanceof BaseFixedWidthVector fixed ? fixed.getTypeWidth() : 0;
+    this.strings = new StringWords(data, offsets, stride);
     this.signed =
         type.representation() != Representation.UNSIGNED
             && type.representation() != Representation.WIDE_UNSIGNED;
@@ -134,15 +132,15 @@ final class KeyColumn {
     }
   }
 
-  /** Whether rows that are equal in all earlier words have a word at this level. */
-  boolean hasWords(int level) {
-    return kind != Kind.NESTED && level < MAX_LEVELS;
+  @Override
+  public boolean hasWords(int level) {
+    return kind != Kind.NESTED && level < StringWords.MAX_LEVELS;
   }
 
-  /** Whether rows that are equal up to this word are equal. */
-  boolean isLast(int level, long word) {
+  @Override
+  public boolean isLast(int level, long word) {
     if (kind == Kind.BYTES) {
-      return ((word ^ direction) & 0xFF) != CONTINUED;
+      return StringWords.isLast(word ^ direction);
     }
     if (level == 0) {
       boolean extreme = word == Long.MIN_VALUE || word == Long.MAX_VALUE;
@@ -160,7 +158,7 @@ final class KeyColumn {
       return nullWord;
     }
     if (kind == Kind.BYTES) {
-      return bytes(level, row) ^ direction;
+      return strings.word(level, row) ^ direction;
     }
     if (level > 0) {
       return level == 1 ? 0 : widePart(level - 2, row) ^ direction;
@@ -183,7 +181,7 @@ final class KeyColumn {
   static long stringWord(Values.Strings strings, int level, int row) {
     int start = strings.from(row) + level * 7;
     int left = strings.to(row) - start;
-    long word = left >= 8 ? CONTINUED : left + 1;
+    long word = left >= 8 ? StringWords.CONTINUED : left + 1;
     if (start <= strings.bytes.length - Long.BYTES) {
       word |= (long) HIGH_BYTE_FIRST.get(strings.bytes, start) & ~(-1L >>> 8 * Math.min(7, left));
     } else {
@@ -223,54 +221,17 @@ final class KeyColumn {
     return signed && fromTop == 0 ? part : part ^ Long.MIN_VALUE;
   }
 
-  private long bytes(int level, int row) {
-    long start = offsets == 0 ? (long) row * stride : Memory.getInt(offsets + row * 4L);
-    long end = offsets == 0 ? start + stride : Memory.getInt(offsets + row * 4L + 4);
-    start += level * 7L;
-    long left = end - start;
-    if (left >= 8) {
-      return (Long.reverseBytes(Memory.getLong(data + start)) & ~0xFFL | CONTINUED)
-          ^ Long.MIN_VALUE;
-    }
-    long word = left + 1;
-    for (int i = 0; i < left; i++) {
-      word |= (Memory.getByte(data + start + i) & 0xFFL) << 56 - 8 * i;
-    }
-    return word ^ Long.MIN_VALUE;
-  }
-
-  /**
-   * The next level to look at for {@code rows[from, to)}, which are equal at this one and go on.
-   */
-  int nextLevel(int level, int[] rows, int from, int to) {
-    if (offsets == 0) {
-      return level + 1;
-    }
-    long first = data + Memory.getInt(offsets + rows[from] * 4L);
-    int common = Integer.MAX_VALUE;
-    int known = (level + 1) * 7;
-    for (int i = from; i < to && common >= known + 7; i++) {
-      int start = Memory.getInt(offsets + rows[i] * 4L);
-      int most = Math.min(common, Memory.getInt(offsets + rows[i] * 4L + 4) - start);
-      common = known;
-      while (common + 8 <= most
-          && Memory.getLong(first + common) == Memory.getLong(data + start + common)) {
-        common += 8;
-      }
-      while (common < most
-          && Memory.getByte(first + common) == Memory.getByte(data + start + common)) {
-        common++;
-      }
-    }
-    return common / 7;
+  @Override
+  public int nextLevel(int level, int[] rows, int from, int to) {
+    return kind == Kind.BYTES ? strings.nextLevel(level, rows, from, to) : level + 1;
   }
 
   private boolean plain(int width) {
     return kind == Kind.INTEGER && validity == 0 && stride == width;
   }
 
-  /** Puts the word of {@code rows[i]} into {@code words[i]}, for i in [from, to). */
-  void words(int level, int[] rows, int from, int to, long[] words) {
+  @Override
+  public void words(int level, int[] rows, int from, int to, long[] words) {
     if (level == 0 && plain(8)) {
       for (int i = from; i < to; i++) {
         words[i] = Memory.getLong(data + rows[i] * 8L) ^ flip;
@@ -334,6 +295,11 @@ final class KeyColumn {
         equal = 0;
       }
     }
+  }
+
+  @Override
+  public int compare(int row, int otherRow) {
+    return compare(row, this, otherRow);
   }
 
   /** Compares a row with a row of another vector of the same key. */

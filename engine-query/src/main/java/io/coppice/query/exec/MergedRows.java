@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.base.sort.MultiKeySort;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.Gather;
@@ -398,8 +399,8 @@ public final class MergedRows implements Rows {
     }
     if (sorting || mixed) {
       try (Reserved heap = new Reserved(allocator, "ORDER BY")) {
-        heap.growTo((long) rows * RowSorter.ROW_BYTES);
-        reorder(RowSorter.permutation(new RowKeys(columns, keys, held), rows));
+        heap.growTo((long) rows * MultiKeySort.ROW_BYTES);
+        reorder(new RowKeys(columns, keys, held).permutation(rows));
       }
     }
     batch = Batches.of(Batches.schema(columns), held, rows);

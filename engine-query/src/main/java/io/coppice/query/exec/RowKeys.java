@@ -1,6 +1,9 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.sort.MultiKeySort;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.apache.arrow.vector.FieldVector;
@@ -33,6 +36,20 @@ final class RowKeys {
 
   KeyColumn get(int key) {
     return keys[key];
+  }
+
+  /** The numbers of the rows in their order. Equal rows keep theirs. */
+  int[] permutation(int rows) {
+    Heap.taking((long) MultiKeySort.ROW_BYTES * rows);
+    return MultiKeySort.permutation(keys, rows);
+  }
+
+  /** Sorts the row numbers in {@code rows[from, to)}. */
+  void sort(int[] rows, int from, int to) {
+    Heap.taking((long) MultiKeySort.ROW_BYTES * (to - from));
+    int[] range = Arrays.copyOfRange(rows, from, to);
+    MultiKeySort.sort(keys, range);
+    System.arraycopy(range, 0, rows, from, range.length);
   }
 
   /** Compares a row with a row of another batch, from one key on. */

@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.sort.MultiKeySort;
+
 /**
  * How a sort divides its memory.
  *
@@ -30,7 +32,7 @@ record SortSizes(int chunkRows, long chunkBytes, long mergeBytes, int maxJobs) {
     long bytes = Math.min(share, limited ? 8 * MAX_CHUNK_BYTES : MAX_CHUNK_BYTES);
     long rows = limited ? 2 * limit + CHUNK_ROWS : CHUNK_ROWS;
     return new SortSizes(
-        (int) Math.min(rows, share / RowSorter.ROW_BYTES),
+        (int) Math.min(rows, share / MultiKeySort.ROW_BYTES),
         bytes,
         Math.max(1 << 20, memoryBytes / 4),
         (int) Math.max(MIN_JOBS, Math.min(1 << 10, memoryBytes / COPIES / bytes - 1)));

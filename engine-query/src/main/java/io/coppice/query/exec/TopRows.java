@@ -169,7 +169,7 @@ final class TopRows implements AutoCloseable {
   /** Keeps the first {@code limit} rows, and makes the last of them the threshold. */
   private void compact() {
     try (Block all = held.take()) {
-      int[] sorted = RowSorter.permutation(new RowKeys(columns, order, all.vectors()), all.rows());
+      int[] sorted = new RowKeys(columns, order, all.vectors()).permutation(all.rows());
       held.append(all, sorted, (int) limit);
       Block next = Block.take(all.vectors(), sorted, (int) limit - 1, (int) limit, allocator);
       if (last != null) {
@@ -188,7 +188,7 @@ final class TopRows implements AutoCloseable {
   /** Hands over the wanted rows, in order. */
   Block takeSorted() {
     try (Block all = held.take()) {
-      int[] sorted = RowSorter.permutation(new RowKeys(columns, order, all.vectors()), all.rows());
+      int[] sorted = new RowKeys(columns, order, all.vectors()).permutation(all.rows());
       return Block.take(all.vectors(), sorted, 0, (int) Math.min(limit, all.rows()), allocator);
     }
   }
