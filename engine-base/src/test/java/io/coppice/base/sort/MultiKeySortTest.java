@@ -41,7 +41,7 @@ class MultiKeySortTest {
     for (int round = 0; round < 300; round++) {
       int rows = random.nextInt(round % 10 == 0 ? 5000 : 200);
       MultiKeySort.Key[] keys = new MultiKeySort.Key[random.nextInt(4)];
-      Comparator<Integer> byAll = (a, b) -> 0;
+      Comparator<Integer> byAll = Comparator.comparingInt(row -> 0);
       for (int key = 0; key < keys.length; key++) {
         long[] pool = random.longs(1 + random.nextInt(8), 1, 2L << random.nextInt(62)).toArray();
         long[][] values = new long[rows][];

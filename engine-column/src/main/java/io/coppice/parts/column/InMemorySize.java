@@ -1,6 +1,7 @@
 package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.table.BytesTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.LowCardinalityType;
@@ -161,7 +162,7 @@ public final class InMemorySize {
       FieldVector vector, LowCardinalityType type, int from, int to) {
     int fixed = type.bare().widthBytes();
     boolean floating = type.bare().isFloat();
-    KeyTable keys = new KeyTable();
+    BytesTable keys = new BytesTable();
     RecentKeys recent = new RecentKeys();
     long data = Vectors.data(vector);
     long end = data + vector.getDataBuffer().capacity();
@@ -191,10 +192,7 @@ public final class InMemorySize {
       if (isDefault(at, size) || floating && LowCardinality.isMinusZero(at, size)) {
         continue; // a key that is always there
       }
-      long hash = KeyTable.hash(at, size);
-      if (keys.find(at, size, hash) < 0) {
-        keys.add(at, size, hash);
-      }
+      keys.number(at, size);
       if (packed != 0) {
         recent.put(packed, 0);
       }
@@ -203,7 +201,7 @@ public final class InMemorySize {
     int always = type.nullable() ? 2 : 1;
     long count = (long) keys.count() + always;
     long index = count < 1 << 8 ? 1 : count < 1 << 16 ? 2 : 4;
-    long size = keys.keyBytes() + (fixed == 0 ? count * 8L : (long) always * fixed);
+    long size = keys.offset(keys.count()) + (fixed == 0 ? count * 8L : (long) always * fixed);
     return new Dictionary(size, index);
   }
 

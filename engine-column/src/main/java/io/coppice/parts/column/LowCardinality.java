@@ -3,6 +3,8 @@ package io.coppice.parts.column;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.table.BytesTable;
+import io.coppice.base.table.TableHashes;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
@@ -56,7 +58,7 @@ final class LowCardinality extends Encoding {
   private final boolean floating;
   private final Supplier<FieldVector> newKeys;
 
-  private KeyTable shared;
+  private BytesTable shared;
   private final ByteBuffer scratch = ByteBuffer.allocateDirect(64);
 
   private Optional<FieldVector> current = Optional.empty();
@@ -120,18 +122,18 @@ final class LowCardinality extends Encoding {
     shared = null;
   }
 
-  private KeyTable newTable() {
-    KeyTable table = new KeyTable();
+  private BytesTable newTable() {
+    BytesTable table = new BytesTable();
     long zero = Memory.address(scratch);
     Memory.fill(zero, scratch.capacity(), (byte) 0);
     ByteBuffer wide = width > scratch.capacity() ? ByteBuffer.allocateDirect(width) : scratch;
     long at = Memory.address(wide);
-    long hash = KeyTable.hash(at, width);
+
     if (nullable) {
       // The key that stands for NULL must not be found as a value: its hash is one no value has.
-      table.add(at, width, ~hash);
+      table.append(at, width, ~TableHashes.of(at, width));
     }
-    table.add(at, width, hash);
+    table.number(at, width);
     java.lang.ref.Reference.reachabilityFence(wide);
     return table;
   }
@@ -150,8 +152,8 @@ final class LowCardinality extends Encoding {
     int[] firsts = column.places() == null ? null : new int[vector.getValueCount()]; // plus one
     boolean own = mode != Mode.WIDE;
     boolean fresh = shared == null;
-    KeyTable table = own || fresh ? newTable() : shared;
-    KeyTable overflow = null;
+    BytesTable table = own || fresh ? newTable() : shared;
+    BytesTable overflow = null;
     int rows = to - from;
     int[] positions = new int[rows];
     boolean nulls = nullable && vector.getNullCount() > 0;
@@ -182,16 +184,10 @@ final class LowCardinality extends Encoding {
         positions[i] = nullable ? 1 : 0;
         continue;
       }
-      long hash = KeyTable.hash(at, size);
-      int key = table.find(at, size, hash);
+      int key = table.count() < most ? table.number(at, size) : table.find(at, size);
       if (key < 0) {
-        if (table.count() < most) {
-          key = table.add(at, size, hash);
-        } else {
-          overflow = overflow == null ? new KeyTable() : overflow;
-          key = overflow.find(at, size, hash);
-          key = table.count() + (key < 0 ? overflow.add(at, size, hash) : key);
-        }
+        overflow = overflow == null ? new BytesTable() : overflow;
+        key = table.count() + overflow.number(at, size);
       }
       positions[i] = key;
       if (packed != 0) {
@@ -239,9 +235,17 @@ final class LowCardinality extends Encoding {
     return Memory.getByte(at + size - 1) == (byte) 0x80;
   }
 
-  private void writeKeys(KeyTable table, Sink sink) throws IOException {
+  private void writeKeys(BytesTable table, Sink sink) throws IOException {
     sink.putLong(table.count());
-    table.write(sink, width == 0);
+    if (width > 0) {
+      sink.write(table.bytes(), 0, table.offset(table.count()));
+      return;
+    }
+    for (int key = 0; key < table.count(); key++) {
+      int size = table.offset(key + 1) - table.offset(key);
+      sink.putVarUInt(size);
+      sink.write(table.bytes(), table.offset(key), size);
+    }
   }
 
   /** ClickHouse widens its indexes when the key that comes next would need it. */

@@ -15,8 +15,8 @@ import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.complex.StructVector;
 
 /**
- * Values of a row one behind another as bytes, equal exactly when the values are: keys for a {@link
- * KeyTable}. Floats are equal when their bits are. Confined to one thread.
+ * Values of a row one behind another as bytes, equal exactly when the values are: keys for a hash
+ * table. Floats are equal when their bits are. Confined to one thread.
  */
 public final class RowBytes {
   private ByteBuffer buffer = ByteBuffer.allocateDirect(256);

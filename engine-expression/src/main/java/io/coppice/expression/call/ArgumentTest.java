@@ -1,5 +1,6 @@
 package io.coppice.expression.call;
 
+import io.coppice.base.table.LongSet;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.regex.ByteMatcher;
 import io.coppice.expression.scalar.Sign;
@@ -126,7 +127,7 @@ public sealed interface ArgumentTest {
     public int select(Values values, int[] rows, int count) {
       NumberBuffer all = ((Values.Longs) values).buffer();
       NumberBuffer selected = count == all.size ? all : NumberPicks.of(all, rows, count);
-      KeyLookup.Bitmap bitmap = members.dense();
+      LongSet.Bitmap bitmap = members.dense();
       long[] block = new long[Math.min(count, BLOCK_ROWS)];
       int flip = others ? 1 : 0;
       int kept = 0;

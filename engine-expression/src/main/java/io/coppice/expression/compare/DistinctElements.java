@@ -1,6 +1,7 @@
 package io.coppice.expression.compare;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.table.TableHashes;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.Loops;
@@ -70,7 +71,7 @@ public final class DistinctElements {
                   strings.size(),
                   false,
                   PlainType.INT64,
-                  j -> KeyLookup.hash(strings.bytes, strings.from(j), strings.to(j)))
+                  j -> TableHashes.of(strings.bytes, strings.from(j), strings.to(j)))
               .buffer()
               .asLongs();
       return firsts(lists, hashes, (j, k) -> (int) equal(strings, j, k));

@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.CityHash;
+import io.coppice.base.table.BytesTable;
 import io.coppice.parts.expression.ValueSet;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -123,30 +124,30 @@ final class SpilledKeys {
     }
   }
 
-  private static KeyLookup distinct(Partition partition, ValueSet.TemporaryFile pieces) {
-    KeyLookup keys = new KeyLookup();
+  private static BytesTable distinct(Partition partition, ValueSet.TemporaryFile pieces) {
+    BytesTable keys = new BytesTable();
     for (Extent piece : partition.pieces) {
       byte[] bytes = new byte[piece.sizeBytes()];
       for (ByteReader reader = read(pieces, piece.offset(), bytes); !reader.atEnd(); ) {
         int length = (int) reader.varUInt();
         int from = (int) reader.offset();
         reader.skip(length);
-        keys.add(bytes, from, from + length);
+        keys.number(bytes, from, from + length);
       }
     }
     return keys;
   }
 
-  private void writePages(Partition partition, KeyLookup keys, long filterBytes) {
-    int count = keys.stringCount();
-    byte[] bytes = keys.stringBytes();
-    int pages = 1 + (int) Math.min(count, ((long) keys.stringEnd(count) + count) / PAGE_BYTES);
+  private void writePages(Partition partition, BytesTable keys, long filterBytes) {
+    int count = keys.count();
+    byte[] bytes = keys.bytes();
+    int pages = 1 + (int) Math.min(count, ((long) keys.offset(count) + count) / PAGE_BYTES);
     // A filter of less than four bits for each key lets most keys through.
     long words = Math.min(1 + count / 6, filterBytes / Long.BYTES);
     partition.filter = words > count / 16 ? Heap.longs((int) words) : null;
     long[] byPage = Heap.longs(count);
     for (int key = 0; key < count; key++) {
-      long hash = hash(bytes, keys.stringEnd(key), keys.stringEnd(key + 1));
+      long hash = hash(bytes, keys.offset(key), keys.offset(key + 1));
       byPage[key] = (long) among(hash, pages) << 32 | key;
       if (partition.filter != null) {
         partition.filter[among(hash, partition.filter.length)] |= filterBits(hash);
@@ -160,8 +161,8 @@ final class SpilledKeys {
       int start = out.size();
       out.u32(0);
       for (; at < count && byPage[at] >>> 32 == page; at++) {
-        int from = keys.stringEnd((int) byPage[at]);
-        int length = keys.stringEnd((int) byPage[at] + 1) - from;
+        int from = keys.offset((int) byPage[at]);
+        int length = keys.offset((int) byPage[at] + 1) - from;
         out.varUInt(length).bytes(bytes, from, length);
       }
       out.putU32(start, checksum(out.array(), start, out.size()));

@@ -1,12 +1,12 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.table.BytesTable;
+import io.coppice.base.table.LongTable;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.set.LongTable;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.PackedKeys;
 import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.KeyTable;
 import io.coppice.parts.column.RowBytes;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
@@ -43,7 +43,7 @@ public final class Groups implements AutoCloseable {
   private Way way;
   private LongTable longs = new LongTable();
   private KeyHashes hashes;
-  private KeyTable table;
+  private BytesTable table;
   private RowBytes bytes;
   private int[] groups = new int[0];
   private int count;
@@ -64,7 +64,7 @@ public final class Groups implements AutoCloseable {
     if (next == Way.HASHED) {
       hashes = new KeyHashes();
     } else if (next == Way.BYTES) {
-      table = new KeyTable();
+      table = new BytesTable();
       bytes = new RowBytes();
     }
   }
@@ -76,7 +76,7 @@ public final class Groups implements AutoCloseable {
 
   /** Memory taken besides that of the allocator. */
   public long heapBytes() {
-    return longs.heapBytes() + (table == null ? 0 : table.memoryBytes());
+    return longs.heapBytes() + (table == null ? 0 : table.heapBytes());
   }
 
   /**
@@ -147,10 +147,9 @@ public final class Groups implements AutoCloseable {
     for (int row = first; row < first + size; row++) {
       bytes.clear();
       bytes.put(vectors, row);
-      long hash = KeyTable.hash(bytes.address(), bytes.sizeBytes());
-      int number = table.find(bytes.address(), bytes.sizeBytes(), hash);
-      if (number < 0) {
-        number = table.add(bytes.address(), bytes.sizeBytes(), hash);
+      int next = table.count();
+      int number = table.number(bytes.address(), bytes.sizeBytes());
+      if (number == next) {
         fresh[found++] = row;
       }
       numbers[row] = number;
@@ -176,7 +175,7 @@ public final class Groups implements AutoCloseable {
   public void clear() {
     longs.clear();
     if (table != null && table.count() > 0) {
-      table = new KeyTable();
+      table = new BytesTable();
     }
     for (FieldVector key : keys) {
       if (flat) {

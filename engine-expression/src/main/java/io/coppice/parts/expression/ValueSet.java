@@ -230,7 +230,7 @@ public final class ValueSet implements QueryBody {
     return overflow != null
         && (overflow.exceeded(2 * heldBytes)
             || lookup.heapBytes() > MAX_LOOKUP_BYTES
-            || lookup.stringBytes().length >= MAX_STRING_BYTES);
+            || lookup.stringCapacity() >= MAX_STRING_BYTES);
   }
 
   private void spill(KeyLookup lookup) {

@@ -1,10 +1,10 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.error.Closing;
+import io.coppice.base.table.BytesTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.KeyTable;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
@@ -49,7 +49,7 @@ final class DictionaryBatches implements BatchStream {
   /** A column's dictionary as it grows. */
   private static final class Coded {
     final FieldVector values;
-    final KeyTable keys = new KeyTable();
+    final BytesTable keys = new BytesTable();
 
     Coded(FieldVector values) {
       this.values = values;
@@ -161,10 +161,9 @@ final class DictionaryBatches implements BatchStream {
         size = ((BaseVariableWidthVector) from).getEndOffset(row) - start;
         at = Vectors.data(from) + start;
       }
-      long hash = KeyTable.hash(at, size);
-      int index = column.keys.find(at, size, hash);
-      if (index < 0) {
-        index = column.keys.add(at, size, hash);
+      int next = column.keys.count();
+      int index = column.keys.number(at, size);
+      if (index == next) {
         if (index - known == added.length) {
           added = java.util.Arrays.copyOf(added, added.length * 2);
         }

@@ -1,7 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.bytes.Memory;
-import io.coppice.parts.column.KeyTable;
+import io.coppice.base.table.BytesTable;
 import io.coppice.parts.column.RowBytes;
 import io.coppice.parts.column.Vectors;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ final class PartitionSplitter {
   }
 
   private static int number(List<FieldVector> key, int rows, int[] partitionOf) {
-    KeyTable table = new KeyTable();
+    BytesTable table = new BytesTable();
     RowBytes bytes = new RowBytes();
     boolean[] changes = new boolean[rows];
     changes[0] = true;
@@ -62,9 +62,7 @@ final class PartitionSplitter {
       }
       bytes.clear();
       bytes.put(key, row);
-      long hash = KeyTable.hash(bytes.address(), bytes.sizeBytes());
-      int found = table.find(bytes.address(), bytes.sizeBytes(), hash);
-      partitionOf[row] = found >= 0 ? found : table.add(bytes.address(), bytes.sizeBytes(), hash);
+      partitionOf[row] = table.number(bytes.address(), bytes.sizeBytes());
     }
     return table.count();
   }

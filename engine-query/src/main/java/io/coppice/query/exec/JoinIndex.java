@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.hash.IntHash;
+import io.coppice.base.table.LongTable;
 import io.coppice.parts.aggregate.KeyHashes;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
@@ -25,6 +26,7 @@ final class JoinIndex {
 
   private static final long FEW_BITS = 1 << 23;
   private static final int MAX_TABLES = 16;
+  private static final int MAX_TABLE_ROWS = 1 << 27;
 
   /** The tables of so many rows stay in a core's cache. */
   private static final int CACHED_ROWS = 1 << 14;
@@ -33,7 +35,7 @@ final class JoinIndex {
 
   private final JoinKeys keys;
   private final int[] next;
-  private final long[] words;
+
   private final boolean unique;
   private final Workers workers;
   private final Cancellation cancellation;
@@ -48,8 +50,11 @@ final class JoinIndex {
   /** For keys without many gaps, the first row of each key from {@link #least} on; else null. */
   private int[] direct;
 
-  /** A slot has the first row of a chain plus one, or 0. */
-  private int[][] tables;
+  /**
+   * The first row of each chain, by the hash of its word. Unequal keys may have one word, unless
+   * the keys are exact. Such a key takes the next hash that is free.
+   */
+  private LongTable[] tables;
 
   /** Keeps input from being made to collide. No result depends on it. */
   private final long seed = IntHash.murmurFinalizer(System.identityHashCode(this));
@@ -65,7 +70,8 @@ final class JoinIndex {
     this.workers = workers.forValues(rows);
     this.cancellation = cancellation;
     this.next = Heap.ints(rows);
-    this.words = Heap.longs(rows);
+
+    long[] words = Heap.longs(rows);
     this.workers.each(
         pieces(rows),
         piece -> {
@@ -76,8 +82,8 @@ final class JoinIndex {
             keys.words(row, Math.min(JoinKeys.BLOCK, end - row), hashes, words, row);
           }
         });
-    if (!keys.exact() || !buildBitmap()) {
-      buildTables();
+    if (!keys.exact() || !buildBitmap(words)) {
+      buildTables(words);
     }
     // A row that is in no chain keeps its 0, and chains ascend.
     this.unique = Arrays.stream(next).allMatch(following -> following <= 0);
@@ -109,7 +115,7 @@ final class JoinIndex {
   }
 
   /** False if the keys lie too far apart. */
-  private boolean buildBitmap() {
+  private boolean buildBitmap(long[] words) {
     boolean gaps = keys.anyAbsent();
     long low = Long.MAX_VALUE;
     long high = Long.MIN_VALUE;
@@ -176,45 +182,75 @@ final class JoinIndex {
     return 1L << (hash >>> 26) | 1L << (hash >>> 32);
   }
 
-  private void buildTables() throws IOException {
-    tables = new int[Integer.highestOneBit(Math.min(MAX_TABLES, workers.threads()))][];
+  private void buildTables(long[] words) throws IOException {
+    int wanted = Math.max(workers.threads(), words.length / MAX_TABLE_ROWS);
+    tables = new LongTable[Integer.highestOneBit(Math.min(MAX_TABLES, wanted))];
     bits = Heap.longs(Math.max(MAX_TABLES, Integer.highestOneBit(words.length / 4 | 1)));
-    workers.each(tables.length, this::buildTable);
+    workers.each(tables.length, number -> buildTable(number, words));
   }
 
-  private void buildTable(int number) {
+  private void buildTable(int number, long[] words) {
+    long[] hashes = new long[Math.min(words.length, JoinKeys.BLOCK)];
+    int[] rows = new int[hashes.length];
+    int rowCount = 0;
+    for (int end = words.length; end > 0; end -= JoinKeys.BLOCK) {
+      int count = select(number, words, end, hashes, rows);
+      for (int i = 0; i < count; i++) {
+        bits[bitmapWord(hashes[i])] |= bitmapBits(hashes[i]);
+      }
+      rowCount += count;
+    }
+    LongTable table = LongTable.withRoomFor((int) Math.min(rowCount, estimateKeys(number)));
+    tables[number] = table;
+    for (int end = words.length; end > 0; end -= JoinKeys.BLOCK) {
+      int count = select(number, words, end, hashes, rows);
+      for (int i = 0; i < count; i++) {
+        next[rows[i]] = table.readAhead(hashes[i]);
+      }
+      for (int i = 0; i < count; i++) {
+        long hash = keys.exact() ? hashes[i] : ownHash(table, hashes[i], keys, rows[i]);
+        next[rows[i]] = table.put(hash, rows[i]);
+      }
+    }
+  }
+
+  /**
+   * Lists a table's rows in the block before {@code end}, the last first, with their hashes.
+   * Returns how many.
+   */
+  private int select(int number, long[] words, int end, long[] hashes, int[] rows) {
+    cancellation.check();
     boolean gaps = keys.anyAbsent();
     int count = 0;
-    for (long word : words) {
-      count += table(hash(word)) == number ? 1 : 0;
-    }
-    int[] slots = Heap.ints(Integer.highestOneBit(count + count / 2 | 1) * 2);
-    tables[number] = slots;
-    for (int row = words.length - 1; row >= 0; row--) {
+    for (int row = end - 1, first = Math.max(0, end - JoinKeys.BLOCK); row >= first; row--) {
       long hash = hash(words[row]);
-      if (table(hash) == number && !(gaps && keys.absent(row))) {
-        bits[bitmapWord(hash)] |= bitmapBits(hash);
-        int slot = slot(slots, hash, words[row], keys, row);
-        next[row] = slots[slot] - 1;
-        slots[slot] = row + 1;
-      }
-      if (row % PIECE_ROWS == 0) {
-        cancellation.check();
-      }
+      hashes[count] = hash;
+      rows[count] = row;
+      count += gaps && keys.absent(row) ? 0 : ((table(hash) ^ number) - 1) >>> 31;
     }
+    return count;
   }
 
-  /** The slot of a row's keys, or the empty one where they would be. */
-  private int slot(int[] slots, long hash, long word, JoinKeys of, int row) {
-    int mask = slots.length - 1;
-    int slot = (int) hash & mask;
-    for (int head = slots[slot] - 1; head != NONE; head = slots[slot] - 1) {
-      if (words[head] == word && (keys.exact() || of.equal(row, keys, head))) {
-        break;
-      }
-      slot = slot + 1 & mask;
+  /**
+   * Estimates the distinct keys of a table from its part of the bitmap, in which each has set two
+   * bits.
+   */
+  private double estimateKeys(int number) {
+    int size = bits.length / tables.length;
+    long set = 0;
+    for (int i = number * size; i < (number + 1) * size; i++) {
+      set += Long.bitCount(bits[i]);
     }
-    return slot;
+    return -33.0 * size * Math.log1p(-set / (64.0 * size));
+  }
+
+  /** The hash under which a table has the keys of a row, or the free one where they belong. */
+  private long ownHash(LongTable table, long hash, JoinKeys of, int row) {
+    long own = hash;
+    for (int head = table.find(own); head != NONE && !of.equal(row, keys, head); ) {
+      head = table.find(++own);
+    }
+    return own;
   }
 
   /** The row behind another in its chain, or {@link #NONE}. */
@@ -272,8 +308,8 @@ final class JoinIndex {
   }
 
   /**
-   * Each pass reads one array for all rows, without a branch. The cache misses of a pass then
-   * overlap, which those of one search after the other do not.
+   * The first two passes have no branch, so their cache misses overlap. Those of one search after
+   * the other do not.
    */
   private void findInTables(
       JoinKeys probe, long[] block, int size, int[] first, int at, int[] candidates) {
@@ -281,34 +317,31 @@ final class JoinIndex {
     for (int i = 0; i < size; i++) {
       long hash = hash(block[i]);
       long missing = bitmapBits(hash) & ~bits[bitmapWord(hash)];
+      block[i] = hash;
       first[at + i] = NONE;
       candidates[count] = i;
       count += (int) (~(missing | -missing) >>> 63);
     }
-    if (words.length > CACHED_ROWS) {
-      touch(block, candidates, count, first, at);
+    if (next.length > CACHED_ROWS) {
+      for (int c = 0; c < count; c++) {
+        long hash = block[candidates[c]];
+        first[at + candidates[c]] = tables[table(hash)].readAhead(hash);
+      }
     }
     for (int c = 0; c < count; c++) {
-      int i = candidates[c];
-      long hash = hash(block[i]);
-      int[] slots = tables[table(hash)];
-      first[at + i] = slots[slot(slots, hash, block[i], probe, at + i)] - 1;
+      long hash = block[candidates[c]];
+      first[at + candidates[c]] = tables[table(hash)].find(hash);
     }
-  }
-
-  /**
-   * Reads the first slot of each candidate, and then the word of its row. The results are of no
-   * use.
-   */
-  private void touch(long[] block, int[] candidates, int count, int[] to, int at) {
-    for (int c = 0; c < count; c++) {
-      long hash = hash(block[candidates[c]]);
-      int[] slots = tables[table(hash)];
-      to[at + candidates[c]] = slots[(int) hash & slots.length - 1];
+    if (keys.exact()) {
+      return;
     }
     for (int c = 0; c < count; c++) {
-      int place = at + candidates[c];
-      to[place] = (int) words[to[place] - 1 & ~(to[place] - 1 >> 31)];
+      int row = at + candidates[c];
+      if (first[row] != NONE && !probe.equal(row, keys, first[row])) {
+        long hash = block[candidates[c]];
+        LongTable table = tables[table(hash)];
+        first[row] = table.find(ownHash(table, hash, probe, row));
+      }
     }
   }
 }

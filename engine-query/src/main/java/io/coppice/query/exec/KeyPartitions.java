@@ -4,7 +4,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.IntHash;
-import io.coppice.expression.keys.KeyLookup;
+import io.coppice.base.table.TableHashes;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Values;
@@ -105,13 +105,13 @@ final class KeyPartitions implements AutoCloseable {
     for (int i = 0; i < keys.size(); i++) {
       int length = keys.length(i);
       ByteBuffer piece =
-          room(KeyLookup.hash(keys.bytes, keys.from(i), keys.to(i)), Integer.BYTES + length);
+          room(TableHashes.of(keys.bytes, keys.from(i), keys.to(i)), Integer.BYTES + length);
       piece.putInt(length).put(keys.bytes, keys.from(i), length);
       if (rowBytes > 0) {
         piece.putInt(firstRow + rows[i]);
       }
       if (piece.capacity() > PIECE_BYTES) {
-        write(partition(KeyLookup.hash(keys.bytes, keys.from(i), keys.to(i))), 0);
+        write(partition(TableHashes.of(keys.bytes, keys.from(i), keys.to(i))), 0);
       }
     }
   }

@@ -1,4 +1,4 @@
-package io.coppice.parts.aggregate.set;
+package io.coppice.base.table;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.IntHash;
@@ -9,7 +9,9 @@ import java.util.Arrays;
  * widest key so far: an array indexed by keys of 16 bits, an open hash table with one word a slot
  * for keys of 32 bits, or one with two words a slot.
  *
- * <p>Confined to one thread.
+ * <p>GROUP BY and dictionaries let the table {@linkplain #number number} their keys. A join
+ * {@linkplain #put puts} numbers of its own. One thread adds keys; afterwards any thread may find
+ * them.
  */
 public final class LongTable {
   private static final int DIRECT_BITS = 16;
@@ -22,11 +24,18 @@ public final class LongTable {
   /** Tables of up to so many words stay in a core's cache, and are kept emptier. */
   private static final int CACHED_WORDS = 1 << 16;
 
+  private static final int MAX_WORDS = Integer.MAX_VALUE - 9;
+
+  /** {@link #finish} takes an array of up to so many elements for each key. */
+  private static final int MAX_GAP = 8;
+
   /** The bits that keys may have in the present layout. */
   private int keyBits = DIRECT_BITS;
 
-  /** The number plus one of each key; 0 where there is none. */
-  private int[] direct = new int[0];
+  /** The number plus one of each key from {@link #directFrom} on; 0 where there is none. */
+  private int[] direct = new int[1];
+
+  private long directFrom;
 
   /**
    * Narrow: a key in the low half, its number plus one in the high half. Wide: a key, then its
@@ -34,8 +43,7 @@ public final class LongTable {
    */
   private long[] slots = new long[0];
 
-  /** Turns a hash into a slot. */
-  private int shift;
+  private int slotCount;
 
   /** Hashes a key. The golden ratio spreads ranges of keys without any collision. */
   private long multiplier = 0x9E3779B97F4A7C15L;
@@ -48,6 +56,21 @@ public final class LongTable {
   /** Nobody reads it; written so that what {@link #touch} reads is read. */
   @SuppressWarnings("UnusedVariable") // the write is its use
   private long touched;
+
+  /**
+   * An empty table with room to {@link #put} so many keys. It takes 28 bytes for each of many keys.
+   */
+  public static LongTable withRoomFor(int keys) {
+    LongTable table = new LongTable();
+    table.rebuild(
+        Long.SIZE, 2 * Math.max(Math.min(4L * keys + 16, CACHED_WORDS / 8), keys * 7L / 4));
+    return table;
+  }
+
+  /** How many keys there are. */
+  public int count() {
+    return count;
+  }
 
   /**
    * Numbers keys [0, {@code size}), which are those of the rows from {@code first} on.
@@ -115,24 +138,25 @@ public final class LongTable {
     int doubling = keyBits == NARROW_BITS ? 0 : 1;
     long seen = 0;
     for (int i = from; i < to; i++) {
-      seen += table[slot(keys[i], multiplier, shift) << doubling];
+      seen += table[slot(keys[i], multiplier, slotCount) << doubling];
     }
-    touched = seen;
+    if (seen == 1) {
+      touched = seen; // rarely, because threads share the field
+    }
   }
 
   private void narrow(
       long[] keys, int from, int to, int first, int[] numbers, int[] fresh, int before) {
     long[] table = slots;
-    int mask = table.length - 1;
-    int by = shift;
+    int size = slotCount;
     long times = multiplier;
     int next = count;
     for (int i = from; i < to; i++) {
       long key = keys[i];
-      int slot = slot(key, times, by);
+      int slot = slot(key, times, size);
       long there = table[slot];
       while ((there & NARROW) != key && there != 0) {
-        slot = slot + 1 & mask;
+        slot = after(slot, 1, table);
         excess++;
         there = table[slot];
       }
@@ -149,16 +173,15 @@ public final class LongTable {
   private void wide(
       long[] keys, int from, int to, int first, int[] numbers, int[] fresh, int before) {
     long[] table = slots;
-    int mask = table.length - 2;
-    int by = shift;
+    int size = slotCount;
     long times = multiplier;
     int next = count;
     for (int i = from; i < to; i++) {
       long key = keys[i];
-      int slot = slot(key, times, by) * 2;
+      int slot = slot(key, times, size) * 2;
       long number = table[slot + 1];
       while (table[slot] != key && number != 0) {
-        slot = slot + 2 & mask;
+        slot = after(slot, 2, table);
         excess++;
         number = table[slot + 1];
       }
@@ -190,45 +213,149 @@ public final class LongTable {
     int words = bits == NARROW_BITS ? 1 : 2;
     long[] old = slots;
     int oldBits = keyBits;
-    Heap.taking(wanted > 1 << 30 ? Long.MAX_VALUE / 2 : 0); // no array is that long
+    Heap.taking(wanted > MAX_WORDS ? Long.MAX_VALUE / 2 : 0); // no array is that long
     slots = Heap.longs((int) wanted);
-    shift = Long.numberOfLeadingZeros(wanted / words) + 1;
+    slotCount = slots.length / words;
     keyBits = bits;
     if (oldBits == DIRECT_BITS) {
       for (int key = 0; key < direct.length; key++) {
-        put(key, direct[key]);
+        enter(key, direct[key]);
       }
       direct = new int[0];
     } else if (oldBits == NARROW_BITS) {
       for (long there : old) {
-        put(there & NARROW, there >>> 32);
+        enter(there & NARROW, there >>> 32);
       }
     } else {
       for (int i = 0; i < old.length; i += 2) {
-        put(old[i], old[i + 1]);
+        enter(old[i], old[i + 1]);
       }
     }
   }
 
-  private void put(long key, long numberPlusOne) {
+  private void enter(long key, long numberPlusOne) {
     if (numberPlusOne == 0) {
       return;
     }
     long[] table = slots;
     if (keyBits == NARROW_BITS) {
-      int slot = slot(key, multiplier, shift);
-      while (table[slot] != 0) {
-        slot = slot + 1 & table.length - 1;
-      }
-      table[slot] = numberPlusOne << 32 | key;
+      table[narrowSlot(key)] = numberPlusOne << 32 | key;
     } else {
-      int slot = slot(key, multiplier, shift) * 2;
-      while (table[slot + 1] != 0) {
-        slot = slot + 2 & table.length - 2;
-      }
+      int slot = wideSlot(key);
       table[slot] = key;
       table[slot + 1] = numberPlusOne;
     }
+  }
+
+  /** The slot of a key, or the empty one where it belongs. */
+  private int narrowSlot(long key) {
+    long[] table = slots;
+    int slot = slot(key, multiplier, slotCount);
+    while ((table[slot] & NARROW) != key && table[slot] != 0) {
+      slot = after(slot, 1, table);
+    }
+    return slot;
+  }
+
+  /** The first word of a key's slot, or of the empty one where it belongs. */
+  private int wideSlot(long key) {
+    long[] table = slots;
+    int slot = slot(key, multiplier, slotCount) * 2;
+    while (table[slot] != key && table[slot + 1] != 0) {
+      slot = after(slot, 2, table);
+    }
+    return slot;
+  }
+
+  /**
+   * Gives a key a number that is not negative, in a table that {@link #withRoomFor} has made. The
+   * keys should be hashes, because this method does not notice keys that crowd together.
+   *
+   * @return the number that the key had, or -1
+   */
+  public int put(long key, int number) {
+    int slot = wideSlot(key);
+    int before = (int) slots[slot + 1] - 1;
+    slots[slot] = key;
+    slots[slot + 1] = number + 1L;
+    count += before >>> 31;
+    if (count > slotCount - slotCount / 4) {
+      rebuild(Long.SIZE, 2L * slots.length);
+    }
+    return before;
+  }
+
+  /** The number of a key, or -1. */
+  public int find(long key) {
+    if (keyBits == Long.SIZE) {
+      return (int) slots[wideSlot(key) + 1] - 1;
+    }
+    if (keyBits == NARROW_BITS) {
+      return (int) (slots[narrowSlot(key)] >>> 32) - 1;
+    }
+    long index = key - directFrom;
+    int inside =
+        (int) ((~index & (index - direct.length)) >> 63); // a branch would often be mispredicted
+    return (direct[(int) index & inside] & inside) - 1;
+  }
+
+  /** Puts the numbers of keys [0, {@code size}) into {@code numbers}, with -1 for an absent key. */
+  public void find(long[] keys, int size, int[] numbers) {
+    int step = slots.length > CACHED_WORDS ? AHEAD : size;
+    for (int from = 0; from < size; from += step) {
+      int to = Math.min(size, from + step);
+      if (slots.length > CACHED_WORDS) {
+        touch(keys, from, to);
+      }
+      for (int i = from; i < to; i++) {
+        numbers[i] = find(keys[i]);
+      }
+    }
+  }
+
+  /**
+   * Reads the first slot of a key, in a table that {@link #withRoomFor} has made. A caller that
+   * reads those of many keys before it searches lets their cache misses overlap.
+   *
+   * @return a value of no meaning, which the caller must store so that the read is not optimized
+   *     away
+   */
+  public int readAhead(long key) {
+    return (int) slots[slot(key, multiplier, slotCount) * 2];
+  }
+
+  /** Ends adding for good. Keys that lie close together move into an array. */
+  public void finish() {
+    int words = keyBits == NARROW_BITS ? 1 : 2;
+    long min = Long.MAX_VALUE;
+    long max = Long.MIN_VALUE;
+    for (int at = 0; at < slots.length; at += words) {
+      if (numberPlusOneAt(at) != 0) {
+        min = Math.min(min, keyAt(at));
+        max = Math.max(max, keyAt(at));
+      }
+    }
+    long maxRange = Math.min((long) MAX_GAP * count + 1024, 1 << 30);
+    if (min > max || Long.compareUnsigned(max - min, maxRange) >= 0) {
+      return;
+    }
+    direct = Heap.ints((int) (max - min) + 1);
+    directFrom = min;
+    for (int at = 0; at < slots.length; at += words) {
+      if (numberPlusOneAt(at) != 0) {
+        direct[(int) (keyAt(at) - min)] = numberPlusOneAt(at);
+      }
+    }
+    slots = new long[0];
+    keyBits = DIRECT_BITS;
+  }
+
+  private long keyAt(int at) {
+    return keyBits == NARROW_BITS ? slots[at] & NARROW : slots[at];
+  }
+
+  private int numberPlusOneAt(int at) {
+    return (int) (keyBits == NARROW_BITS ? slots[at] >>> 32 : slots[at + 1]);
   }
 
   /** Forgets all keys and keeps the memory. */
@@ -245,7 +372,11 @@ public final class LongTable {
   }
 
   /** The highest bits of a hash, so that a growing table is written from one end to the other. */
-  private static int slot(long key, long multiplier, int shift) {
-    return (int) (key * multiplier >>> shift);
+  private static int slot(long key, long multiplier, int slotCount) {
+    return (int) ((key * multiplier >>> 32) * slotCount >>> 32);
+  }
+
+  private static int after(int slot, int words, long[] table) {
+    return slot + words == table.length ? 0 : slot + words;
   }
 }
