@@ -37,7 +37,7 @@ final class ServerProcess implements AutoCloseable {
           + " -XX:Tier4CompileThreshold=120000 -XX:Tier4BackEdgeThreshold=400000"
           + " -XX:Tier4LoadFeedback=1000 -XX:TieredCompileTaskTimeout=5000"
           + " -XX:MaxRecursiveInlineLevel=0 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9"
-          + " -XX:MetaspaceSize=128m -XX:CompileCommand=quiet"
+          + " -XX:-UseProfiledLoopPredicate -XX:MetaspaceSize=128m -XX:CompileCommand=quiet"
           + " -XX:CompileCommand=dontinline,org.antlr.v4.runtime.atn.*::*"
           + Stream.of(
                   "io.coppice.server",

@@ -99,6 +99,7 @@ INSERT INTO names SELECT number, concat('name ', toString(number)), toString(num
 SELECT n.kind, count(), sum(f.dec) FROM facts AS f JOIN names AS n ON f.u32 = n.id GROUP BY n.kind;
 SELECT a.kind, b.kind, max(b.name), sum(b.weight) FROM facts AS f JOIN names AS a ON f.u16 = a.id LEFT JOIN names AS b ON f.u32 = b.id WHERE a.kind IN ('1', '2', '3') GROUP BY a.kind, b.kind;
 SELECT count(), sum(k.u8) FROM facts AS f JOIN (SELECT u64, u8 FROM keys WHERE u8 < 3) AS k ON f.u64 = k.u64;
+SELECT count(), sum(k.u32) FROM facts AS f ASOF JOIN (SELECT toString(u8) AS kind, toDateTime(1702000000 + u32 * 200) AS at, u32 FROM keys WHERE u8 < 2) AS k ON f.few_low = k.kind AND f.time >= k.at;
 
 -- Functions.
 SELECT sum(u32 + u16), sum(i32 - 1), sum(u16 + 1), sum(u32 * u8), sum(f64 * f64), sum(u32 / 3), sum(u64 % 1000), sum(intDiv(u32, 10)), sum(round(f64, 1)), sum(abs(i32)), sum(dec * u8), sum(dec * (1 - small_dec)) FROM facts;
@@ -111,7 +112,10 @@ SELECT max(JSONExtractString(json, 'w')), sum(JSONExtractInt(json, 'n')) FROM (S
 
 -- Subtotals, windows and FINAL.
 SELECT low, u8, count(), sum(dec) FROM facts GROUP BY ROLLUP(low, u8) ORDER BY low, u8;
-SELECT max(r), max(s), max(l) FROM (SELECT row_number() OVER w AS r, sum(u8) OVER w AS s, f64 - lagInFrame(f64) OVER w AS l FROM facts WHERE u8 < 4 WINDOW w AS (PARTITION BY wide_low ORDER BY time));
+SELECT max(r), max(s), max(l), max(mean), max(peak) FROM (
+  SELECT row_number() OVER w AS r, sum(u8) OVER w AS s, f64 - lagInFrame(f64) OVER w AS l, avg(f64) OVER (w ROWS 9 PRECEDING) AS mean, max(f64) OVER (w ROWS UNBOUNDED PRECEDING) AS peak
+  FROM facts WHERE u8 < 4 WINDOW w AS (PARTITION BY wide_low ORDER BY time));
+SELECT sorted, u32 FROM facts ORDER BY wide_low, time DESC LIMIT 1 BY wide_low;
 CREATE TABLE versions (id UInt64, version UInt32, kind LowCardinality(String), value Float64) ENGINE = ReplacingMergeTree(version) ORDER BY id SETTINGS min_bytes_for_wide_part = 0;
 INSERT INTO versions SELECT number, 1, toString(number % 5), number FROM numbers(100000);
 INSERT INTO versions SELECT number * 3, 2, 'new', 0 FROM numbers(12000);
