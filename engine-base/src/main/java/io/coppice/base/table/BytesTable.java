@@ -30,6 +30,7 @@ public final class BytesTable {
 
   private int[] offsets = new int[FIRST_SLOTS / 2];
   private int count;
+  private int longestSearch;
 
   @SuppressWarnings("UnusedVariable") // written so that the reads ahead are not optimized away
   private long touched;
@@ -37,6 +38,11 @@ public final class BytesTable {
   /** How many keys there are. */
   public int count() {
     return count;
+  }
+
+  /** The most slots that adding a key has passed over. Many show that keys are made to collide. */
+  public int longestSearch() {
+    return longestSearch;
   }
 
   /** The keys one after the other, until the next is added. The array must not be changed. */
@@ -187,6 +193,7 @@ public final class BytesTable {
   /** Numbers the key that has been copied after the others. */
   private int enter(int slot, int hash, int size) {
     offsets[count + 1] = offsets[count] + size;
+    longestSearch = Math.max(longestSearch, (slot - hash) & (slots.length - 1));
     slots[slot] = (long) hash << 32 | ++count;
     if (count > (slots.length <= SPARSE_SLOTS ? slots.length / 4 : slots.length / 8 * 5)) {
       long[] larger = TableSlots.doubled(slots);
@@ -224,6 +231,7 @@ public final class BytesTable {
     if (count > 0) {
       Arrays.fill(slots, 0);
       count = 0;
+      longestSearch = 0;
     }
   }
 

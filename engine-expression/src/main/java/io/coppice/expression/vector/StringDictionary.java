@@ -1,12 +1,9 @@
 package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.table.BytesTable;
 import io.coppice.parts.expression.Values;
-import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Objects;
-import java.util.stream.IntStream;
 
 /**
  * Gives codes to the strings of consecutive pieces of a column. A string under NULL is a value of
@@ -17,19 +14,17 @@ final class StringDictionary {
   private static final int SAMPLE_ROWS = 1024;
 
   /** A table whose searches are longer was given strings that are made to collide. */
-  private static final int MAX_PROBES = 128;
+  private static final int MAX_PROBES = 512;
 
-  /** The code plus one of each string, or 0. */
-  private int[] slots = new int[64];
+  private final BytesTable table = new BytesTable();
 
-  private int[] hashes = new int[32];
+  /**
+   * The code plus one of each value, or 0. A value is twice the number of its string, plus one
+   * under NULL.
+   */
+  private int[] codeOfValue = new int[64];
 
-  /** The first seven bytes of each string, and whether it is longer or else its length. */
-  private long[] heads = new long[32];
-
-  private boolean[] nulls = new boolean[32];
-  private int[] offsets = new int[33];
-  private byte[] bytes = new byte[256];
+  private int[] valueOfCode = new int[64];
   private int count;
   private boolean wasEmpty;
 
@@ -77,93 +72,46 @@ final class StringDictionary {
   }
 
   private Values.Strings copy() {
-    return new Values.Strings(
-        Heap.copyOf(bytes, offsets[count] + Slices.SHORT_BYTES),
-        Heap.copyOf(offsets, count + 1),
-        false,
-        IntStream.range(0, count).anyMatch(code -> nulls[code]) ? Heap.copyOf(nulls, count) : null);
+    int[] offsets = Heap.ints(count + 1);
+    boolean[] nulls = null;
+    for (int code = 0; code < count; code++) {
+      int number = valueOfCode[code] / 2;
+      offsets[code + 1] =
+          ValueSizes.elementCount(
+              (long) offsets[code] + table.offset(number + 1) - table.offset(number));
+      if (valueOfCode[code] % 2 != 0) {
+        nulls = nulls == null ? new boolean[count] : nulls;
+        nulls[code] = true;
+      }
+    }
+    byte[] bytes = Heap.bytes(offsets[count] + Slices.SHORT_BYTES);
+    for (int code = 0; code < count; code++) {
+      int from = table.offset(valueOfCode[code] / 2);
+      System.arraycopy(
+          table.bytes(), from, bytes, offsets[code], offsets[code + 1] - offsets[code]);
+    }
+    return new Values.Strings(bytes, offsets, false, nulls);
   }
 
   /** The code of a row, which is added if it is new; -1 if the search is too long. */
   private int code(Values.Strings strings, int row) {
-    int from = strings.offsets[row];
-    int to = strings.offsets[row + 1];
-    boolean missing = strings.isNull(row);
-    long head =
-        RawBytes.word(strings.bytes, from, Math.min(to, from + 7))
-            | (long) Math.min(to - from, 8) << 56;
-    int hash = hash(head, strings.bytes, from, to);
-    int mask = slots.length - 1;
-    for (int slot = hash & mask, probes = 0;
-        probes < MAX_PROBES;
-        slot = slot + 1 & mask, probes++) {
-      int code = slots[slot] - 1;
-      if (code < 0) {
-        add(strings.bytes, from, to, missing, hash);
-        heads[count - 1] = head;
-        return count - 1;
-      }
-      if (heads[code] == head
-          && nulls[code] == missing
-          && (to - from < 8 || (hashes[code] == hash && has(code, strings.bytes, from, to)))) {
-        return code;
-      }
-    }
-    return -1;
+    int number = table.number(strings.bytes, strings.offsets[row], strings.offsets[row + 1]);
+    int value = 2 * number + (strings.isNull(row) ? 1 : 0);
+    return value < codeOfValue.length && codeOfValue[value] != 0
+        ? codeOfValue[value] - 1
+        : add(value);
   }
 
-  private boolean has(int code, byte[] text, int from, int to) {
-    return Arrays.equals(bytes, offsets[code], offsets[code + 1], text, from, to);
-  }
-
-  private static int hash(long head, byte[] text, int from, int to) {
-    Objects.checkFromToIndex(from, to, text.length);
-    long hash = mixed(head);
-    if (to - from >= Long.BYTES) {
-      for (int at = from + 7; at < to - Long.BYTES; at += Long.BYTES) {
-        hash = mixed(hash ^ Memory.getLong(text, at));
-      }
-      hash = mixed(hash + to - from ^ Memory.getLong(text, to - Long.BYTES));
+  private int add(int value) {
+    if (table.longestSearch() > MAX_PROBES) {
+      return -1;
     }
-    return (int) (mixed(hash) >>> 32);
-  }
-
-  private static long mixed(long value) {
-    long product = value * 0x9E3779B97F4A7C15L;
-    return product ^ product >>> 29;
-  }
-
-  private void add(byte[] text, int from, int to, boolean missing, int hash) {
-    if (count == hashes.length) {
-      grow();
+    if (value >= codeOfValue.length) {
+      codeOfValue = Heap.copyOf(codeOfValue, 2 * codeOfValue.length);
+      valueOfCode = Heap.copyOf(valueOfCode, codeOfValue.length);
     }
-    int start = offsets[count];
-    if (bytes.length - start < to - from) {
-      bytes = Heap.copyOf(bytes, ValueSizes.elementCount(2L * start + to - from));
-    }
-    System.arraycopy(text, from, bytes, start, to - from);
-    offsets[count + 1] = start + to - from;
-    hashes[count] = hash;
-    nulls[count] = missing;
-    enter(count++);
-  }
-
-  private void grow() {
-    hashes = Heap.copyOf(hashes, 2 * count);
-    heads = Heap.copyOf(heads, 2 * count);
-    nulls = Heap.copyOf(nulls, 2 * count);
-    offsets = Heap.copyOf(offsets, 2 * count + 1);
-    slots = Heap.ints(4 * count);
-    for (int code = 0; code < count; code++) {
-      enter(code);
-    }
-  }
-
-  private void enter(int code) {
-    int slot = hashes[code] & slots.length - 1;
-    while (slots[slot] != 0) {
-      slot = slot + 1 & slots.length - 1;
-    }
-    slots[slot] = code + 1;
+    valueOfCode[count] = value;
+    codeOfValue[value] = ++count;
+    return count - 1;
   }
 }
