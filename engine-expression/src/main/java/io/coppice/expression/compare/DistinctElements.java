@@ -138,7 +138,7 @@ public final class DistinctElements {
 
   /**
    * One hash table serves all arrays. It holds the places of elements, and those of earlier arrays
-   * count as empty slots.
+   * count as empty slots. A general table would have to be cleared for each array.
    *
    * @param equal of two elements with one hash; null if the hashes are the values
    */
