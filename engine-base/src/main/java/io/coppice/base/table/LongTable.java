@@ -293,7 +293,10 @@ public final class LongTable {
     if (keyBits == NARROW_BITS) {
       return (int) (slots[narrowSlot(key)] >>> 32) - 1;
     }
-    long index = key - directFrom;
+    return findDirectly(direct, key - directFrom);
+  }
+
+  private static int findDirectly(int[] direct, long index) {
     int inside =
         (int) ((~index & (index - direct.length)) >> 63); // a branch would often be mispredicted
     return (direct[(int) index & inside] & inside) - 1;
@@ -301,6 +304,13 @@ public final class LongTable {
 
   /** Puts the numbers of keys [0, {@code size}) into {@code numbers}, with -1 for an absent key. */
   public void find(long[] keys, int size, int[] numbers) {
+    if (keyBits == DIRECT_BITS) {
+      int[] table = direct;
+      for (int i = 0; i < size; i++) {
+        numbers[i] = findDirectly(table, keys[i] - directFrom);
+      }
+      return;
+    }
     int step = slots.length > CACHED_WORDS ? AHEAD : size;
     for (int from = 0; from < size; from += step) {
       int to = Math.min(size, from + step);
