@@ -42,7 +42,7 @@ class InnerLoopsTest {
           """
           (Counts|Long.*|Double.*)\\.(absorb|write)|NumberWidths\\.copy|NumberMemory\\.(read|store)\
           |DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
-          |LongTable\\.rebuild|PairSet\\.merge|RadixSort\\.(sortWords|ties)\
+          |LongTable\\.(rebuild|finish)|PairSet\\.merge|RadixSort\\.sortPacked\
           """);
 
   /** Runs the warm-up. It is loaded beside the classes that count. */

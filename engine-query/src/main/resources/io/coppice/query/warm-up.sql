@@ -101,6 +101,11 @@ SELECT a.kind, b.kind, max(b.name), sum(b.weight) FROM facts AS f JOIN names AS 
 SELECT count(), sum(k.u8) FROM facts AS f JOIN (SELECT u64, u8 FROM keys WHERE u8 < 3) AS k ON f.u64 = k.u64;
 SELECT count(), sum(k.u32) FROM facts AS f ASOF JOIN (SELECT toString(u8) AS kind, toDateTime(1702000000 + u32 * 200) AS at, u32 FROM keys WHERE u8 < 2) AS k ON f.few_low = k.kind AND f.time >= k.at;
 
+-- Dictionaries, whose keys lie close together or far apart.
+CREATE DICTIONARY near (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT number + 70000 AS k, number AS v FROM numbers(15000)')) LAYOUT(HASHED()) LIFETIME(0);
+CREATE DICTIONARY far (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT toUInt64(intHash32(number)) AS k, number AS v FROM numbers(30000)')) LAYOUT(HASHED()) LIFETIME(0);
+SELECT sum(dictGet('near', 'v', toUInt64(u32 + 70000))), sum(dictGet('far', 'v', toUInt64(intHash32(u32 * 2)))) FROM facts;
+
 -- Functions.
 SELECT sum(u32 + u16), sum(i32 - 1), sum(u16 + 1), sum(u32 * u8), sum(f64 * f64), sum(u32 / 3), sum(u64 % 1000), sum(intDiv(u32, 10)), sum(round(f64, 1)), sum(abs(i32)), sum(dec * u8), sum(dec * (1 - small_dec)) FROM facts;
 SELECT max(toDate(time)), max(toYear(day)), max(toYYYYMM(day)), max(toStartOfMonth(day)), max(toStartOfDay(time, 'America/New_York')), max(toStartOfMinute(time)), max(toStartOfInterval(ms, INTERVAL 10 MINUTE)), max(toMinute(time)), max(toHour(time, 'America/New_York')) FROM facts;
