@@ -21,13 +21,15 @@ public final class TskvWriter extends RowTextWriter {
     for (Field field : schema.getFields()) {
       TextBuffer key = new TextBuffer();
       byte[] name = ByteText.bytes(field.getName());
-      TextBuffer escaped = new TextBuffer();
-      ValueText.appendString(name, 0, name.length, Style.TSV, escaped);
-      for (byte b : escaped.toByteArray()) {
-        if (b == '=') {
+      for (int i = 0; i < name.length; i++) {
+        if (name[i] == '=') {
           key.put('\\');
         }
-        key.put(b);
+        if (name[i] == '\'') { // unlike values, names keep their quotes
+          key.put(name[i]);
+        } else {
+          ValueText.appendString(name, i, 1, Style.TSV, key);
+        }
       }
       key.put('=');
       keys.add(key.toByteArray());

@@ -65,7 +65,10 @@ class OrdinaryFilesTest {
       session.execute(statement).close();
       return "";
     }
-    DataFormat format = statement.endsWith("Markdown") ? DataFormat.MARKDOWN : DataFormat.TSV;
+    DataFormat format =
+        statement.endsWith("Markdown")
+            ? DataFormat.MARKDOWN
+            : statement.endsWith("TSKV") ? DataFormat.TSKV : DataFormat.TSV;
     return Texts.text(session, engine.allocator(), statement, format) + "\n";
   }
 
@@ -91,7 +94,8 @@ class OrdinaryFilesTest {
   @Test
   void decimalCommasAreReadWhereNothingIsAmbiguous() throws IOException {
     sql(
-        "CREATE TABLE prices (code String, price Decimal(9, 3), n Nullable(Int32)) ENGINE = MergeTree ORDER BY code");
+        "CREATE TABLE prices (code String, price Decimal(9, 3), n Nullable(Int32)) ENGINE ="
+            + " MergeTree ORDER BY code");
     String rows = "007\t12.5\t1\n008\t1234.56\t\\N\n009\t-1.234\t3\n";
     String text = "code;price;n\n007;12,50;1\n008;1.234,56;\n009;-1,234;3\n";
     String quoted = text.replaceAll("(?m)(^|;)([^;\n]*)", "$1\"$2\"");
@@ -353,25 +357,25 @@ class OrdinaryFilesTest {
       delimiter = '|',
       textBlock =
           """
-      1 -2                                     | Int64
-      1 12345678901234567890                   | UInt64
-      -1 12345678901234567890                  | Int128
-      1 007                                    | String
-      +4712345678                              | String
-      1 0.5 1.5e-7 0.30000000000000004         | Float64
-      0.5 9007199254740993                     | String
-      12345678901234567.89                     | String
-      12E3 45e10                               | String
-      1965-07-01 1990-01-01                    | Date32
-      1990-01-01 9999-12-31                    | String
-      2024-15-03                               | String
-      2024-02-30                               | String
-      2024-03-04T10:15:00                      | DateTime
-      2024-03-04T10:15:00Z                     | DateTime64(9)
-      1965-07-01 2024-03-04T10:15:00           | DateTime64(9)
-      2290-01-01 2024-03-04T10:15:00           | String
-      03/04/2024                               | String
-      """)
+          1 -2                                     | Int64
+          1 12345678901234567890                   | UInt64
+          -1 12345678901234567890                  | Int128
+          1 007                                    | String
+          +4712345678                              | String
+          1 0.5 1.5e-7 0.30000000000000004         | Float64
+          0.5 9007199254740993                     | String
+          12345678901234567.89                     | String
+          12E3 45e10                               | String
+          1965-07-01 1990-01-01                    | Date32
+          1990-01-01 9999-12-31                    | String
+          2024-15-03                               | String
+          2024-02-30                               | String
+          2024-03-04T10:15:00                      | DateTime
+          2024-03-04T10:15:00Z                     | DateTime64(9)
+          1965-07-01 2024-03-04T10:15:00           | DateTime64(9)
+          2290-01-01 2024-03-04T10:15:00           | String
+          03/04/2024                               | String
+          """)
   void inferenceKeepsEveryValue(String values, String type) throws IOException {
     String file = file("a.csv", "v\n" + values.replace(' ', '\n'));
     assertThat(sql("SELECT DISTINCT toTypeName(v) FROM file('" + file + "', CSVWithNames)"))
@@ -388,9 +392,9 @@ class OrdinaryFilesTest {
         file(
             "a.jsonl",
             """
-        {"u":{"name":"Ada","tags":[]},"m":1}
-        {"u":{"age":36,"tags":[{"k":1}]},"m":[2]}
-        """);
+            {"u":{"name":"Ada","tags":[]},"m":1}
+            {"u":{"age":36,"tags":[{"k":1}]},"m":[2]}
+            """);
     assertThat(inferred(file, "")).isEqualTo("(NULL,'Ada',[])\t1\n(36,NULL,[(1)])\t[2]\n");
     assertThat(inferred(file, "input_format_json_try_infer_named_tuples_from_objects = 0"))
         .startsWith("{\"name\":\"Ada\"");
@@ -402,16 +406,16 @@ class OrdinaryFilesTest {
       quoteCharacter = '`',
       textBlock =
           """
-      csv   | 1000                 | 007                     | c1 String
-      tsv   | 1000                 | 007                     | c1 String
-      csv   | 1000                 | n/a                     | c1 String
-      csv   | 0.25                 | 9007199254740993        | c1 String
-      csv   | 2024-03-04           | 2024-03-04 10:15:00     | c1 DateTime
-      tsv   | 2024-03-04 10:15:00  | 2024-03-04 10:15:00.5   | c1 DateTime64(3)
-      jsonl | {"a":1}              | {"b":2}                 | b Nullable(Int8)
-      jsonl | {"a":{"x":1}}        | {"a":{"y":2}}           | a String
-      jsonl | {"a":[0.5]}          | {"a":[9007199254740993]}| a Array(String)
-      """)
+          csv   | 1000                 | 007                     | c1 String
+          tsv   | 1000                 | 007                     | c1 String
+          csv   | 1000                 | n/a                     | c1 String
+          csv   | 0.25                 | 9007199254740993        | c1 String
+          csv   | 2024-03-04           | 2024-03-04 10:15:00     | c1 DateTime
+          tsv   | 2024-03-04 10:15:00  | 2024-03-04 10:15:00.5   | c1 DateTime64(3)
+          jsonl | {"a":1}              | {"b":2}                 | b Nullable(Int8)
+          jsonl | {"a":{"x":1}}        | {"a":{"y":2}}           | a String
+          jsonl | {"a":[0.5]}          | {"a":[9007199254740993]}| a Array(String)
+          """)
   @Tag("slow")
   void aLaterRowThatContradictsTheSampleIsAnError(
       String ending, String row, String later, String hint) throws IOException {
@@ -435,12 +439,12 @@ class OrdinaryFilesTest {
         file(
             "a.jsonl",
             """
-        {"id":1,"name":"Zoë","born":"1990-01-02"}
-        {"id":3,"name":"half","born":"never"}
-        {"id":4,"name":"cu
-        no object
-        {"id":2,"name":"Bo\\nBi","born":"2001-02-03"}
-        """);
+            {"id":1,"name":"Zoë","born":"1990-01-02"}
+            {"id":3,"name":"half","born":"never"}
+            {"id":4,"name":"cu
+            no object
+            {"id":2,"name":"Bo\\nBi","born":"2001-02-03"}
+            """);
     for (String file : List.of(csv, json)) {
       notes.clear();
       assertThat(inserted(file, "SETTINGS input_format_allow_errors_num = 3")).isEqualTo(ROWS);
@@ -469,14 +473,14 @@ class OrdinaryFilesTest {
       delimiter = '|',
       textBlock =
           """
-      input_format_try_infer_integers = 0                   | 1                    | Float64
-      input_format_try_infer_dates = 0                      | 2024-03-04           | String
-      input_format_try_infer_datetimes = 0                  | 2024-03-04 10:15:00  | String
-      input_format_try_infer_datetimes_only_datetime64 = 1  | 2024-03-04 10:15:00  | DateTime64(9)
-      input_format_try_infer_exponent_floats = 1            | 12E3                 | Float64
-      input_format_try_infer_exponent_floats = 0            | 1.5e3                | String
-      input_format_csv_try_infer_numbers_from_strings = 1   | "1"                  | Int64
-      """)
+          input_format_try_infer_integers = 0                   | 1                    | Float64
+          input_format_try_infer_dates = 0                      | 2024-03-04           | String
+          input_format_try_infer_datetimes = 0                  | 2024-03-04 10:15:00  | String
+          input_format_try_infer_datetimes_only_datetime64 = 1  | 2024-03-04 10:15:00  | DateTime64(9)
+          input_format_try_infer_exponent_floats = 1            | 12E3                 | Float64
+          input_format_try_infer_exponent_floats = 0            | 1.5e3                | String
+          input_format_csv_try_infer_numbers_from_strings = 1   | "1"                  | Int64
+          """)
   void settingsOfInference(String setting, String value, String type) throws IOException {
     assertThat(
             sql(
@@ -511,6 +515,11 @@ class OrdinaryFilesTest {
         .singleElement()
         .asString()
         .endsWith("skipped input columns 'other'; filled columns born with their defaults");
+  }
+
+  @Test
+  void tskvEscapesQuotesInValuesOnly() throws IOException {
+    assertThat(sql("SELECT 'x''y' AS `a'b=c\\td` FORMAT TSKV")).isEqualTo("a'b\\=c\\td=x\\'y\n");
   }
 
   @Test
