@@ -53,6 +53,13 @@ public final class CollectedBatch implements AutoCloseable {
     }
   }
 
+  /** The size of the vectors of a batch that is finished. */
+  public long sizeBytes() {
+    return vectors.stream()
+        .mapToLong(vector -> Integer.toUnsignedLong(vector.getBufferSize()))
+        .sum();
+  }
+
   public int rows() {
     return rows;
   }

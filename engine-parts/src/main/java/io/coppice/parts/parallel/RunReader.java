@@ -6,13 +6,23 @@ import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Gives each run of a source to a sink of its own on the workers, and hands the sinks over in the
  * order of the runs. Confined to one thread.
  */
 public final class RunReader<S extends BatchSink> implements AutoCloseable {
+  /**
+   * The memory that a run of unknown size is taken to need: enough for a batch of rows of 2 KiB.
+   */
+  public static final long UNMEASURED_RUN_BYTES = 512 << 20;
+
+  /** A run needs so many times its size for a while, because vectors double and are copied. */
+  private static final int PEAK_FACTOR = 4;
+
   private final RunSource source;
   private final Supplier<S> sinks;
   private final Finish<S> finish;
@@ -22,6 +32,13 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
   private long allowedCount = Long.MAX_VALUE;
   private long maxAhead = Integer.MAX_VALUE;
   private boolean ended;
+
+  private ToLongFunction<S> sizeBytes = sink -> 0;
+  private LongSupplier freeBytes = () -> Long.MAX_VALUE;
+  private long largestBytes;
+
+  /** It halves with each run that is taken, because the first runs may be small by chance. */
+  private long guessedBytes = UNMEASURED_RUN_BYTES;
 
   /** Work on a sink that has all rows of its run, on the thread of the run. */
   public interface Finish<S> {
@@ -50,6 +67,26 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
     return this;
   }
 
+  /**
+   * Reads ahead only as many runs as fit in the free memory. Sinks that keep their rows need this,
+   * because a function may make rows of any size.
+   *
+   * @param size of a sink that has all rows of its run
+   */
+  public RunReader<S> within(LongSupplier free, ToLongFunction<S> size) {
+    freeBytes = free;
+    sizeBytes = size;
+    return this;
+  }
+
+  private boolean mayBeginRun() {
+    if (!tasks.hasRoom() || tasks.count() >= maxAhead) {
+      return false;
+    }
+    long runBytes = Math.max(PEAK_FACTOR * largestBytes, guessedBytes);
+    return tasks.isEmpty() || (tasks.count() + 1) * runBytes <= freeBytes.getAsLong();
+  }
+
   /** Lets only so many more runs begin, until the next call. */
   public void allow(long runCount) {
     allowedCount = runCount;
@@ -63,7 +100,7 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
   /** The sink of the next run, which the caller closes; null at the end of the allowed runs. */
   public S next() throws IOException {
     cancellation.check();
-    while (!ended && allowedCount > 0 && tasks.hasRoom() && tasks.count() < maxAhead) {
+    while (!ended && allowedCount > 0 && mayBeginRun()) {
       RunSource.Run run = source.next();
       ended = run == null;
       if (!ended) {
@@ -78,6 +115,8 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
     S sink = tasks.take();
     maxAhead++;
     try {
+      largestBytes = Math.max(largestBytes, sizeBytes.applyAsLong(sink));
+      guessedBytes /= 2;
       runs.remove().taken();
       return sink;
     } catch (IOException | RuntimeException | Error e) {

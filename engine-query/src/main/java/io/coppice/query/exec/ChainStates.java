@@ -90,11 +90,12 @@ final class ChainStates extends PartitioningStates {
     beginPartitions(bits, limit);
     try (RunReader<ScatteredRows> reader =
         new RunReader<>(
-            runs,
-            () -> scattering(grouping, bits, resources.allocator()),
-            ScatteredRows::endBatch,
-            workers,
-            resources.read().cancellation())) {
+                runs,
+                () -> scattering(grouping, bits, resources.allocator()),
+                ScatteredRows::endBatch,
+                workers,
+                resources.read().cancellation())
+            .within(resources.allocator()::getHeadroom, ScatteredRows::sizeBytes)) {
       for (ScatteredRows next; (next = reader.next()) != null; ) {
         try (ScatteredRows scattered = next) {
           scattered.moveTo(many);

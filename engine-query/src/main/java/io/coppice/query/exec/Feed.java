@@ -107,6 +107,10 @@ public final class Feed implements AutoCloseable {
       }
     }
 
+    private long sizeBytes() {
+      return blocks.stream().mapToLong(Block::sizeBytes).sum();
+    }
+
     @Override
     public void close() {
       open.close();
@@ -133,7 +137,8 @@ public final class Feed implements AutoCloseable {
                     Collected::endBatch,
                     RunStages.affordable(resources.workers(), resources.threshold().bytes()),
                     read.cancellation())
-                .startingSlowly();
+                .startingSlowly()
+                .within(resources.allocator()::getHeadroom, Collected::sizeBytes);
       }
     }
     return reader != null;

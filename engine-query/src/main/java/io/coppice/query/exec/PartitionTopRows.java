@@ -116,11 +116,12 @@ public final class PartitionTopRows extends ColumnRows {
     shares = new Partitions(PartitionedStates.bitsFor(rowCount / 4), resources);
     try (RunReader<Thinned> reader =
         new RunReader<>(
-            input.get(),
-            Thinned::new,
-            Thinned::scatter,
-            RunStages.affordable(resources.workers(), limit),
-            resources.read().cancellation())) {
+                input.get(),
+                Thinned::new,
+                Thinned::scatter,
+                RunStages.affordable(resources.workers(), limit),
+                resources.read().cancellation())
+            .within(resources.allocator()::getHeadroom, Thinned::sizeBytes)) {
       for (Thinned next; (next = reader.next()) != null; ) {
         try (Thinned run = next) {
           while (!run.chunks.isEmpty()) {
@@ -159,10 +160,17 @@ public final class PartitionTopRows extends ColumnRows {
     @Override
     public void addColumns(ColumnBatch piece) {
       kept.add(piece);
+      if (kept.isLarge()) {
+        scatter();
+      }
       if (rowCount < TRIAL_ROWS && rowCount + piece.rows() >= TRIAL_ROWS) {
         kept.giveUpUnlessThinning(rowCount + piece.rows());
       }
       rowCount += piece.rows();
+    }
+
+    long sizeBytes() {
+      return chunks.stream().mapToLong(Chunk::sizeBytes).sum();
     }
 
     void scatter() {

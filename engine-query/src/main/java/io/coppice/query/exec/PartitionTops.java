@@ -78,6 +78,11 @@ final class PartitionTops implements AutoCloseable {
       return passesAll;
     }
     compact();
+    return isLarge();
+  }
+
+  /** Whether the held rows take so much memory that they should be taken. */
+  boolean isLarge() {
     return held.sizeBytes() > heldBytes / 2;
   }
 

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
@@ -58,9 +59,14 @@ public final class ProjectRows extends ColumnRows {
 
   @Override
   public Optional<RunSource> runs(int maxBatches) throws IOException {
-    return RunStages.allRepeatable(expressions)
-        ? RunStages.of(from, maxBatches, input -> new ProjectRows(input, this), memory.allocator())
-        : Optional.empty();
+    // A run is held as a whole, and its rows were counted before these values were made.
+    boolean widens = expressions.stream().anyMatch(RowCosts::makesWideValues);
+    if (!RunStages.allRepeatable(expressions)
+        || (widens && memory.allocator().getHeadroom() < RunReader.UNMEASURED_RUN_BYTES)) {
+      return Optional.empty();
+    }
+    return RunStages.of(
+        from, widens ? 1 : maxBatches, input -> new ProjectRows(input, this), memory.allocator());
   }
 
   @Override

@@ -41,6 +41,11 @@ public final class RowCosts {
     return nanos;
   }
 
+  /** Whether an expression computes values of any size. */
+  static boolean makesWideValues(TypedExpression expression) {
+    return expression instanceof TypedExpression.FunctionResult && !isNarrow(expression);
+  }
+
   private static boolean isNarrow(TypedExpression expression) {
     return expression.constantValue().isPresent()
         || expression.type().bare().widthBytes() > 0

@@ -85,7 +85,12 @@ public final class RunRows extends ColumnRows {
       if (source.isPresent()) {
         reader =
             new RunReader<>(
-                source.get(), Collector::new, Collector::endBatch, affordable, read.cancellation());
+                    source.get(),
+                    Collector::new,
+                    Collector::endBatch,
+                    affordable,
+                    read.cancellation())
+                .within(memory.allocator()::getHeadroom, Collector::sizeBytes);
         reader = mayEndEarly ? reader.startingSlowly() : reader;
       }
     }
@@ -161,6 +166,10 @@ public final class RunRows extends ColumnRows {
         lastSizes = batches.getLast().sizes();
         filled = 0;
       }
+    }
+
+    long sizeBytes() {
+      return batches.stream().mapToLong(CollectedBatch::sizeBytes).sum();
     }
 
     @Override

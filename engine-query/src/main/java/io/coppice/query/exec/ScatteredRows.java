@@ -89,6 +89,11 @@ final class ScatteredRows implements BatchSink {
     }
   }
 
+  /** The size of the finished batches. */
+  long sizeBytes() {
+    return chunks.stream().mapToLong(Chunk::sizeBytes).sum();
+  }
+
   /** Hands the finished batches over. */
   void moveTo(PartitionedStates partitions) throws IOException {
     while (!chunks.isEmpty()) {

@@ -299,7 +299,7 @@ public final class PhysicalPlanner {
     }
     if (node instanceof PlanNode.Sort sort) {
       boolean sortsAll = sort.limit() == Long.MAX_VALUE && sort.sortedKeys() < sort.keys().size();
-      Rows held = sortsAll ? limited(SizeLimit.SORT, firstRows(sort, input)) : input;
+      Rows held = sortsAll ? firstRows(sort, limited(SizeLimit.SORT, input)) : input;
       return SortRows.of(
           held, sort.keys(), sort.sortedKeys(), sort.limit(), context::sortResources);
     }

@@ -1,6 +1,7 @@
 package io.coppice.query.plan;
 
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -77,7 +78,12 @@ public final class Optimizer {
     }
     plan = new ColumnPruning(across).of(plan);
     if (across) {
-      plan = SortsForLimitBy.of(rewrite(plan, new SortedInputs(new SortedBy(compilers))));
+      plan = rewrite(plan, new SortedInputs(new SortedBy(compilers)));
+      // The limits of a sort do not apply to a read in order, so they would refuse the new plan.
+      if (LimitKeys.MAX_ROWS_TO_SORT.in(settings) == 0
+          && LimitKeys.MAX_BYTES_TO_SORT.in(settings) == 0) {
+        plan = SortsForLimitBy.of(plan);
+      }
     }
     rewrite(plan, UseProjections.required(plan));
     return plan;
