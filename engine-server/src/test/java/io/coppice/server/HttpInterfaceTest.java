@@ -96,6 +96,32 @@ class HttpInterfaceTest {
     return socket;
   }
 
+  /** Closing the writer threw the same exception again, which made it a logical error. */
+  @Test
+  void aClientThatLeavesAmidAnAnswerIsNoLogicalError() throws IOException {
+    start("");
+    try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+      socket
+          .getOutputStream()
+          .write(
+              bytes(
+                  "GET /?query_id=left&query=SELECT+repeat(toString(number),100)+FROM+numbers(60000)"
+                      + " HTTP/1.1\r\n"
+                      + "Host: x\r\n\r\n"));
+      assertThat(socket.getInputStream().readNBytes(12)).isEqualTo(bytes("HTTP/1.1 200"));
+    }
+    String codes =
+        "SELECT exception_code FROM system.query_log WHERE query_id = 'left' AND exception_code >"
+            + " 0";
+    Shard.eventually(
+        () -> {
+          client.sql("SYSTEM FLUSH LOGS");
+          assertThat(client.sql(codes)).isNotEmpty();
+        });
+    // The server may also notice the hang-up between two writes, and cancel the query.
+    assertThat(client.sql(codes)).isIn("210\n", "394\n");
+  }
+
   @Test
   void statementsAndRowsAreInTheUrlTheBodyOrBoth() throws IOException {
     start("");

@@ -21,7 +21,7 @@ public final class Closing {
       } catch (Exception e) {
         if (first == null) {
           first = e;
-        } else {
+        } else if (!first.equals(e)) {
           first.addSuppressed(e);
         }
       }

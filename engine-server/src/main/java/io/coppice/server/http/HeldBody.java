@@ -63,7 +63,12 @@ final class HeldBody extends OutputStream {
     if (!response.isCommitted()) {
       beforeSending.run();
     }
-    Content.Sink.write(response, false, bytes);
+    try {
+      Content.Sink.write(response, false, bytes);
+    } catch (IOException e) {
+      // Jetty throws the same object again when a writer closes, and it cannot suppress itself.
+      throw new IOException("sending the answer: " + e, e);
+    }
   }
 
   /**
