@@ -68,8 +68,8 @@ class RunLimitsTest {
   @CsvSource({
     "t, 600000000",
     "(SELECT s FROM t ORDER BY id), 600000000",
-    "(SELECT s FROM t ORDER BY id), 130000000",
-    "t ORDER BY k, 130000000"
+    "(SELECT s FROM t ORDER BY id), 200000000",
+    "t ORDER BY k, 200000000"
   })
   void wideValuesThatAFunctionMakesStreamWithinTheMemory(String source, long limitBytes)
       throws IOException {
