@@ -96,7 +96,8 @@ class LastCopyTest {
         "CREATE DATABASE d ON CLUSTER grid",
         "CREATE TABLE d.t ON CLUSTER grid " + AT_PATH,
         "CREATE TABLE d.source ON CLUSTER grid (k UInt8) ENGINE = Null",
-        "CREATE MATERIALIZED VIEW d.m ON CLUSTER grid ENGINE = ReplicatedMergeTree ORDER BY k AS SELECT k FROM d.source");
+        "CREATE MATERIALIZED VIEW d.m ON CLUSTER grid ENGINE = ReplicatedMergeTree ORDER BY k AS"
+            + " SELECT k FROM d.source");
   }
 
   /** Both replicas have the row 1, and only b has the row 2. */
@@ -388,6 +389,10 @@ class LastCopyTest {
     SimReplica d = db.add("d", 1);
     cluster.sql(d, DatabaseWorld.CREATE, "CREATE DATABASE d", "CREATE TABLE d.t " + AT_PATH);
     cluster.sql(d, "SYSTEM SYNC REPLICA " + table, "SYSTEM STOP FETCHES");
+    if (table.equals("r.t")) {
+      cluster.sql(
+          b, "SYSTEM STOP FETCHES r.t"); // with a copy each, a and b may count on each other
+    }
     cluster.sql(a, "INSERT INTO " + table + " VALUES (1)");
     if (table.equals("r.t")) {
       assertRefused(() -> cluster.sql(a, statement), "can't drop this replica of database r");
@@ -396,6 +401,25 @@ class LastCopyTest {
     }
     cluster.sql(d, "SYSTEM START FETCHES", "SYSTEM SYNC REPLICA " + table);
     assertThat(cluster.sql(d, "SELECT k FROM " + table)).containsExactly("1");
+    assertNothingKept(a);
+    assertNothingKept(b);
+  }
+
+  /** One of the two is refused, or both go on serving their parts. */
+  @Test
+  void twoReplicasThatAreDroppedAtOnceKeepTheRowsForAThird() throws IOException {
+    createTables();
+    SimReplica d = db.add("d", 1);
+    cluster.sql(d, DatabaseWorld.CREATE, "SYSTEM SYNC REPLICA r.t", "SYSTEM STOP FETCHES");
+    cluster.sql(a, "INSERT INTO r.t VALUES (1)");
+    cluster.sql(b, "SYSTEM SYNC REPLICA r.t");
+    try {
+      cluster.sql(a, "DROP DATABASE r ON CLUSTER grid");
+    } catch (EngineException e) {
+      assertThat(e.code()).isEqualTo(ErrorCode.TABLE_WAS_NOT_DROPPED);
+    }
+    cluster.sql(d, "SYSTEM START FETCHES", "SYSTEM SYNC REPLICA r.t");
+    assertThat(cluster.sql(d, "SELECT k FROM r.t")).containsExactly("1");
     assertNothingKept(a);
     assertNothingKept(b);
   }
@@ -436,8 +460,11 @@ class LastCopyTest {
         "MergeTree | INSERT INTO t VALUES (1); DETACH TABLE t PERMANENTLY | is detached",
         "ReplicatedMergeTree | INSERT INTO t VALUES (1); DETACH TABLE t PERMANENTLY | is detached",
         "MergeTree | INSERT INTO t VALUES (1); ALTER TABLE t DETACH PARTITION ALL | detached parts",
-        "ReplicatedMergeTree | INSERT INTO t VALUES (1); ALTER TABLE t DETACH PARTITION ALL | detached parts",
-        "MergeTree | INSERT INTO t SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_ms = 600000 VALUES (1) | 1 rows"
+        "ReplicatedMergeTree | INSERT INTO t VALUES (1); ALTER TABLE t DETACH PARTITION ALL |"
+            + " detached parts",
+        "MergeTree | INSERT INTO t SETTINGS async_insert = 1, wait_for_async_insert = 0,"
+            + " async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_ms = 600000"
+            + " VALUES (1) | 1 rows"
       })
   void aShardsLastReplicaStaysForRowsThatNoQuerySees(String engine, String script, String reason) {
     db.sql(db.c, "CREATE TABLE t (k UInt8) ENGINE = " + engine + " ORDER BY k");
@@ -484,10 +511,14 @@ class LastCopyTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "CREATE TABLE copy AS d.t ENGINE = MergeTree ORDER BY k; ALTER TABLE copy ATTACH PARTITION ALL FROM d.t",
-        "CREATE TABLE copy AS d.t ENGINE = MergeTree ORDER BY k; ALTER TABLE copy REPLACE PARTITION tuple() FROM d.t",
-        "CREATE TABLE copy (k UInt8) ENGINE = ReplicatedMergeTree('/copy', 'a') ORDER BY k; ALTER TABLE copy ATTACH PARTITION ALL FROM d.t",
-        "CREATE TABLE copy (k UInt8) ENGINE = ReplicatedMergeTree('/copy', 'a') ORDER BY k; ALTER TABLE copy REPLACE PARTITION tuple() FROM d.t",
+        "CREATE TABLE copy AS d.t ENGINE = MergeTree ORDER BY k; ALTER TABLE copy ATTACH PARTITION"
+            + " ALL FROM d.t",
+        "CREATE TABLE copy AS d.t ENGINE = MergeTree ORDER BY k; ALTER TABLE copy REPLACE PARTITION"
+            + " tuple() FROM d.t",
+        "CREATE TABLE copy (k UInt8) ENGINE = ReplicatedMergeTree('/copy', 'a') ORDER BY k; ALTER"
+            + " TABLE copy ATTACH PARTITION ALL FROM d.t",
+        "CREATE TABLE copy (k UInt8) ENGINE = ReplicatedMergeTree('/copy', 'a') ORDER BY k; ALTER"
+            + " TABLE copy REPLACE PARTITION tuple() FROM d.t",
         "SELECT 1; CREATE TABLE copy CLONE AS d.t ENGINE = MergeTree ORDER BY k"
       })
   void aPartitionIsCopiedOnlyWhenItsSourceHasAllRows(String script) {
