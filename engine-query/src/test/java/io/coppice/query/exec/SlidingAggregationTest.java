@@ -77,7 +77,7 @@ class SlidingAggregationTest {
             + " maxIf(v, 1) OVER w";
     String from =
         (" FROM (SELECT cityHash64(number, %d) AS h, %s AS v, %s AS p, h %% 200 AS k FROM"
-             + " numbers(%d)) WINDOW w AS (PARTITION BY p ORDER BY k %s)")
+                + " numbers(%d)) WINDOW w AS (PARTITION BY p ORDER BY k %s)")
             .formatted(Seeds.seed(), value, partition, rows, frame);
     List<String> found = Texts.tsv(session, engine.allocator(), query + from).lines().toList();
     List<String> expected = Texts.tsv(session, engine.allocator(), general + from).lines().toList();
