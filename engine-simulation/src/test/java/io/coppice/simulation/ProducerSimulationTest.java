@@ -23,6 +23,9 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("sweep")
 class ProducerSimulationTest {
+  /** About one seed in a hundred has the race for a mark. This one does, so the search is short. */
+  private static final long FIRST_SEED = 106;
+
   @Test
   void everyTableHasEveryRowOnce() {
     AtomicInteger failures = new AtomicInteger();
@@ -73,7 +76,9 @@ class ProducerSimulationTest {
               }
             };
     assertThatThrownBy(
-            () -> LongStream.range(0, 30).forEach(seed -> ProducerRun.run(seed, sessions)))
+            () ->
+                LongStream.range(FIRST_SEED, FIRST_SEED + 500)
+                    .forEach(seed -> ProducerRun.run(seed, sessions)))
         .hasMessageFindingMatch(finding);
   }
 }
