@@ -82,3 +82,9 @@ INSERT INTO t VALUES (['x'], {'k': 1});
 SELECT toTypeName(arrayElementOrNull(a, 2)), toTypeName(a[toNullable(1)]), toTypeName(mapKeys(m)) FROM t;
 -- expect:
 -- Nullable(String)	Nullable(String)	Array(String)
+
+-- case xor_of_an_element_of_no_array: its type is Nothing and not Nullable, so the result has no NULL
+SELECT xor([][1], number, true) FROM numbers(2);
+-- expect:
+-- true
+-- false

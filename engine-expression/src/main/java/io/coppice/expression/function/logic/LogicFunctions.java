@@ -97,7 +97,7 @@ public final class LogicFunctions {
             for (int i = 0; i < count; i++) {
               odd[i] ^= next[i];
             }
-            nulls = NullFlags.either(nulls, NullFlags.of(arg, count));
+            nulls = type.nullable() ? NullFlags.either(nulls, NullFlags.of(arg, count)) : null;
           }
           return values(NullFlags.without(odd, nulls), nulls, type, args);
         };
