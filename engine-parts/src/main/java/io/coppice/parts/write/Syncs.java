@@ -3,10 +3,14 @@ package io.coppice.parts.write;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
@@ -26,6 +30,9 @@ final class Syncs {
   private static final int MAX_THREADS = 4;
 
   private final Optional<Executor> executor;
+
+  /** One for each sync that has not ended. */
+  private final Set<Cancellation> cancellations = ConcurrentHashMap.newKeySet();
 
   @GuardedBy("this")
   private final Deque<Sync> queue = new ArrayDeque<>();
@@ -76,7 +83,18 @@ final class Syncs {
       sync.run();
       return;
     }
-    if (enqueue(sync)) {
+    // A sync on object storage waits for uploads, and that wait must end with the statement.
+    Cancellation own = Cancellation.current().child();
+    Sync bound =
+        () -> {
+          try (Cancellation.Binding statement = own.bind()) {
+            sync.run();
+          } finally {
+            cancellations.remove(own);
+          }
+        };
+    cancellations.add(own);
+    if (enqueue(bound)) {
       try {
         executor.get().execute(this::work);
       } catch (RejectedExecutionException | OutOfMemoryError noThread) {
@@ -143,7 +161,24 @@ final class Syncs {
     }
   }
 
-  /** An interrupt does not end the wait, as it would not end a sync on this thread. */
+  /**
+   * Passes an interrupt on, unless the statement is finishing. The thread is not interrupted
+   * afterwards.
+   */
+  private void cancelIfInterruptCounts() {
+    Thread.currentThread().interrupt();
+    try {
+      Cancellation.current().check();
+    } catch (EngineException e) {
+      cancellations.forEach(sync -> sync.cancel(e.getMessage()));
+    } finally {
+      boolean unused = Thread.interrupted();
+    }
+  }
+
+  /**
+   * An interrupt ends only the syncs that it would end on this thread, and those are waited for.
+   */
   private synchronized void waitUntil(BooleanSupplier done) {
     boolean interrupted = false;
     while (!done.getAsBoolean()) {
@@ -151,6 +186,7 @@ final class Syncs {
         wait();
       } catch (InterruptedException e) {
         interrupted = true;
+        cancelIfInterruptCounts();
       }
     }
     if (interrupted) {
