@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.table.BytesTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
+import io.coppice.language.type.DataType.FixedStringType;
 import io.coppice.language.type.DataType.LowCardinalityType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
@@ -118,7 +119,7 @@ public final class InMemorySize {
       case SCALAR, AGGREGATE, OPAQUE ->
           type == PlainType.STRING && rows > 0
               ? rows * 8 + stringBytes(some)
-              : rows * type.widthBytes();
+              : rows * type.widthBytes() + lengthBytes(type);
       case ALIAS -> of(some, whole, type.storage(), shared);
       case NULLABLE -> rows + of(some, whole, type.withoutNullable(), shared);
       case LOW_CARDINALITY -> {
@@ -141,6 +142,11 @@ public final class InMemorySize {
       case ARRAY -> ofLists(some, whole, ((ArrayType) type).element(), shared);
       case MAP -> ofLists(some, whole, ((MapType) type).entry(), shared);
     };
+  }
+
+  /** A column of FixedString holds the length of its values. */
+  private static int lengthBytes(DataType type) {
+    return type instanceof FixedStringType ? Long.BYTES : 0;
   }
 
   private static long ofLists(
@@ -202,7 +208,7 @@ public final class InMemorySize {
     long count = (long) keys.count() + always;
     long index = count < 1 << 8 ? 1 : count < 1 << 16 ? 2 : 4;
     long size = keys.offset(keys.count()) + (fixed == 0 ? count * 8L : (long) always * fixed);
-    return new Dictionary(size, index);
+    return new Dictionary(size + lengthBytes(type.bare()), index);
   }
 
   private static boolean isDefault(long at, int size) {

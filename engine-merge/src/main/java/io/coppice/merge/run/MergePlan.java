@@ -66,6 +66,7 @@ record MergePlan(boolean vertical, PartAppender.Form form, long rowCount, long u
     boolean vertical =
         options.vertical()
             && options.distinctIn().isEmpty()
+            && !options.cleanup()
             && !compact
             && !scope.expires()
             && (options.verticalFromCompact() || parts.stream().noneMatch(LoadedPart::compact))

@@ -120,6 +120,16 @@ class FoldPeerTest {
         "ReplacingMergeTree(ver, del) CLEANUP"
       })
   void foldedPartsHaveTheBytesOfTheEngine(String words) throws Exception {
+    compareRandomTables(words, SEED, TABLES);
+  }
+
+  @Tag("kept")
+  @Test
+  void aCleanupIsNeverAVerticalMerge() throws Exception {
+    compareRandomTables("ReplacingMergeTree(ver, del) CLEANUP", 130008, 1);
+  }
+
+  private void compareRandomTables(String words, long firstSeed, int tables) throws Exception {
     String engine = words.replace(" CLEANUP", "");
     if (!engine.equals(words)) {
       optimize = "OPTIMIZE TABLE d.t FINAL CLEANUP";
@@ -130,8 +140,8 @@ class FoldPeerTest {
       peer.run("CREATE DATABASE d");
       peer.run(RandomSchemas.sessionSettings());
       peer.run("SET optimize_on_insert = 0, max_threads = 1, max_insert_threads = 1");
-      for (long i = 0; i < TABLES; i++) {
-        long seed = SEED + i;
+      for (long i = 0; i < tables; i++) {
+        long seed = firstSeed + i;
         Random random = new Random(seed * 0x9E3779B97F4A7C15L);
         List<Column> columns = columns(seed, random);
         if (engine.startsWith("Summing")) {
@@ -156,9 +166,10 @@ class FoldPeerTest {
       }
     }
     System.out.printf(
-        "seed %d, %s: of %d tables %d merged with equal bytes%n", SEED, engine, TABLES, merged);
+        "seed %d, %s: of %d tables %d merged with equal bytes%n",
+        firstSeed, engine, tables, merged);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
-    assertThat(merged).isEqualTo(TABLES);
+    assertThat(merged).isEqualTo(tables);
   }
 
   @Test

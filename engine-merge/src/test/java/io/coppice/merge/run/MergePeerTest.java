@@ -12,32 +12,21 @@ import io.coppice.fixtures.RandomSchemas;
 import io.coppice.fixtures.RandomTables;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.PeerException;
-import io.coppice.language.expression.Expression;
-import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.nativeformat.NativeWriter;
-import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.scan.Scan;
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.table.TableSettings.Profile;
-import io.coppice.parts.text.BatchWriter;
-import io.coppice.parts.text.DataFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -62,7 +51,6 @@ class MergePeerTest {
   private int vertical;
   private int compact;
   private int packedByTheEngine;
-  private int sizedByTheEngine;
 
   @Test
   void partsMergedHaveTheBytesOfTheEngine() throws Exception {
@@ -109,61 +97,11 @@ class MergePeerTest {
 
   @Tag("kept")
   @Test
-  void theEngineStillCountsEightMoreBytesForAFixedStringColumn() throws Exception {
+  void fixedStringsAndComputedKeysCountInTheSizeOfABlock() throws Exception {
     compare(10031, 1);
-    assertThat(sizedByTheEngine).as("if this is 0, change isSizedLarger").isEqualTo(1);
-  }
-
-  @Tag("kept")
-  @Test
-  void theEngineStillCountsTheValuesOfAComputedKey() throws Exception {
     compare(80004, 1);
-    assertThat(sizedByTheEngine).as("if this is 0, change isSizedLarger").isEqualTo(1);
-  }
-
-  /**
-   * A known difference: in the size of a block, ClickHouse counts the values of computed keys and
-   * indexes, and 8 more bytes for each FixedString column. Where that changes a quotient, a granule
-   * ends earlier. The rows must be equal.
-   */
-  private static boolean isSizedLarger(
-      String create, Path theirs, Path ours, String name, BufferAllocator allocator)
-      throws IOException {
-    LoadedPart expected = open(theirs, name, allocator);
-    LoadedPart found = open(ours, name, allocator);
-    TableDefinition table = TableDefinition.parse(create, Profile.MODERN).existing();
-    boolean computes =
-        Stream.concat(
-                table.sortingKey().stream(),
-                table.indexes().stream().map(CreateTable.Index::expression))
-            .anyMatch(expression -> !(expression instanceof Expression.Identifier));
-    return (computes || create.contains("FixedString"))
-        && IntStream.range(0, Math.min(expected.granuleCount(), found.granuleCount()))
-                .map(granule -> expected.rowsIn(granule) - found.rowsIn(granule))
-                .filter(difference -> difference != 0)
-                .findFirst()
-                .orElse(0)
-            < 0
-        && Arrays.equals(rows(create, expected, allocator), rows(create, found, allocator));
-  }
-
-  private static byte[] rows(String create, LoadedPart part, BufferAllocator allocator)
-      throws IOException {
-    TableDefinition table = TableDefinition.parse(create, Profile.MODERN).existing();
-    List<String> columns = List.copyOf(part.columns().keySet());
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (BatchStream batches =
-        Scan.of(List.of(part)).table(table).columns(columns).open(allocator)) {
-      while (batches.next()) {
-        try (BatchWriter writer =
-            BatchWriter.open(
-                DataFormat.TSV, out, batches.batch().getSchema(), ZoneOffset.UTC, allocator)) {
-          writer.write(batches.batch());
-        }
-      }
-    }
-    assertThat(out.size()).isPositive();
-    return out.toByteArray();
+    compare(130083, 1);
+    assertThat(merged).isEqualTo(3);
   }
 
   private static LoadedPart open(Path table, String name, BufferAllocator allocator)
@@ -318,7 +256,6 @@ class MergePeerTest {
     boolean wasVertical = false;
     boolean wasCompact = false;
     boolean packedOtherwise = false;
-    boolean sizedOtherwise = false;
     for (List<PartName> sources : partitions.values()) {
       sources.sort(java.util.Comparator.comparingLong(PartName::minBlock));
       Merges.Result result = Merges.merge(create, new LocalDisk(ours), sources, allocator);
@@ -330,9 +267,6 @@ class MergePeerTest {
             PartFiles.differences(theirs.resolve(result.name()), ours.resolve(result.name()));
         if (isOnlyPackedOtherwise(create, result, lines)) {
           packedOtherwise = true;
-        } else if (!lines.isEmpty()
-            && isSizedLarger(create, theirs, ours, result.name(), allocator)) {
-          sizedOtherwise = true;
         } else {
           lines.forEach(line -> differences.add(result.name() + "/" + line));
         }
@@ -347,8 +281,6 @@ class MergePeerTest {
     }
     if (differences.isEmpty() && packedOtherwise) {
       packedByTheEngine++;
-    } else if (differences.isEmpty() && sizedOtherwise) {
-      sizedByTheEngine++;
     } else if (differences.isEmpty()) {
       merged++;
       vertical += wasVertical ? 1 : 0;

@@ -355,16 +355,21 @@ final class BlockWriter implements AutoCloseable {
         hash(sorted, selection.length, hashed.get());
       }
       List<PartWriter.KeyColumn> primary = new ArrayList<>();
-      for (int i = 0; i < table.primaryKeySize(); i++) {
+      ComputedSize computed = new ComputedSize(selection.length);
+      for (int i = 0; i < sorting.size(); i++) {
         TableKeys.Key key = keys.sorting().get(i);
         FieldVector vector =
             key.column().isPresent()
                 ? sorted.get(key.column().get())
                 : taken(sorting.get(i), order, owned);
-        primary.add(new PartWriter.KeyColumn(vector, key.expression().type()));
+        computed.add(key.expression(), vector);
+        if (i < table.primaryKeySize()) {
+          primary.add(new PartWriter.KeyColumn(vector, key.expression().type()));
+        }
       }
       List<SkipIndexes.Values> indexValues =
           indexInputs.ordered(vector -> taken(vector, order, owned));
+      computed.add(indexValues);
       try (Placement.Place place = reserve(sorted, selection.length, small)) {
         return writeTemporary(
             place.directory(),
@@ -375,6 +380,7 @@ final class BlockWriter implements AutoCloseable {
                 primary,
                 small,
                 indexValues,
+                computed.bytes(),
                 new PartWriter.Origin(block, rows, selection, dictionaries)),
             order);
       }

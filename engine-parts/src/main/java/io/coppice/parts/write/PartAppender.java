@@ -314,17 +314,18 @@ public final class PartAppender implements AutoCloseable {
   }
 
   /**
-   * Bytes of a block's columns in memory as ClickHouse counts them.
+   * Bytes of a merged block in memory as ClickHouse counts them: its columns, and the expressions
+   * of the sorting key and of the skip indexes.
    *
    * @param shared for each column, of a block that is a granule of a part as it is, the
    *     dictionaries it has in common with the rest of that part; empty for other blocks
    */
   public long bytes(List<FieldVector> block, int rows, List<SharedDictionaries> shared) {
-    return bytes(block, rows, shared, name -> Optional.empty());
+    return bytes(block, rows, shared, name -> Optional.empty(), keys.sorting());
   }
 
   /**
-   * Bytes of a block from which rows were deleted.
+   * Bytes of a block from which rows were deleted. Of the sorting key, only the primary key counts.
    *
    * @param before gives a column as it was before, unless it has got other values
    */
@@ -333,7 +334,16 @@ public final class PartAppender implements AutoCloseable {
       int rows,
       List<SharedDictionaries> shared,
       Function<String, Optional<FieldVector>> before) {
-    long bytes = 0;
+    return bytes(block, rows, shared, before, primary);
+  }
+
+  private long bytes(
+      List<FieldVector> block,
+      int rows,
+      List<SharedDictionaries> shared,
+      Function<String, Optional<FieldVector>> before,
+      List<TableKeys.Key> key) {
+    long bytes = rows > 0 && !form.blocksAreGranules() ? computedBytes(block, rows, key) : 0;
     for (int i = 0; i < first.size() && rows > 0; i++) {
       ColumnDefinition column = definitions.get(first.get(i));
       Optional<FieldVector> whole = before.apply(column.name());
@@ -347,6 +357,18 @@ public final class PartAppender implements AutoCloseable {
               shared.isEmpty() ? SharedDictionaries.NONE : shared.get(i));
     }
     return bytes;
+  }
+
+  private long computedBytes(List<FieldVector> block, int rows, List<TableKeys.Key> key) {
+    ComputedSize computed = new ComputedSize(rows);
+    try (TableKeys.Evaluated values = keys.evaluate(key, block, rows, allocator);
+        SkipIndexes.Inputs inputs = built.evaluate(block, rows, allocator)) {
+      for (int i = 0; i < key.size(); i++) {
+        computed.add(key.get(i).expression(), values.vectors().get(i));
+      }
+      computed.add(inputs.values());
+    }
+    return computed.bytes();
   }
 
   private void writeWaiting() throws IOException {

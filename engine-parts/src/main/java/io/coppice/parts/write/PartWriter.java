@@ -51,6 +51,7 @@ final class PartWriter implements AutoCloseable {
    * @param primaryKey values of the primary key's elements, in the same order of rows
    * @param indexes values of the skip indexes' expressions
    * @param smallFiles the files that depend on keys only, by name: partition.dat and minmax files
+   * @param computedBytes of the expressions of the sorting key and of the skip indexes
    * @param origin the block that was split, which decides about the size of the rows in memory
    */
   record Block(
@@ -59,6 +60,7 @@ final class PartWriter implements AutoCloseable {
       List<KeyColumn> primaryKey,
       Map<String, byte[]> smallFiles,
       List<SkipIndexes.Values> indexes,
+      long computedBytes,
       Origin origin) {}
 
   /**
@@ -122,7 +124,7 @@ final class PartWriter implements AutoCloseable {
     Workers spread = workers.forValues((long) block.rows() * definitions.size());
     long[] sizes = new long[definitions.size()];
     List<Optional<SparseChoice>> choices = choices(spread, definitions, block, settings, sizes);
-    long bytes = Arrays.stream(sizes).sum();
+    long bytes = Arrays.stream(sizes).sum() + block.computedBytes();
     boolean compact =
         settings.adaptive()
             && (bytes < settings.minBytesForWidePart()

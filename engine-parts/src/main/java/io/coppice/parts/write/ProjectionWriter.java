@@ -94,6 +94,7 @@ final class ProjectionWriter {
         primary,
         Map.of(),
         List.of(),
+        0,
         new PartWriter.Origin(block.columns(), block.rows(), all, new HashMap<>()));
   }
 

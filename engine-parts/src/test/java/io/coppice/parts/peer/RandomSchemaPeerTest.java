@@ -14,8 +14,6 @@ import io.coppice.fixtures.RandomTables;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.fixtures.peer.PeerException;
-import io.coppice.language.expression.Expression;
-import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
@@ -34,7 +32,6 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.DateDayVector;
@@ -73,7 +70,6 @@ class RandomSchemaPeerTest {
   private int checked;
   private int merged;
   private int equalBytes;
-  private int sizedOtherwise;
   private int theirs;
   private long rows;
 
@@ -110,9 +106,9 @@ class RandomSchemaPeerTest {
 
   @Tag("kept")
   @Test
-  void theEngineStillSizesGranulesWithComputedKeysAndIndexes() throws Exception {
+  void computedKeysAndIndexesCountInTheSizeOfABlock() throws Exception {
     compareWith26(10043, 10045);
-    assertThat(sizedOtherwise).as("if this is 0, remove isSizedWithComputedColumns").isEqualTo(3);
+    assertThat(equalBytes).isEqualTo(2);
   }
 
   /**
@@ -311,27 +307,6 @@ class RandomSchemaPeerTest {
     return ties;
   }
 
-  /**
-   * A known difference: 26.7 counts the values of computed keys and indexes in the size of an
-   * inserted block, and 8 more bytes for a FixedString column. So its granules can have fewer rows,
-   * and its part can be Wide where ours is not.
-   */
-  private static boolean isSizedWithComputedColumns(
-      Case one, Path table, String name, BufferAllocator allocator) throws IOException {
-    boolean computes =
-        Stream.concat(
-                one.table().sortingKey().stream(),
-                one.table().indexes().stream().map(CreateTable.Index::expression))
-            .anyMatch(expression -> !(expression instanceof Expression.Identifier));
-    LoadedPart theirs = Rows.parts(table, List.of(name), one.table(), allocator).get(0);
-    LoadedPart ours = Rows.parts(one.ours(), List.of(name), one.table(), allocator).get(0);
-    return (computes || one.random().createSql("d.t").contains("FixedString"))
-        && one.table().settings().adaptive()
-        && (theirs.compact() == ours.compact()
-            ? theirs.rowsIn(0) < ours.rowsIn(0)
-            : ours.compact());
-  }
-
   private void compare(
       String label,
       Case one,
@@ -341,22 +316,17 @@ class RandomSchemaPeerTest {
       BufferAllocator allocator)
       throws IOException {
     List<String> differences = new ArrayList<>();
-    int sizedBefore = sizedOtherwise;
     if (!sorted(names).equals(sorted(one.parts()))) {
       differences.add("parts " + names + ", ours " + one.parts());
     } else {
       for (String name : names) {
-        if (isSizedWithComputedColumns(one, table, name, allocator)) {
-          sizedOtherwise++;
-          continue;
-        }
         for (String line : PartFiles.differences(table.resolve(name), one.ours().resolve(name))) {
           differences.add(name + "/" + line);
         }
       }
     }
     if (differences.isEmpty()) {
-      equalBytes += sizedOtherwise == sizedBefore ? 1 : 0;
+      equalBytes++;
       return;
     }
     if (tiesDiffer && differences.stream().noneMatch(d -> d.startsWith("parts "))) {
