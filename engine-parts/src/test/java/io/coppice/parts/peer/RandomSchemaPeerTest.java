@@ -241,7 +241,7 @@ class RandomSchemaPeerTest {
     List<String> names = active(peer, "t");
     List<LoadedPart> theirParts = Rows.parts(table, names, one.table(), allocator);
     boolean tiesDiffer = readTheirs(label, one, theirParts, allocator);
-    compare(label, one, table, names, tiesDiffer, allocator);
+    compare(label, one, table, names, tiesDiffer);
 
     // Ours, attached.
     peer.run(one.random().createSql("d.o"));
@@ -307,13 +307,7 @@ class RandomSchemaPeerTest {
     return ties;
   }
 
-  private void compare(
-      String label,
-      Case one,
-      Path table,
-      List<String> names,
-      boolean tiesDiffer,
-      BufferAllocator allocator)
+  private void compare(String label, Case one, Path table, List<String> names, boolean tiesDiffer)
       throws IOException {
     List<String> differences = new ArrayList<>();
     if (!sorted(names).equals(sorted(one.parts()))) {
@@ -410,7 +404,7 @@ class RandomSchemaPeerTest {
     List<String> names = active(peer, "t");
     List<LoadedPart> theirParts = Rows.parts(table, names, one.table(), allocator);
     boolean tiesDiffer = readTheirs(label, one, theirParts, allocator);
-    compare(label, one, table, names, tiesDiffer, allocator);
+    compare(label, one, table, names, tiesDiffer);
 
     peer.run(one.random().createSql("d.o"));
     Path other = peer.tableDirectory("d", "o");
