@@ -300,6 +300,26 @@ public final class Memory {
     }
   }
 
+  /** Copies bytes of an array of primitives to memory. They begin so many bytes into it. */
+  public static void copyOfArray(Object array, long offsetBytes, long to, long sizeBytes) {
+    UNSAFE.copyMemory(array, offsetIn(array, offsetBytes, sizeBytes), null, to, sizeBytes);
+  }
+
+  /** Copies bytes from memory into an array of primitives, from so many bytes into it. */
+  public static void copyToArray(long from, Object array, long offsetBytes, long sizeBytes) {
+    UNSAFE.copyMemory(null, from, array, offsetIn(array, offsetBytes, sizeBytes), sizeBytes);
+  }
+
+  private static long offsetIn(Object array, long offsetBytes, long sizeBytes) {
+    Class<?> type = array.getClass();
+    if (!type.isArray() || !type.getComponentType().isPrimitive()) {
+      throw new IllegalArgumentException(type + " is no array of primitives");
+    }
+    Objects.checkFromIndexSize(
+        offsetBytes, sizeBytes, (long) Array.getLength(array) * UNSAFE.arrayIndexScale(type));
+    return UNSAFE.arrayBaseOffset(type) + offsetBytes;
+  }
+
   private static void copyFourWords(Object from, long source, Object to, long target) {
     UNSAFE.putLong(to, target, UNSAFE.getLong(from, source));
     UNSAFE.putLong(to, target + 8, UNSAFE.getLong(from, source + 8));

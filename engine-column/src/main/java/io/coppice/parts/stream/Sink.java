@@ -2,6 +2,7 @@ package io.coppice.parts.stream;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -143,6 +144,20 @@ public abstract class Sink implements AutoCloseable {
       position += n;
       at += n;
       left -= n;
+    }
+  }
+
+  /** Appends the first bytes of an array of primitives, as they lie in memory. */
+  @Internal
+  public final void writeArray(Object array, long sizeBytes) throws IOException {
+    for (long done = 0; done < sizeBytes; ) {
+      if (position == capacity) {
+        makeRoom();
+      }
+      int n = (int) Math.min(sizeBytes - done, capacity - position);
+      Memory.copyOfArray(array, done, address + position, n);
+      position += n;
+      done += n;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.coppice.parts.stream;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
@@ -70,6 +71,19 @@ public abstract class Source implements AutoCloseable {
       } else if (!refill()) {
         throw short_(sizeBytes, left);
       }
+    }
+  }
+
+  /** Fills the first bytes of an array of primitives, as {@link Sink#writeArray} wrote them. */
+  @Internal
+  public final void readArray(Object array, long sizeBytes) throws IOException {
+    for (long done = 0; done < sizeBytes; ) {
+      long n = Math.min(sizeBytes - done, available());
+      if (n == 0) {
+        throw short_(sizeBytes, sizeBytes - done);
+      }
+      Memory.copyToArray(take(n), array, done, n);
+      done += n;
     }
   }
 

@@ -47,6 +47,9 @@ public final class BatchColumn {
 
   private Selection selection;
 
+  /** Null unless the values are those of a flat column that may be kept. */
+  private CompactColumn kept;
+
   private BatchColumn(DataType type, int rows, BatchMemory memory) {
     this.type = type;
     this.rows = rows;
@@ -121,6 +124,23 @@ public final class BatchColumn {
     picked.selection = wanted;
     picked.ofVector = ofVector;
     return picked;
+  }
+
+  BatchColumn keptAs(CompactColumn same) {
+    kept = same;
+    return this;
+  }
+
+  /** The rows as a flat column that may be kept, if that spares a copy; and else null. */
+  CompactColumn kept() {
+    if (kept == null && source != null && values == null && vector == null) {
+      shorten();
+      if (source.kept != null) {
+        kept = source.kept.take(selection.rows(), rows);
+        values = kept.values();
+      }
+    }
+    return kept;
   }
 
   /** Selects from the first column that has its rows, so that no step between is copied. */

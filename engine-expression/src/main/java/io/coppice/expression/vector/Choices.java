@@ -120,7 +120,7 @@ public final class Choices {
   private static Values filled(Values.Longs numbers, int[] rows, int count, Values.Longs filler) {
     int size = numbers.size();
     NumberBuffer out = NumberBuffer.forAll(size, numbers.buffer(), filler.buffer());
-    NumberWidths.copy(numbers.buffer(), out, 0, size);
+    NumberWidths.copy(numbers.buffer(), 0, out, 0, size);
     long value = filler.get(0);
     for (int k = 0; k < count; k++) {
       out.set(rows[k], value);

@@ -5,8 +5,9 @@ import io.coppice.parts.expression.Values;
 import java.util.List;
 
 /**
- * Rows of a column in as little heap as {@link Compactor} could find. They are in arrays of their
- * own, so they can be kept. Immutable; any thread may use it.
+ * Rows of a column in arrays of their own, so that they can be kept: by the cache, which has them
+ * from a {@link Compactor}, or by an operator, which has them from a {@link ColumnBuffer}.
+ * Immutable; any thread may use it.
  */
 public final class CompactColumn {
   /** About the size of the objects around the arrays of one column. */
@@ -26,7 +27,85 @@ public final class CompactColumn {
   public BatchColumn open(DataType type, BatchMemory memory) {
     return coded != null
         ? BatchColumn.of(coded, type, memory)
-        : BatchColumn.of(view(flat), type, flat.size(), memory);
+        : BatchColumn.of(view(flat), type, flat.size(), memory).keptAs(this);
+  }
+
+  /** The rows [from, to) as a column of one batch. Codes that repeat become runs. */
+  public BatchColumn open(int from, int to, DataType type, BatchMemory memory) {
+    boolean whole = to - from == rows();
+    if (coded == null) {
+      return whole
+          ? open(type, memory)
+          : BatchColumn.of(
+              memory.lendingTo(() -> Concatenation.narrow(List.of(flatRange(from, to)))),
+              type,
+              to - from,
+              memory);
+    }
+    RowCodes codes = whole ? coded.codes() : memory.lendingTo(() -> codesOf(from, to));
+    return BatchColumn.of(new CodedValues(coded.dictionary(), codes.inRuns()), type, memory);
+  }
+
+  private RowCodes codesOf(int from, int to) {
+    NumberBuffer all = coded.codes().numbers();
+    NumberBuffer some = all.forSome(to - from);
+    NumberWidths.copy(all, from, some, 0, to - from);
+    return RowCodes.ofNarrow(some);
+  }
+
+  /** The values of the rows [from, to), which are decoded if they have codes. */
+  Concatenation.Range flatRange(int from, int to) {
+    return coded == null
+        ? new Concatenation.Range(flat, from, to)
+        : new Concatenation.Range(
+            new CodedValues(coded.dictionary(), codesOf(from, to)).decode(), 0, to - from);
+  }
+
+  /** A copy of the first {@code count} of some rows. They keep their codes if they are many. */
+  public CompactColumn take(int[] rows, int count) {
+    return ScratchArrays.unlent(
+        () -> {
+          if (coded == null) {
+            return new CompactColumn(flat.pick(rows, count), null);
+          }
+          CodedValues some =
+              new CodedValues(coded.dictionary(), coded.codes().pick(Selection.of(rows, count)));
+          return codesPay(coded.dictionary().size(), count)
+              ? new CompactColumn(null, some)
+              : new CompactColumn(some.decode(), null);
+        });
+  }
+
+  /** Whether so many rows are better held as codes of so many values. */
+  static boolean codesPay(long valueCount, long rows) {
+    return valueCount <= rows / 2;
+  }
+
+  public int rows() {
+    return coded == null ? flat.size() : coded.codes().size();
+  }
+
+  /** The value of each row, or the dictionary if it has {@link #codes}. */
+  public Values values() {
+    return coded == null ? view(flat) : coded.dictionary();
+  }
+
+  /** The code of each row; null if it has none. */
+  public NumberBuffer codes() {
+    return coded == null ? null : coded.codes().numbers();
+  }
+
+  /** About the size of the rows without codes. */
+  public long flatBytes() {
+    if (coded == null) {
+      return sizeOfArrays(flat);
+    }
+    return rows() * (sizeOfArrays(coded.dictionary()) / Math.max(1, coded.dictionary().size()));
+  }
+
+  /** The heap that it takes with its dictionary. */
+  public long heapBytes() {
+    return sizeBytes() + (coded == null ? 0 : sizeBytes(coded.dictionary()));
   }
 
   /** As {@link #open}, but flat strings are their own dictionary, so that picks copy no bytes. */
@@ -63,7 +142,15 @@ public final class CompactColumn {
 
   /** The heap that a compact column or a dictionary takes. */
   public static long sizeBytes(Values values) {
-    long bytes = OVERHEAD_BYTES + (values.nulls() == null ? 0L : values.nulls().length);
+    return sizeBytes(values, OVERHEAD_BYTES);
+  }
+
+  private static long sizeOfArrays(Values values) {
+    return sizeBytes(values, 0);
+  }
+
+  private static long sizeBytes(Values values, int overheadBytes) {
+    long bytes = overheadBytes + (values.nulls() == null ? 0L : values.nulls().length);
     if (values instanceof Values.Longs longs) {
       return bytes + (long) longs.size() * longs.buffer().widthBytes();
     }
@@ -71,14 +158,14 @@ public final class CompactColumn {
       return bytes + (long) doubles.size() * doubles.buffer().widthBytes();
     }
     if (values instanceof Values.Lists lists) {
-      return bytes + 4L * lists.offsets.length + sizeBytes(lists.elements);
+      return bytes + 4L * lists.offsets.length + sizeBytes(lists.elements, overheadBytes);
     }
     if (values instanceof Values.Tuples tuples) {
-      return bytes + tuples.elements.stream().mapToLong(CompactColumn::sizeBytes).sum();
+      return bytes + tuples.elements.stream().mapToLong(one -> sizeBytes(one, overheadBytes)).sum();
     }
-    if (values instanceof Values.Bigs bigs && bigs.words() != null) {
+    if (values instanceof Values.Bigs bigs && bigs.hasWords()) {
       return bytes + 16L * bigs.size();
     }
-    return bytes + ValueSizes.of(values);
+    return bytes + (values instanceof Values.Nothings ? 0 : ValueSizes.of(values));
   }
 }

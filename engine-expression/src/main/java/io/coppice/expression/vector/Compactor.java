@@ -1,6 +1,5 @@
 package io.coppice.expression.vector;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
@@ -59,6 +58,9 @@ public final class Compactor {
 
   /** A copy of the codes. The dictionary is shared, so its arrays must not be lent. */
   public static CompactColumn of(CodedValues column) {
+    if (column.dictionary() instanceof Values.Strings strings) {
+      strings.notLent();
+    }
     RowCodes codes = column.codes().inRuns();
     int[] used = codes.runCodes();
     if (used != null && used.length < column.dictionary().size() / MAX_UNUSED_SHARE) {
@@ -104,9 +106,7 @@ public final class Compactor {
       return new Values.Tuples(tuples.size(), elements, false, nulls);
     }
     if (values instanceof Values.Strings texts) {
-      byte[] bytes = Heap.bytes(texts.end() + Slices.SHORT_BYTES);
-      System.arraycopy(texts.bytes, 0, bytes, 0, texts.end());
-      return new Values.Strings(bytes, texts.offsets.clone(), false, nulls);
+      return new Values.Strings(texts.bytes, texts.offsets, false, nulls).kept();
     }
     return values.pick(Offsets.first(values.size()), values.size());
   }

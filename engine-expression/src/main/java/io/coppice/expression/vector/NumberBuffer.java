@@ -94,6 +94,11 @@ public final class NumberBuffer {
     return new NumberBuffer(layout, size, 0, newArray(layout, size));
   }
 
+  /** A new array of a layout, for distances from a base. */
+  static NumberBuffer allocate(int layout, int size, long base) {
+    return new NumberBuffer(layout, size, base, newArray(layout, size));
+  }
+
   private static Object newArray(int layout, int size) {
     return switch (layout) {
       case INT8, UINT8 -> new byte[size];
@@ -189,16 +194,40 @@ public final class NumberBuffer {
   /** A copy of the integers in a new array of the narrowest layout. */
   NumberBuffer narrowed() {
     Bounds exact = NumberFolds.bounds(this);
-    long count = exact.count();
-    int narrowest =
-        layout == FLAGS
-            ? FLAGS
-            : count <= 1L << 8
-                ? UINT8
-                : count <= 1L << 16 ? UINT16 : count <= 1L << 32 ? UINT32 : INT64;
+    int narrowest = layout == FLAGS ? FLAGS : narrowest(exact);
     long least = narrowest == FLAGS || narrowest == INT64 ? 0 : exact.min();
-    return Loops.copy(this, new NumberBuffer(narrowest, size, least, newArray(narrowest, size)))
-        .within(exact);
+    return Loops.copy(this, allocate(narrowest, size, least)).within(exact);
+  }
+
+  private static int narrowest(Bounds of) {
+    long count = of.count();
+    return count <= 1L << 8
+        ? UINT8
+        : count <= 1L << 16 ? UINT16 : count <= 1L << 32 ? UINT32 : INT64;
+  }
+
+  /**
+   * As {@link #forResults}, in the narrowest layout for integers within bounds. The base is 0 where
+   * that is as narrow, since buffers of one base are copied as they are.
+   */
+  static NumberBuffer forBounds(Bounds of, int size) {
+    int layout = narrowest(of);
+    boolean based =
+        layout != INT64 && (of.min() < 0 || narrowest(new Bounds(0, of.max())) != layout);
+    NumberBuffer buffer =
+        new NumberBuffer(layout, size, based ? of.min() : 0, lentArray(layout, size));
+    return buffer.having(of.equals(Bounds.ALL) ? null : of);
+  }
+
+  /** The bounds that were noted or computed; null if there are none. */
+  Bounds notedBounds() {
+    return bounds;
+  }
+
+  /** As {@link #within}, before the rows are written. Null stands for unknown bounds. */
+  NumberBuffer having(Bounds proved) {
+    bounds = proved;
+    return this;
   }
 
   /** The bounds of integers. If they are not known, the first call reads all rows. */
@@ -247,6 +276,11 @@ public final class NumberBuffer {
       case FLAGS -> flags[row] ? 1 : 0;
       default -> longs[layout == LONG_CONSTANT ? 0 : row];
     };
+  }
+
+  /** The float of a row. Loops read whole blocks instead. */
+  public double getDouble(int row) {
+    return layout == FLOAT32 ? floats[row] : doubles[layout == DOUBLE_CONSTANT ? 0 : row];
   }
 
   /** Changes a row to an integer that the layout can hold. */

@@ -33,6 +33,49 @@ public final class NumberPicks {
     return out;
   }
 
+  /** Puts the integer of row {@code rows[i]} into {@code words[i]}, for i in [from, to). */
+  public static void widen(NumberBuffer of, int[] rows, int from, int to, long[] words) {
+    switch (of.layout) {
+      case INT8, UINT8 -> widen(of.bytes, of.mask(), of.base, rows, from, to, words);
+      case INT16, UINT16 -> widen(of.shorts, of.mask(), of.base, rows, from, to, words);
+      case INT32, UINT32 -> widen(of.ints, of.mask(), of.base, rows, from, to, words);
+      case INT64 -> widen(of.longs, of.mask(), of.base, rows, from, to, words);
+      default -> {
+        for (int i = from; i < to; i++) {
+          words[i] = of.get(rows[i]);
+        }
+      }
+    }
+  }
+
+  private static void widen(
+      byte[] of, long mask, long base, int[] rows, int from, int to, long[] words) {
+    for (int i = from; i < to; i++) {
+      words[i] = (of[rows[i]] & mask) + base;
+    }
+  }
+
+  private static void widen(
+      short[] of, long mask, long base, int[] rows, int from, int to, long[] words) {
+    for (int i = from; i < to; i++) {
+      words[i] = (of[rows[i]] & mask) + base;
+    }
+  }
+
+  private static void widen(
+      int[] of, long mask, long base, int[] rows, int from, int to, long[] words) {
+    for (int i = from; i < to; i++) {
+      words[i] = (of[rows[i]] & mask) + base;
+    }
+  }
+
+  private static void widen(
+      long[] of, long mask, long base, int[] rows, int from, int to, long[] words) {
+    for (int i = from; i < to; i++) {
+      words[i] = (of[rows[i]] & mask) + base;
+    }
+  }
+
   private static void pick(byte[] from, int[] rows, byte[] to, int count) {
     for (int i = 0; i < count; i++) {
       to[i] = from[rows[i]];

@@ -27,10 +27,10 @@ final class NumberWidths {
 
   private NumberWidths() {}
 
-  /** Puts the first numbers of a buffer at row {@code at} of another, which can hold them. */
-  static void copy(NumberBuffer from, NumberBuffer to, int at, int count) {
+  /** Puts numbers from row {@code start} on at row {@code at} of a buffer that can hold them. */
+  static void copy(NumberBuffer from, int start, NumberBuffer to, int at, int count) {
     if (from.layout == to.layout && from.base == to.base) {
-      System.arraycopy(from.array(), 0, to.array(), at, count);
+      System.arraycopy(from.array(), start, to.array(), at, count);
       return;
     }
     boolean floats = NumberBuffer.floats(to.layout);
@@ -39,10 +39,10 @@ final class NumberWidths {
     for (int first = 0; first < count; first += CHUNK_ROWS) {
       int size = Math.min(CHUNK_ROWS, count - first);
       if (floats) {
-        read(from, first, doubles, size, null);
+        read(from, start + first, doubles, size, null);
         write(doubles, to, at + first, size);
       } else {
-        read(from, first, longs, size);
+        read(from, start + first, longs, size);
         write(longs, to, at + first, size);
       }
     }

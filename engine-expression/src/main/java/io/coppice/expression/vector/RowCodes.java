@@ -83,6 +83,23 @@ public final class RowCodes {
         fit ? codes : Loops.copy(codes, NumberBuffer.forResults(NumberBuffer.INT32, codes.size)));
   }
 
+  /** Codes in the {@link #layoutFor} their values, which are borrowed. */
+  static RowCodes ofNarrow(NumberBuffer codes) {
+    return new RowCodes(codes.size, codes);
+  }
+
+  /** The narrowest layout for the codes of so many values. */
+  static int layoutFor(int valueCount) {
+    return valueCount <= 1 << 8
+        ? NumberBuffer.UINT8
+        : valueCount <= 1 << 16 ? NumberBuffer.UINT16 : NumberBuffer.INT32;
+  }
+
+  /** The code of each row, at the width that it has. Runs are expanded. */
+  public NumberBuffer numbers() {
+    return codes != null ? codes : NumberBuffer.of(ints(), size);
+  }
+
   /** Runs, one at least, that end before these rows. Run {@code i} has the code {@code i}. */
   public static RowCodes ofRuns(int[] ends) {
     return new RowCodes(ends, Offsets.first(ends.length));
@@ -336,8 +353,7 @@ public final class RowCodes {
 
   /** Adds to {@code sums[row]} a multiple of the code of each row. */
   public void addMultiples(int factor, int[] sums) {
-    NumberBuffer flat = codes != null ? codes : NumberBuffer.of(ints(), size);
-    NumberFolds.addDistances(flat, 0, factor, sums, size);
+    NumberFolds.addDistances(numbers(), 0, factor, sums, size);
   }
 
   private static void add(int number, int[] sums, int from, int to) {
@@ -369,11 +385,8 @@ public final class RowCodes {
     if (codes == null) {
       return this;
     }
-    int layout =
-        valueCount <= 1 << 8
-            ? NumberBuffer.UINT8
-            : valueCount <= 1 << 16 ? NumberBuffer.UINT16 : NumberBuffer.INT32;
-    return new RowCodes(size, Loops.copy(codes, NumberBuffer.allocate(layout, size)));
+    return new RowCodes(
+        size, Loops.copy(codes, NumberBuffer.allocate(layoutFor(valueCount), size)));
   }
 
   /** The heap that the codes take. */

@@ -71,7 +71,20 @@ final class StringDictionary {
     return used.cardinality();
   }
 
-  private Values.Strings copy() {
+  /** The codes of the strings [from, to), whatever they add; null if a search is too long. */
+  int[] codes(Values.Strings strings, int from, int to) {
+    int[] codes = Heap.ints(to - from);
+    for (int row = from; row < to; row++) {
+      codes[row - from] = code(strings, row);
+      if (codes[row - from] < 0) {
+        return null;
+      }
+    }
+    return codes;
+  }
+
+  /** The values so far, in the order of their codes. */
+  Values.Strings copy() {
     int[] offsets = Heap.ints(count + 1);
     boolean[] nulls = null;
     for (int code = 0; code < count; code++) {
@@ -90,7 +103,7 @@ final class StringDictionary {
       System.arraycopy(
           table.bytes(), from, bytes, offsets[code], offsets[code + 1] - offsets[code]);
     }
-    return new Values.Strings(bytes, offsets, false, nulls);
+    return new Values.Strings(bytes, offsets, false, nulls).notLent();
   }
 
   /** The code of a row, which is added if it is new; -1 if the search is too long. */

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import org.apache.arrow.memory.AllocationReservation;
@@ -44,6 +45,27 @@ public final class Reserved implements AutoCloseable {
               + " rows, or give the engine a larger budget",
           what,
           sizeBytes);
+    }
+  }
+
+  /**
+   * Counts one of the many blocks that an operator may hold. Whether it is small is judged by all
+   * that the allocator has given out.
+   *
+   * @throws EngineException MEMORY_LIMIT_EXCEEDED when a limit does not allow it
+   */
+  @Internal
+  public static Reserved ofBlock(BufferAllocator allocator, String what, long sizeBytes) {
+    Reserved reserved = new Reserved(allocator, what);
+    try {
+      Heap.reserve(sizeBytes, allocator.getAllocatedMemory() + sizeBytes, what);
+      reserved.heapBytes = sizeBytes;
+      reserved.growTo(Long.highestOneBit(sizeBytes)); // each step is rounded up to a power of two
+      reserved.growTo(sizeBytes);
+      return reserved;
+    } catch (RuntimeException e) {
+      reserved.close();
+      throw e;
     }
   }
 

@@ -298,6 +298,35 @@ public abstract sealed class Values {
       return unsignedBits == 0 ? storedWords() : null;
     }
 
+    /** Whether the numbers are held as words, so that {@link #storedWords} costs nothing. */
+    @Internal
+    public boolean hasWords() {
+      return words != null;
+    }
+
+    /** If not 0, negative words stand for numbers of so many bits without a sign. */
+    @Internal
+    public int unsignedBits() {
+      return unsignedBits;
+    }
+
+    /** Numbers as words, with their {@link #unsignedBits}. */
+    @Internal
+    public static Bigs ofStoredWords(long[] words, int unsignedBits) {
+      return new Bigs(words, unsignedBits, null, false, null);
+    }
+
+    /** One of the first four words of a row in two's complement, from the lowest. */
+    @Internal
+    public long word(int row, int index) {
+      if (words == null) {
+        BigInteger value = objects[at(row)];
+        return value == null ? 0 : value.shiftRight(Long.SIZE * index).longValue();
+      }
+      int low = 2 * at(row);
+      return index < 2 ? words[low + index] : unsignedBits == 128 ? 0 : words[low + 1] >> 63;
+    }
+
     public BigInteger[] values() {
       BigInteger[] known = objects;
       if (known == null) {
@@ -347,6 +376,9 @@ public abstract sealed class Values {
     /** One more than there are rows; the first is 0. */
     public final int[] offsets;
 
+    /** Null until {@link #kept} is known. Threads that race here make equal ones. */
+    private Strings kept;
+
     public Strings(byte[] bytes, int[] offsets, boolean constant, boolean[] nulls) {
       super(offsets.length - 1, constant, nulls);
       this.bytes = bytes;
@@ -383,6 +415,30 @@ public abstract sealed class Values {
     @Internal
     public Strings padded() {
       return constant() ? withBytes(Heap.copyOf(bytes, end() + Slices.SHORT_BYTES)) : this;
+    }
+
+    /**
+     * These strings in arrays that are not lent. Each call gives the same object, so all that hold
+     * rows of one dictionary share one copy of it.
+     */
+    @Internal
+    public Strings kept() {
+      Strings known = kept;
+      if (known == null) {
+        byte[] own = Heap.bytes(end() + Slices.SHORT_BYTES);
+        System.arraycopy(bytes, 0, own, 0, end());
+        boolean[] nulls = nulls() == null ? null : nulls().clone();
+        known = new Strings(own, offsets.clone(), constant(), nulls).notLent();
+        kept = known;
+      }
+      return known;
+    }
+
+    /** Notes that no array of these strings is lent, so that {@link #kept} makes no copy. */
+    @Internal
+    public Strings notLent() {
+      kept = this;
+      return this;
     }
 
     /** Where the last string ends. */

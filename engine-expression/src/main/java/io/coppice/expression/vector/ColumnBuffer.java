@@ -1,0 +1,159 @@
+package io.coppice.expression.vector;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Values;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Collects rows of one column for an operator that holds them. Integers are narrowed, and strings
+ * keep their codes while their dictionaries are small. Confined to one thread at a time.
+ */
+public final class ColumnBuffer {
+  private static final int MAX_VALUES = 1 << 16;
+
+  /** Longer strings could make a batch of codes too large once it is decoded. */
+  private static final int MAX_CODED_BYTES = 256;
+
+  /** So many pieces are joined at once if together they have few rows. */
+  private static final int SMALL_PIECES = 64;
+
+  private static final int FEW_ROWS = 4096;
+
+  private final DataType type;
+  private final List<CompactColumn> pieces = new ArrayList<>();
+
+  /** The pieces before this one are never joined before the end. */
+  private int settled;
+
+  private long rows;
+  private long flatBytes;
+  private long heapBytes;
+
+  /** The last dictionary that was taken, which is only recognized, and the values of all. */
+  private Values last;
+
+  private long valueCount;
+
+  public ColumnBuffer(DataType type) {
+    this.type = type;
+  }
+
+  /** About the size of the rows without codes. */
+  public long flatBytes() {
+    return flatBytes;
+  }
+
+  /** The heap that the rows take. */
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Copies the rows [from, to) of a column, which is borrowed. */
+  public void add(BatchColumn column, int from, int to) {
+    if (from == to) {
+      return;
+    }
+    CodedValues coded = column.coded();
+    if (coded != null
+        && coded.dictionary() instanceof Values.Strings strings
+        && takes(strings, to - from)) {
+      addCodes(strings, coded.codes().numbers(), from, to);
+      return;
+    }
+    CompactColumn kept = column.kept();
+    if (kept != null) {
+      add(kept, from, to);
+    } else {
+      add(column.values(type), from, to);
+    }
+  }
+
+  /** Copies the rows [from, to) of values, which are borrowed. A constant has any row. */
+  public void add(Values values, int from, int to) {
+    if (values.constant() && values instanceof Values.Strings one) {
+      Values.Strings dictionary = new Values.Strings(one.bytes, one.offsets, false, one.nulls());
+      if (takes(dictionary, to - from)) {
+        addCodes(dictionary, Values.Longs.constant(0).buffer(), from, to);
+        return;
+      }
+    }
+    List<Concatenation.Range> range = List.of(new Concatenation.Range(values, from, to));
+    addPiece(new CompactColumn(ScratchArrays.unlent(() -> Concatenation.narrow(range)), null));
+  }
+
+  /** Adds the rows [from, to) of a column. All rows of a flat one are shared instead of copied. */
+  public void add(CompactColumn column, int from, int to) {
+    if (column.dictionary() instanceof Values.Strings strings && takes(strings, to - from)) {
+      addCodes(strings, column.codes(), from, to);
+    } else if (column.dictionary() == null && to - from == column.rows()) {
+      addPiece(column);
+    } else {
+      Concatenation.Range range = column.flatRange(from, to);
+      add(range.of(), range.from(), range.to());
+    }
+  }
+
+  private boolean takes(Values.Strings dictionary, int moreRows) {
+    if (dictionary.equals(last)) {
+      return true;
+    }
+    long all = valueCount + dictionary.size();
+    if (all > MAX_VALUES || !CompactColumn.codesPay(all, rows + moreRows)) {
+      return false;
+    }
+    for (int i = 0; i < dictionary.size(); i++) {
+      if (dictionary.length(i) > MAX_CODED_BYTES) {
+        return false;
+      }
+    }
+    last = dictionary;
+    valueCount = all;
+    heapBytes += CompactColumn.sizeBytes(dictionary.kept());
+    return true;
+  }
+
+  private void addCodes(Values.Strings dictionary, NumberBuffer codes, int from, int to) {
+    Heap.taking(2L * (to - from));
+    NumberBuffer own = NumberBuffer.allocate(RowCodes.layoutFor(dictionary.size()), to - from);
+    NumberWidths.copy(codes, from, own, 0, to - from);
+    addPiece(new CompactColumn(null, new CodedValues(dictionary.kept(), RowCodes.ofNarrow(own))));
+  }
+
+  private void addPiece(CompactColumn piece) {
+    pieces.add(piece);
+    rows += piece.rows();
+    flatBytes += piece.flatBytes();
+    heapBytes += piece.sizeBytes();
+    if (pieces.size() - settled == SMALL_PIECES) {
+      List<CompactColumn> late = pieces.subList(settled, pieces.size());
+      if (late.stream().mapToLong(CompactColumn::rows).sum() < FEW_ROWS) {
+        CompactColumn joined = join(late);
+        heapBytes += joined.heapBytes() - late.stream().mapToLong(CompactColumn::sizeBytes).sum();
+        late.clear();
+        pieces.add(joined);
+      }
+      settled = pieces.size();
+    }
+  }
+
+  private CompactColumn join(List<CompactColumn> some) {
+    ColumnRanges ranges = new ColumnRanges();
+    some.forEach(piece -> ranges.add(piece, 0, piece.rows()));
+    return ranges.join(type);
+  }
+
+  /** Hands the rows over, and is empty again. */
+  public CompactColumn take() {
+    CompactColumn all = join(pieces);
+    pieces.clear();
+    settled = 0;
+    rows = 0;
+    flatBytes = 0;
+    heapBytes = 0;
+    last = null;
+    valueCount = 0;
+    return all;
+  }
+}
