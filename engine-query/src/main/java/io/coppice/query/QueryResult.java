@@ -82,6 +82,7 @@ public final class QueryResult implements AutoCloseable {
       Rows rows, Context context, Optional<String> format, UserLimits.RunningStatement running) {
     QueryResult result = new QueryResult(rows, context, format, 0, Optional.empty());
     result.running = Optional.of(running);
+    rows.markAsOutput();
     return result;
   }
 

@@ -10,8 +10,11 @@ import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
-/** A batch of {@link CollectedColumn}s. Confined to one thread at a time. */
-public final class CollectedBatch implements AutoCloseable {
+/**
+ * A batch of {@link CollectedColumn}s, for rows that leave a query. Confined to one thread at a
+ * time.
+ */
+public final class CollectedBatch implements OwnedBatch {
   private final Schema schema;
   private final List<FieldVector> vectors;
   private final List<CollectedColumn> columns = new ArrayList<>();
@@ -35,7 +38,15 @@ public final class CollectedBatch implements AutoCloseable {
     return columns;
   }
 
-  /** Ends adding, and keeps so many rows. A later call may keep fewer. */
+  @Override
+  public void add(ColumnBatch piece) {
+    for (int i = 0; i < columns.size(); i++) {
+      columns.get(i).append(piece.columns().get(i), rows);
+    }
+    rows += piece.rows();
+  }
+
+  @Override
   public void finish(int count) {
     columns.forEach(column -> column.finish(count));
     rows = count;
@@ -53,18 +64,19 @@ public final class CollectedBatch implements AutoCloseable {
     }
   }
 
-  /** The size of the vectors of a batch that is finished. */
+  @Override
   public long sizeBytes() {
     return vectors.stream()
         .mapToLong(vector -> Integer.toUnsignedLong(vector.getBufferSize()))
         .sum();
   }
 
+  @Override
   public int rows() {
     return rows;
   }
 
-  /** The rows; valid until this is closed or the memory is released. */
+  @Override
   public ColumnBatch open(BatchMemory memory, DictionaryResults results) {
     List<BatchColumn> opened = new ArrayList<>(columns.size());
     columns.forEach(column -> opened.add(column.open(memory)));

@@ -69,6 +69,13 @@ public final class Reserved implements AutoCloseable {
     }
   }
 
+  /** How much more may be reserved of an allocator, and of the heap budget. */
+  @Internal
+  public static long headroom(BufferAllocator allocator) {
+    return Math.min(
+        allocator.getHeadroom(), Math.max(0, Heap.budgetBytes() - Heap.reservedBytes()));
+  }
+
   @Override
   public void close() {
     if (!closed) {

@@ -125,7 +125,7 @@ public final class OrderedTasks<T extends AutoCloseable> implements AutoCloseabl
   }
 
   /** The result of a task. An interrupt ends the wait, and leaves the task running. */
-  public static <T> T await(FutureTask<T> task) throws IOException {
+  private static <T> T await(FutureTask<T> task) throws IOException {
     try {
       return task.get();
     } catch (InterruptedException e) {

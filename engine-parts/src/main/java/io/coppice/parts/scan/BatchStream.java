@@ -28,14 +28,23 @@ public interface BatchStream extends AutoCloseable {
   VectorSchemaRoot batch();
 
   /**
-   * Moves to the next batch and gives its columns, in which strings may have kept their codes; null
-   * at the end. A caller uses either this, or {@link #next} and {@link #batch}.
+   * Moves to the next batch and gives its columns, for an operator; null at the end. A caller uses
+   * just one of this, {@link #nextOutput} and {@link #next}.
    *
    * @param memory the caller's, which it releases before the next call
    */
   @Internal
   default ColumnBatch nextColumns(BatchMemory memory) throws IOException {
     return next() ? ColumnBatch.of(batch(), memory) : null;
+  }
+
+  /**
+   * As {@link #nextColumns}, for rows that leave a query. They are read into Arrow vectors, but
+   * strings may keep their codes.
+   */
+  @Internal
+  default ColumnBatch nextOutput(BatchMemory memory) throws IOException {
+    return nextColumns(memory);
   }
 
   /**

@@ -17,6 +17,7 @@ import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.expression.Selector;
+import io.coppice.parts.parallel.CompactBatch;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -253,14 +254,10 @@ final class GranuleReader implements AutoCloseable {
    */
   CollectedBatch collect(Task task, Schema schema, List<FieldVector> vectors, boolean keepsCodes)
       throws IOException {
-    boolean selects = filter.isPresent() || (masking && task.part().masked());
-    List<Task> pieces =
-        kept.caches(task.part())
-            ? task.bySegment()
-            : selects && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
+    List<Task> pieces = pieces(task);
     IntFunction<DataType> types =
         i -> keepsCodes ? plans.get(vectors.get(i).getName()).type() : null;
-    if (selects || pieces.size() == 1) {
+    if (selects(task) || pieces.size() == 1) {
       return collect(pieces, schema, new CollectedBatch(schema, vectors, types));
     }
     long rowsBefore = rowsRead;
@@ -279,6 +276,29 @@ final class GranuleReader implements AutoCloseable {
       vectors.forEach(FieldVector::clear);
       return collect(List.of(task), schema, new CollectedBatch(schema, vectors, types));
     }
+  }
+
+  /** The rows of a task that pass, on the heap. The caller closes them. */
+  CompactBatch compact(Task task, Schema schema, BufferAllocator counting) throws IOException {
+    List<DataType> types =
+        schema.getFields().stream().map(field -> plans.get(field.getName()).type()).toList();
+    CompactBatch batch = new CompactBatch(schema, types, counting);
+    for (Task piece : pieces(task)) {
+      read(piece, schema, batch::add);
+    }
+    batch.finish(batch.rows());
+    return batch;
+  }
+
+  private boolean selects(Task task) {
+    return filter.isPresent() || (masking && task.part().masked());
+  }
+
+  private List<Task> pieces(Task task) {
+    if (kept.caches(task.part())) {
+      return task.bySegment();
+    }
+    return selects(task) && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
   }
 
   /** Makes room for rows. Strings get only one byte each, because they may need no more. */

@@ -5,21 +5,17 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.OwnedBatch;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -38,22 +34,21 @@ final class ParallelBatches implements BatchStream {
   private final Schema schema;
   private final Supplier<GranuleReader> readers;
   private final Iterator<GranuleReader.Task> tasks;
-  private final Workers workers;
-  private final int maxAhead;
-  private int ahead;
+  private final OrderedTasks<OwnedBatch> running;
+  private long ahead = Integer.MAX_VALUE;
   private final ScanReport chosen;
-  private final Deque<FutureTask<CollectedBatch>> running = new ArrayDeque<>();
+
   private final ConcurrentLinkedDeque<GranuleReader> free = new ConcurrentLinkedDeque<>();
   private final ConcurrentLinkedDeque<GranuleReader> all = new ConcurrentLinkedDeque<>();
   private final DictionaryResults results = new DictionaryResults();
-  private Optional<CollectedBatch> current = Optional.empty();
+  private Optional<OwnedBatch> current = Optional.empty();
 
   /** The present batch, if {@link #next} has moved to it; and else null. */
   private VectorSchemaRoot root;
 
   private long rowsLeft;
   private long rowsReturned;
-  private volatile boolean closed;
+  private boolean closed;
 
   /**
    * @param ahead most tasks that are being read or wait to be taken
@@ -73,9 +68,7 @@ final class ParallelBatches implements BatchStream {
     this.schema = schema;
     this.readers = readers;
     this.tasks = tasks;
-    this.workers = workers;
-    this.ahead = ahead;
-    this.maxAhead = ahead;
+    this.running = new OrderedTasks<>(workers, ahead);
     this.chosen = chosen;
     this.rowsLeft = limit;
   }
@@ -93,67 +86,82 @@ final class ParallelBatches implements BatchStream {
     return schema;
   }
 
-  private void submit(boolean keepsCodes) {
-    while (running.size() < ahead && tasks.hasNext()) {
+  private interface Reading {
+    OwnedBatch read(GranuleReader reader, GranuleReader.Task task) throws IOException;
+  }
+
+  private void submit(Reading reading) {
+    while (running.hasRoom() && running.count() < ahead && tasks.hasNext()) {
       GranuleReader.Task task = tasks.next();
-      Callable<CollectedBatch> reading = () -> read(task, keepsCodes);
-      boolean alone = running.isEmpty() && !tasks.hasNext(); // read by who waits for it
-      running.add(alone ? new FutureTask<>(reading) : workers.begin(reading));
+      running.add(() -> read(task, reading), () -> {});
+      if (tasks.hasNext()) {
+        running.start();
+      }
     }
   }
 
-  private CollectedBatch read(GranuleReader.Task task, boolean keepsCodes) throws IOException {
-    if (closed) {
-      throw new CancellationException("the scan is closed");
-    }
+  private OwnedBatch read(GranuleReader.Task task, Reading reading) throws IOException {
     GranuleReader reader = free.pollFirst();
     if (reader == null) {
       reader = readers.get();
       all.add(reader);
     }
-    List<FieldVector> vectors =
-        schema.getFields().stream().map(f -> f.createVector(allocator)).toList();
-    boolean done = false;
     try {
-      CollectedBatch batch = reader.collect(task, schema, vectors, keepsCodes);
-      done = true;
-      return batch;
+      return reading.read(reader, task);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "reading part " + task.part().name());
     } finally {
-      if (!done) {
-        Vectors.close(vectors);
-      }
       free.addFirst(reader);
+    }
+  }
+
+  private CollectedBatch collect(GranuleReader reader, GranuleReader.Task task, boolean keepsCodes)
+      throws IOException {
+    List<FieldVector> vectors =
+        schema.getFields().stream().map(f -> f.createVector(allocator)).toList();
+    try {
+      return reader.collect(task, schema, vectors, keepsCodes);
+    } catch (IOException | RuntimeException | Error e) {
+      Vectors.close(vectors);
+      throw e;
     }
   }
 
   @Override
   public boolean next() throws IOException {
-    root = advance(false).map(CollectedBatch::toArrow).orElse(null);
+    root =
+        advance((reader, task) -> collect(reader, task, false))
+            .map(batch -> ((CollectedBatch) batch).toArrow())
+            .orElse(null);
     return root != null;
   }
 
   @Override
   public ColumnBatch nextColumns(BatchMemory memory) throws IOException {
-    return advance(true).map(batch -> batch.open(memory, results)).orElse(null);
+    return advance((reader, task) -> reader.compact(task, schema, allocator))
+        .map(batch -> batch.open(memory, results))
+        .orElse(null);
   }
 
-  private Optional<CollectedBatch> advance(boolean keepsCodes) throws IOException {
+  @Override
+  public ColumnBatch nextOutput(BatchMemory memory) throws IOException {
+    return advance((reader, task) -> collect(reader, task, true))
+        .map(batch -> batch.open(memory, results))
+        .orElse(null);
+  }
+
+  private Optional<OwnedBatch> advance(Reading reading) throws IOException {
     if (closed) {
       throw new IllegalStateException("the scan is closed");
     }
     release();
     while (rowsLeft > 0) {
-      submit(keepsCodes);
-      FutureTask<CollectedBatch> first = running.peek();
-      if (first == null) {
+      submit(reading);
+      if (running.isEmpty()) {
         break;
       }
-      Workers.ensureBegun(first);
-      CollectedBatch batch = OrderedTasks.await(first);
-      running.remove();
-      ahead = Math.min(maxAhead, ahead + 1);
+      OwnedBatch batch = running.take();
+      ahead++;
       current = Optional.of(batch);
       if (batch.rows() > rowsLeft) {
         batch.finish((int) rowsLeft);
@@ -161,7 +169,7 @@ final class ParallelBatches implements BatchStream {
       if (batch.rows() > 0) {
         rowsLeft -= batch.rows();
         rowsReturned += batch.rows();
-        submit(keepsCodes);
+        submit(reading);
         break;
       }
       release();
@@ -170,7 +178,7 @@ final class ParallelBatches implements BatchStream {
   }
 
   private void release() {
-    current.ifPresent(CollectedBatch::close);
+    current.ifPresent(OwnedBatch::close);
     current = Optional.empty();
     root = null;
   }
@@ -203,16 +211,8 @@ final class ParallelBatches implements BatchStream {
     }
     closed = true;
     all.forEach(GranuleReader::stop);
-    current.ifPresent(CollectedBatch::close);
-    for (FutureTask<CollectedBatch> reading : running) {
-      try {
-        reading.run(); // what nobody has begun ends at once
-        Workers.end(reading).close(); // what is being read cannot be taken back, only waited for
-      } catch (IOException | RuntimeException ignored) {
-        // Its failure is of no interest any more; its vectors were closed where it failed.
-      }
-    }
-    running.clear();
+    release();
+    running.close();
     List<AutoCloseable> owned = new ArrayList<>(all);
     owned.add(lease);
     owned.add(allocator);

@@ -9,6 +9,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.arrow.JsonTextBatch;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.expression.Aliases;
@@ -794,7 +795,7 @@ public final class Scan {
         2 * Math.min(wishes.batchBytes, opening.chosen().rowBytes() * wishes.batchRows);
     return wishes.batchBytes == Long.MAX_VALUE
         ? wanted
-        : (int) Math.min(wanted, opening.allocator().getHeadroom() / 4 / batchBytes);
+        : (int) Math.min(wanted, Reserved.headroom(opening.allocator()) / 4 / batchBytes);
   }
 
   private BatchStream parallel(Opening opening) {

@@ -5,7 +5,9 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.OwnedBatch;
 import io.coppice.parts.column.SharedDictionaries;
+import io.coppice.parts.parallel.CompactBatch;
 import io.coppice.parts.stream.DirectMemory;
 import java.io.IOException;
 import java.util.Iterator;
@@ -17,7 +19,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.apache.arrow.vector.util.OversizedAllocationException;
 
-/** A scan on the calling thread: one set of vectors, filled again for every batch. */
+/** A scan on the calling thread. Batches in Arrow fill one set of vectors again and again. */
 final class SerialBatches implements BatchStream {
   private final BufferAllocator allocator;
   private final AutoCloseable lease;
@@ -30,6 +32,9 @@ final class SerialBatches implements BatchStream {
   private long rowsReturned;
   private final DictionaryResults results = new DictionaryResults();
   private boolean closed;
+
+  /** The present batch if it is on the heap, and else null. */
+  private CompactBatch held;
 
   /**
    * @param allocator owned by the stream
@@ -64,7 +69,7 @@ final class SerialBatches implements BatchStream {
 
   @Override
   public boolean next() throws IOException {
-    CollectedBatch batch = read(false);
+    OwnedBatch batch = read(task -> collect(task, false));
     if (batch != null) {
       root.setRowCount(batch.rows());
     }
@@ -73,17 +78,28 @@ final class SerialBatches implements BatchStream {
 
   @Override
   public ColumnBatch nextColumns(BatchMemory memory) throws IOException {
-    CollectedBatch batch = read(true);
+    OwnedBatch batch = read(task -> held = reader.compact(task, schema(), allocator));
     return batch == null ? null : batch.open(memory, results);
   }
 
-  /** The next batch, in the vectors of the root; null at the end. */
-  private CollectedBatch read(boolean keepsCodes) throws IOException {
+  @Override
+  public ColumnBatch nextOutput(BatchMemory memory) throws IOException {
+    OwnedBatch batch = read(task -> collect(task, true));
+    return batch == null ? null : batch.open(memory, results);
+  }
+
+  private interface Reading {
+    OwnedBatch read(GranuleReader.Task task) throws IOException;
+  }
+
+  /** The next batch; null at the end. */
+  private OwnedBatch read(Reading reading) throws IOException {
     if (closed) {
       throw new IllegalStateException("the scan is closed");
     }
+    release();
     while (rowsLeft > 0 && tasks.hasNext()) {
-      CollectedBatch batch = collect(tasks.next(), keepsCodes);
+      OwnedBatch batch = read(tasks.next(), reading);
       if (batch.rows() > rowsLeft) {
         batch.finish((int) rowsLeft);
       }
@@ -92,18 +108,30 @@ final class SerialBatches implements BatchStream {
         rowsReturned += batch.rows();
         return batch;
       }
-      if (!keepsCodes) {
+      release();
+      if (root.getRowCount() > 0) {
         root.setRowCount(0);
       }
     }
     return null;
   }
 
-  private CollectedBatch collect(GranuleReader.Task task, boolean keepsCodes) throws IOException {
+  private static OwnedBatch read(GranuleReader.Task task, Reading reading) throws IOException {
     try {
-      return reader.collect(task, root.getSchema(), root.getFieldVectors(), keepsCodes);
+      return reading.read(task);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "reading part " + task.part().name());
+    }
+  }
+
+  private CollectedBatch collect(GranuleReader.Task task, boolean keepsCodes) throws IOException {
+    return reader.collect(task, root.getSchema(), root.getFieldVectors(), keepsCodes);
+  }
+
+  private void release() {
+    if (held != null) {
+      held.close();
+      held = null;
     }
   }
 
@@ -133,6 +161,6 @@ final class SerialBatches implements BatchStream {
       return;
     }
     closed = true;
-    Closing.all(root, reader, lease, allocator);
+    Closing.all(this::release, root, reader, lease, allocator);
   }
 }

@@ -25,6 +25,11 @@ public final class FallbackRows implements Rows {
   }
 
   @Override
+  public void markAsOutput() {
+    first.markAsOutput();
+  }
+
+  @Override
   public boolean next() throws IOException {
     if (current == null) {
       current = first;

@@ -36,6 +36,11 @@ public abstract class ForwardedRows implements Rows {
   }
 
   @Override
+  public void markAsOutput() {
+    from.markAsOutput();
+  }
+
+  @Override
   public void close() throws IOException {
     from.close();
   }

@@ -22,6 +22,11 @@ public final class LimitRows extends PickRows {
   }
 
   @Override
+  public void markAsOutput() {
+    from.markAsOutput();
+  }
+
+  @Override
   public boolean exhausted() {
     return left == 0;
   }

@@ -70,6 +70,13 @@ public final class ProjectRows extends ColumnRows {
   }
 
   @Override
+  public void markAsOutput() {
+    if (expressions.stream().noneMatch(TypedExpression.FunctionResult.class::isInstance)) {
+      from.markAsOutput();
+    }
+  }
+
+  @Override
   public void close() throws IOException {
     Closing.all(memory, from);
   }

@@ -66,6 +66,11 @@ public final class RewrittenRows extends ColumnRows {
   }
 
   @Override
+  public void markAsOutput() {
+    source.markAsOutput();
+  }
+
+  @Override
   public void close() throws IOException {
     Closing.all(memory, source);
   }

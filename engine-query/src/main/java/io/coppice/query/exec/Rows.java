@@ -36,6 +36,13 @@ public interface Rows extends AutoCloseable {
     return ColumnBatch.of(batch(), memory);
   }
 
+  /**
+   * Is told before the first batch that its rows leave the query as they are. Whoever collects them
+   * then does so in Arrow vectors, which spares a copy.
+   */
+  @Internal
+  default void markAsOutput() {}
+
   /** Whether it goes on behind its end, once the rows at the start of its chain go on. */
   @Internal
   default boolean resumes() {

@@ -4,7 +4,11 @@ import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.OwnedBatch;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.VectorSize;
+import io.coppice.parts.parallel.CompactBatch;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
@@ -37,6 +41,7 @@ public final class RunRows extends ColumnRows {
   private final ReadProgress read;
   private final DictionaryResults results = new DictionaryResults();
   private boolean begun;
+  private boolean isOutput;
 
   /** Null unless the chain has runs. */
   private RunReader<Collector> reader;
@@ -44,7 +49,7 @@ public final class RunRows extends ColumnRows {
   /** The first of its batches is the present one. */
   private Collector current;
 
-  /** Of the batch that any thread has finished last. */
+  /** Of the vectors that any thread has finished last. */
   private volatile List<VectorSize> lastSizes = List.of();
 
   /**
@@ -78,6 +83,12 @@ public final class RunRows extends ColumnRows {
   }
 
   @Override
+  public void markAsOutput() {
+    isOutput = true;
+    from.markAsOutput();
+  }
+
+  @Override
   ColumnBatch nextBatch() throws IOException {
     if (!begun) {
       Workers affordable = workers.atMost(memory.allocator().getHeadroom() / THREAD_BYTES);
@@ -90,7 +101,7 @@ public final class RunRows extends ColumnRows {
                     Collector::endBatch,
                     affordable,
                     read.cancellation())
-                .within(memory.allocator()::getHeadroom, Collector::sizeBytes);
+                .within(this::freeBytes, Collector::sizeBytes);
         reader = mayEndEarly ? reader.startingSlowly() : reader;
       }
     }
@@ -131,9 +142,24 @@ public final class RunRows extends ColumnRows {
         Stream.<AutoCloseable>of(memory, current, reader, from).filter(Objects::nonNull).toList());
   }
 
+  private long freeBytes() {
+    return isOutput ? memory.allocator().getHeadroom() : Reserved.headroom(memory.allocator());
+  }
+
+  private OwnedBatch emptyBatch() {
+    List<DataType> types = columns().stream().map(OutputColumn::type).toList();
+    if (!isOutput) {
+      return new CompactBatch(schema, types, memory.allocator());
+    }
+    CollectedBatch vectors =
+        new CollectedBatch(schema, Batches.vectors(columns(), memory.allocator()), types::get);
+    vectors.reserve(lastSizes);
+    return vectors;
+  }
+
   /** The batches of a run. */
   private final class Collector extends RunSink {
-    private final Deque<CollectedBatch> batches = new ArrayDeque<>();
+    private final Deque<OwnedBatch> batches = new ArrayDeque<>();
 
     /** The rows of the last batch, while it is not finished. */
     private int filled;
@@ -144,15 +170,9 @@ public final class RunRows extends ColumnRows {
         return;
       }
       if (filled == 0) {
-        List<OutputColumn> columns = columns();
-        batches.add(
-            new CollectedBatch(
-                schema, Batches.vectors(columns, memory.allocator()), i -> columns.get(i).type()));
-        batches.getLast().reserve(lastSizes);
+        batches.add(emptyBatch());
       }
-      for (int i = 0; i < piece.columns().size(); i++) {
-        batches.getLast().columns().get(i).append(piece.columns().get(i), filled);
-      }
+      batches.getLast().add(piece);
       filled += piece.rows();
       if (filled >= 2 * Scan.DEFAULT_BATCH_ROWS) { // a join makes more rows of a batch
         endBatch();
@@ -163,18 +183,20 @@ public final class RunRows extends ColumnRows {
     public void endBatch() {
       if (filled > 0) {
         batches.getLast().finish(filled);
-        lastSizes = batches.getLast().sizes();
+        if (batches.getLast() instanceof CollectedBatch vectors) {
+          lastSizes = vectors.sizes();
+        }
         filled = 0;
       }
     }
 
     long sizeBytes() {
-      return batches.stream().mapToLong(CollectedBatch::sizeBytes).sum();
+      return batches.stream().mapToLong(OwnedBatch::sizeBytes).sum();
     }
 
     @Override
     public void close() {
-      batches.forEach(CollectedBatch::close);
+      batches.forEach(OwnedBatch::close);
       batches.clear();
     }
   }

@@ -28,6 +28,7 @@ public final class ScanRows extends ColumnRows {
   /** Null unless the rows come in runs. */
   private Runs<BatchSink> runs;
 
+  private boolean isOutput;
   private long rowsCounted;
   private long bytesCounted;
 
@@ -64,13 +65,18 @@ public final class ScanRows extends ColumnRows {
   }
 
   @Override
+  public void markAsOutput() {
+    isOutput = true;
+  }
+
+  @Override
   ColumnBatch nextBatch() throws IOException {
     if (counter.exhausted()) {
       return null;
     }
     ColumnBatch batch;
     if (memory.allocator() != null) {
-      batch = stream.nextColumns(memory);
+      batch = isOutput ? stream.nextOutput(memory) : stream.nextColumns(memory);
     } else {
       batch = stream.next() ? ColumnBatch.of(stream.batch(), memory) : null;
     }

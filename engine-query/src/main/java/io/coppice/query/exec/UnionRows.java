@@ -44,6 +44,11 @@ public final class UnionRows implements Rows {
   }
 
   @Override
+  public void markAsOutput() {
+    parts.forEach(Rows::markAsOutput);
+  }
+
+  @Override
   public boolean next() throws IOException {
     while (!parts.isEmpty()) {
       if (parts.element().next()) {

@@ -192,7 +192,8 @@ public final class Inserts {
             || FormatKeys.INPUT_FORMAT_ALLOW_ERRORS_RATIO.in(settings) > 0)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "a row that is skipped for an error would shift the producer's numbers; name a column in %s",
+          "a row that is skipped for an error would shift the producer's numbers; name a column in"
+              + " %s",
           InsertKeys.COPPICE_PRODUCER_SEQUENCE_COLUMN);
     }
     return Optional.of(new ProducerSequence(producer, epoch, first.get(), column));
@@ -331,6 +332,7 @@ public final class Inserts {
         throw mismatch(table.table().name().text(), rows.columns().size(), columns.size());
       }
       rows = planner.converted(rows, named);
+      rows.markAsOutput();
       try (StorageInsert into =
           begin(
               table,

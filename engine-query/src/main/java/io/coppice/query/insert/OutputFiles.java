@@ -93,6 +93,7 @@ public final class OutputFiles {
                 context.workers(),
                 context.allocator());
         BatchMemory memory = new BatchMemory(context.allocator())) {
+      rows.markAsOutput();
       while (rows.next()) {
         ColumnBatch batch = rows.columnBatch(memory);
         writer.writeColumns(batch);

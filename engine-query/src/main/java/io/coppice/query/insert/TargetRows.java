@@ -11,6 +11,7 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
@@ -61,6 +62,7 @@ public final class TargetRows {
       Context context, Rows rows, List<ColumnDefinition> target, int keyCount, Receiver to)
       throws IOException {
     try (Rows converted = converted(context, new UnownedRows(rows), target, keyCount)) {
+      converted.markAsOutput();
       Schema schema = Batches.schema(converted.columns());
       while (converted.next()) {
         VectorSchemaRoot batch = converted.batch();
@@ -83,20 +85,9 @@ public final class TargetRows {
   }
 
   /** Rows that their owner closes. */
-  private record UnownedRows(Rows from) implements Rows {
-    @Override
-    public List<OutputColumn> columns() {
-      return from.columns();
-    }
-
-    @Override
-    public boolean next() throws IOException {
-      return from.next();
-    }
-
-    @Override
-    public VectorSchemaRoot batch() {
-      return from.batch();
+  private static final class UnownedRows extends ForwardedRows {
+    UnownedRows(Rows from) {
+      super(from);
     }
 
     @Override

@@ -150,6 +150,7 @@ final class ShardStream implements AutoCloseable {
     }
     if (localRows.isEmpty()) {
       localRows = Optional.of(local.run(current.replica(), statement, tables));
+      localRows.get().markAsOutput();
     }
     return localRows.get().next() ? Optional.of(localRows.get().batch()) : Optional.empty();
   }
