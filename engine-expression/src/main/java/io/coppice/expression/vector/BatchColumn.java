@@ -355,16 +355,6 @@ public final class BatchColumn {
     return to instanceof BaseVariableWidthVector && (values == null || !values.constant());
   }
 
-  /** Gets ready for {@link #vector}, and tells whether any thread may then call that. */
-  public boolean prepareVector() {
-    if (vector != null || !ofVector) {
-      return false;
-    }
-    shorten();
-    source.vector();
-    return true;
-  }
-
   private FieldVector emptyVector() {
     if (type != null) {
       return ArrowMapping.field("value", type).createVector(memory.allocator());

@@ -23,6 +23,25 @@ public final class CompactColumn {
     this.coded = coded;
   }
 
+  /** Values that are no constant, and whose arrays are neither lent nor changed later. */
+  public static CompactColumn ofOwn(Values values) {
+    return new CompactColumn(values, null);
+  }
+
+  /** A copy of the rows [from, to) of a column, which is borrowed. */
+  public static CompactColumn copyOf(BatchColumn column, DataType type, int from, int to) {
+    ColumnBuffer buffer = new ColumnBuffer(type);
+    buffer.add(column, from, to);
+    return buffer.take();
+  }
+
+  /** One row with the default value of a type. */
+  public static CompactColumn defaultOf(DataType type) {
+    ColumnBuffer buffer = new ColumnBuffer(type);
+    buffer.add(DefaultValues.of(type), 0, 1);
+    return buffer.take();
+  }
+
   /** The rows as a column of one batch. */
   public BatchColumn open(DataType type, BatchMemory memory) {
     return coded != null

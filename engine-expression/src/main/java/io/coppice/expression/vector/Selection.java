@@ -35,6 +35,15 @@ public final class Selection {
     return new Selection(rows, count, true);
   }
 
+  /** The rows [from, to). */
+  public static Selection range(int from, int to) {
+    int[] rows = fillWithAll(new int[to - from], to - from);
+    for (int i = 0; from > 0 && i < rows.length; i++) {
+      rows[i] += from;
+    }
+    return ascending(rows, rows.length);
+  }
+
   /** Puts the numbers from 0 up to {@code count} at the start of an array. */
   public static int[] fillWithAll(int[] rows, int count) {
     System.arraycopy(FIRST_ROWS, 0, rows, 0, Math.min(count, FIRST_ROWS.length));

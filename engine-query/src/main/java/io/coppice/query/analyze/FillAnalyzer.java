@@ -10,11 +10,10 @@ import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.query.context.Context;
-import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FillAxis;
 import io.coppice.query.exec.FillRows;
 import io.coppice.query.exec.OutputColumn;
@@ -34,9 +33,6 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Checks and types the WITH FILL and INTERPOLATE of one SELECT. */
 final class FillAnalyzer {
@@ -180,13 +176,12 @@ final class FillAnalyzer {
 
   private Number value(Expression constant, DataType type) {
     Expression cast = FunctionCall.of("CAST", constant, new Literal.StringLiteral(type.text()));
-    return evaluated(context.compiler(Map.of()).compile(cast), Batches.bare(1), type);
+    return evaluated(context.compiler(Map.of()).compile(cast), Map.of(), type);
   }
 
-  private Number evaluated(TypedExpression expression, VectorSchemaRoot row, DataType type) {
-    try (FieldVector vector = expression.evaluate(row, context.allocator())) {
-      return FillAxis.read(vector, 0, type);
-    }
+  private static Number evaluated(
+      TypedExpression expression, Map<String, Values> row, DataType type) {
+    return FillAxis.read(expression.values(new TypedExpression.Batch(row, 1)), 0, type);
   }
 
   private UnaryOperator<Number> step(Expression size, DataType type, int direction) {
@@ -233,21 +228,14 @@ final class FillAnalyzer {
   }
 
   private UnaryOperator<Number> byInterval(Expression interval, DataType type) {
-    List<OutputColumn> columns = List.of(new OutputColumn("x", type));
+
     TypedExpression moved =
         context
             .compiler(Map.of("x", type))
             .compile(
                 ExpressionCompiler.stored(
                     FunctionCall.of("plus", Identifier.of("x"), interval), type));
-    Schema schema = Batches.schema(columns);
-    return value -> {
-      try (FieldVector vector = Batches.vectors(columns, context.allocator()).get(0)) {
-        FillAxis.write(value, type, vector, 0);
-        Vectors.finish(vector, 1);
-        return evaluated(moved, Batches.of(schema, List.of(vector), 1), type);
-      }
-    };
+    return value -> evaluated(moved, Map.of("x", FillAxis.column(List.of(value), type)), type);
   }
 
   private Map<Integer, TypedExpression> interpolated(

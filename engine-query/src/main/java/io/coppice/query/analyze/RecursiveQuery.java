@@ -6,9 +6,7 @@ import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.query.context.Context;
-import io.coppice.query.exec.BorrowedRows;
 import io.coppice.query.exec.FixedRows;
-import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.RecursiveRows;
 import io.coppice.query.exec.Rows;
@@ -17,7 +15,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.VectorSchemaRoot;
+import java.util.function.Supplier;
 
 /**
  * Plans a query of WITH RECURSIVE. The operands of its UNION ALL that read the query itself are
@@ -56,7 +54,7 @@ final class RecursiveQuery {
               .columns();
       for (Query.Body operand : union.operands().subList(1, union.operands().size())) {
         readsItself = false;
-        analyze(operand, List.of(), analysis);
+        analyze(operand, this::noRows, analysis);
         (readsItself ? recursive : anchors).add(operand);
       }
       if (recursive.isEmpty()) {
@@ -83,7 +81,7 @@ final class RecursiveQuery {
     for (int round = 0; round < MAX_WIDENINGS; round++) {
       List<List<OutputColumn>> all = new ArrayList<>(List.of(columns));
       for (Query.Body operand : union.operands()) {
-        all.add(analyze(operand, List.of(), analysis).columns());
+        all.add(analyze(operand, this::noRows, analysis).columns());
       }
       columns = sets.common(all);
       if (columns.equals(all.get(0))) {
@@ -97,13 +95,13 @@ final class RecursiveQuery {
   }
 
   /** In the first operand the query's name still means a table, or an outer query. */
-  private PlanNode analyze(Query.Body operand, List<VectorSchemaRoot> before, Analysis analysis)
+  private PlanNode analyze(Query.Body operand, Supplier<Rows> before, Analysis analysis)
       throws IOException {
     return (operand == union.operands().get(0) ? planner : over(before)).analyze(operand, analysis);
   }
 
-  /** A planner for which the query's name means these batches. */
-  private QueryPlanner over(List<VectorSchemaRoot> batches) {
+  /** A planner for which the query's name means these rows. */
+  private QueryPlanner over(Supplier<Rows> before) {
     List<Select.With> shared = union.operands().get(0) instanceof Select s ? s.with() : List.of();
     return planner
         .with(shared)
@@ -111,13 +109,15 @@ final class RecursiveQuery {
             element.name(),
             () -> {
               readsItself = true;
-              return batches.isEmpty()
-                  ? FixedRows.empty(columns, context.allocator())
-                  : new NamedRows(new BorrowedRows(batches), columns);
+              return before.get();
             });
   }
 
-  private Rows step(long depth, List<VectorSchemaRoot> before) throws IOException {
+  private Rows noRows() {
+    return FixedRows.empty(columns, context.allocator());
+  }
+
+  private Rows step(long depth, Supplier<Rows> before) throws IOException {
     long most = QueryKeys.MAX_RECURSIVE_CTE_EVALUATION_DEPTH.in(context.settings());
     if (depth > most) {
       throw EngineException.of(

@@ -6,7 +6,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Groups;
-import io.coppice.parts.column.TypeOperators;
+import io.coppice.parts.column.Vectors;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.Arrays;
@@ -16,7 +16,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.NullVector;
 
 /**
  * Finds the closest row of the right side of an ASOF join. It lists the rows of each key in
@@ -26,10 +25,13 @@ import org.apache.arrow.vector.NullVector;
 final class AsofIndex implements AutoCloseable {
   private static final int PIECE_ROWS = 1 << 17;
 
+  private static final SortKey ASCENDING = new SortKey(0, false, false);
+
   private final JoinSpec spec;
   private final JoinSpec.Closest by;
   private final KeyColumn values;
   private final Groups keys;
+  private final BatchMemory keyMemory;
 
   /** Finds the number of a key. */
   private final JoinIndex index;
@@ -45,7 +47,8 @@ final class AsofIndex implements AutoCloseable {
     /** The number of each row's key; -1 if the row matches nothing. */
     int[] numbers;
 
-    Block keys;
+    List<FieldVector> keys;
+    int keyCount;
 
     /** For each number, how many rows have it; and later, where the next of them goes. */
     int[] places;
@@ -57,13 +60,14 @@ final class AsofIndex implements AutoCloseable {
   AsofIndex(JoinSpec spec, Block all, int rows, GroupResources resources) throws IOException {
     this.spec = spec;
     this.by = spec.closest().orElseThrow();
-    this.values = column(all.vectors().get(by.right()), spec.stored().get(by.right()).type());
+    this.values = KeyColumn.of(all.column(by.right()), all.types().get(by.right()), ASCENDING);
     this.keys = new Groups(keyTypes(), resources.allocator());
+    this.keyMemory = new BatchMemory(resources.allocator());
     Workers workers = resources.workers().forValues(rows);
     Piece[] pieces = new Piece[(rows + PIECE_ROWS - 1) / PIECE_ROWS];
     Cancellation cancellation = resources.read().cancellation();
     try {
-      JoinKeys present = JoinTable.keys(spec, all);
+      JoinKeys present = JoinKeys.ofRight(spec, all, keyMemory);
       workers.each(
           pieces.length,
           i -> {
@@ -81,7 +85,12 @@ final class AsofIndex implements AutoCloseable {
       workers.each(pieces.length, i -> sortKeysFrom(i * PIECE_ROWS, cancellation));
       index =
           new JoinIndex(
-              new JoinKeys(keys.keys(), spec.nullSafe(), List.of()),
+              new JoinKeys(
+                  BatchColumn.of(keys.keys(), keys.count(), keyMemory),
+                  keyTypes(),
+                  spec.nullSafe(),
+                  JoinKeys.bitsOf(keyTypes(), spec.nullSafe()),
+                  null),
               keys.count(),
               workers,
               cancellation);
@@ -89,27 +98,22 @@ final class AsofIndex implements AutoCloseable {
       keys.close();
       throw e;
     } finally {
-      Stream.of(pieces).filter(Objects::nonNull).forEach(piece -> piece.keys.close());
+      Stream.of(pieces).filter(Objects::nonNull).forEach(piece -> Vectors.close(piece.keys));
     }
   }
 
-  private static KeyColumn column(FieldVector vector, DataType type) {
-    return new KeyColumn(vector, TypeOperators.of(type), new SortKey(0, false, false));
-  }
-
   private List<DataType> keyTypes() {
-    return spec.keys().stream().map(key -> spec.stored().get(key.right()).type()).toList();
+    return JoinKeys.rightTypes(spec);
   }
 
   private Piece number(
       Block all, JoinKeys present, int first, int count, BufferAllocator allocator) {
     Piece piece = new Piece();
-    Block ofKeys =
-        new Block(
-            spec.keys().stream().map(key -> all.vectors().get(key.right())).toList(), all.rows());
+    Block ofKeys = all.only(spec.keys().stream().map(JoinSpec.Key::right).toList());
     try (BatchMemory memory = new BatchMemory(allocator);
         Groups groups = new Groups(keyTypes(), allocator)) {
-      piece.numbers = groups.of(BatchColumn.vectors(ofKeys.columns(first, count, memory)), count);
+      piece.numbers =
+          groups.of(BatchColumn.vectors(ofKeys.open(first, first + count, memory)), count);
       piece.places = Heap.ints(groups.count());
       boolean gaps = present.anyAbsent();
       for (int row = 0; row < count; row++) {
@@ -120,7 +124,8 @@ final class AsofIndex implements AutoCloseable {
         }
       }
       piece.numbers = Arrays.copyOf(piece.numbers, count);
-      piece.keys = new Block(Block.moved(groups.keys(), allocator), groups.count());
+      piece.keys = Batches.moved(groups.keys(), allocator);
+      piece.keyCount = groups.count();
     }
     return piece;
   }
@@ -129,8 +134,8 @@ final class AsofIndex implements AutoCloseable {
   private void place(Piece[] pieces) {
     int[][] numbers = new int[pieces.length][];
     for (int i = 0; i < pieces.length; i++) {
-      Block own = pieces[i].keys;
-      numbers[i] = Heap.copyOf(keys.of(own.vectors(), own.rows()), own.rows());
+      Piece own = pieces[i];
+      numbers[i] = Heap.copyOf(keys.of(own.keys, own.keyCount), own.keyCount);
     }
     starts = Heap.ints(keys.count() + 1);
     for (int i = 0; i < pieces.length; i++) {
@@ -212,13 +217,13 @@ final class AsofIndex implements AutoCloseable {
    *
    * @param probe the keys of the left rows, absent also where their column of the inequality is
    */
-  void find(JoinKeys probe, FieldVector left, int rows, int[] found, Workers workers)
+  void find(JoinKeys probe, BatchColumn left, int rows, int[] found, Workers workers)
       throws IOException {
     index.find(probe, rows, found, workers);
-    if (left instanceof NullVector) {
+    if (left.isNothing()) {
       return; // every row is absent
     }
-    KeyColumn wanted = column(left, by.left().type());
+    KeyColumn wanted = KeyColumn.of(left, by.left().type(), ASCENDING);
     int sign = by.strict() == by.below() ? 0 : 1;
     for (int row = 0, lastKey = JoinIndex.NONE, above = 0; row < rows; row++) {
       int key = found[row];

@@ -58,7 +58,31 @@ public final class Batches {
 
   /** The size of the values of a batch. */
   public static long sizeBytes(VectorSchemaRoot batch) {
-    return Block.sizeBytes(batch.getFieldVectors());
+    return sizeBytes(batch.getFieldVectors());
+  }
+
+  /** The size of the values of finished vectors. */
+  static long sizeBytes(List<FieldVector> vectors) {
+    long bytes = 0;
+    for (FieldVector vector : vectors) {
+      bytes += Integer.toUnsignedLong(vector.getBufferSize());
+    }
+    return bytes;
+  }
+
+  /** New vectors with the buffers of others, which are empty afterwards. The caller closes them. */
+  static List<FieldVector> moved(List<FieldVector> vectors, BufferAllocator allocator) {
+    List<FieldVector> moved = new ArrayList<>();
+    for (FieldVector vector : vectors) {
+      FieldVector kept = Vectors.emptyLike(vector, allocator);
+      vector.makeTransferPair(kept).transfer();
+      moved.add(kept);
+    }
+    return moved;
+  }
+
+  static List<DataType> types(List<OutputColumn> columns) {
+    return columns.stream().map(OutputColumn::type).toList();
   }
 
   /** A batch without columns. */

@@ -1,7 +1,6 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.sort.MultiKeySort;
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
@@ -34,7 +33,7 @@ record BlockSorter(
       int kept = (int) Math.min(limit, rows.rows());
       for (int from = 0, to; from < kept; from = to) {
         to = from + Math.min(blockRows, kept - from);
-        run.add(Block.take(rows.vectors(), sorted, from, to, allocator));
+        run.add(rows.take(sorted, from, to).countedBy(allocator));
         files.ifPresent(run::spill);
       }
       if (files.isPresent()) {
@@ -49,7 +48,7 @@ record BlockSorter(
 
   private int[] permutation(Block rows, Reserved heap) {
     heap.growTo((long) rows.rows() * MultiKeySort.ROW_BYTES);
-    return new RowKeys(columns, order, rows.vectors()).permutation(rows.rows());
+    return new RowKeys(rows, order).permutation(rows.rows());
   }
 
   /** A run that gives all rows of a slice in order. The slice is taken over. */
@@ -65,9 +64,9 @@ record BlockSorter(
           for (int from = 0, count; from < rows.rows() && !sink.full(); from += count) {
             count = Math.min(batchRows, rows.rows() - from);
             int[] some = from == 0 ? sorted : Arrays.copyOfRange(sorted, from, from + count);
-            List<BatchColumn> all = BatchColumn.of(rows.vectors(), rows.rows(), memory);
+
             sink.addColumns(
-                new ColumnBatch(schema, all, rows.rows(), results)
+                new ColumnBatch(schema, rows.open(memory), rows.rows(), results)
                     .pick(Selection.of(some, count), memory));
             sink.endBatch();
             memory.release();

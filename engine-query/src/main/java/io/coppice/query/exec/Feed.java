@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -19,7 +18,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Rows that are all wanted at once, so that the threads of a scan may compute them ahead. */
 public final class Feed implements AutoCloseable {
@@ -40,9 +38,6 @@ public final class Feed implements AutoCloseable {
 
   private boolean asked;
   private long rowCount;
-
-  /** The block that {@link #next} has lent; or null. */
-  private Block lent;
 
   private ScanReport counted;
   private boolean closed;
@@ -86,7 +81,9 @@ public final class Feed implements AutoCloseable {
 
     @Override
     public void add(VectorSchemaRoot batch) {
-      open.append(new Block(batch.getFieldVectors(), batch.getRowCount()), 0, batch.getRowCount());
+      try (BatchMemory memory = BatchMemory.ofVectors()) {
+        open.append(ColumnBatch.of(batch, memory).columns(), batch.getRowCount());
+      }
       endBatch();
     }
 
@@ -102,13 +99,13 @@ public final class Feed implements AutoCloseable {
     @Override
     public void endBatch() {
       if (open.rows() > 0) {
-        Heap.taking(1024);
+
         blocks.add(open.take());
       }
     }
 
     private long sizeBytes() {
-      return blocks.stream().mapToLong(Block::sizeBytes).sum();
+      return blocks.stream().mapToLong(Block::heapBytes).sum();
     }
 
     @Override
@@ -149,33 +146,15 @@ public final class Feed implements AutoCloseable {
     return rowCount;
   }
 
-  /** Lends the next rows until the next call; empty at the end. */
-  Optional<Block> next() throws IOException {
-    release();
-    if (runs == null && !divides()) {
-      read.refuseIfCancelled();
-      return rows.next()
-          ? Optional.of(new Block(rows.batch().getFieldVectors(), rows.batch().getRowCount()))
-          : Optional.empty();
-    }
-    lent = nextCollected();
-    return Optional.ofNullable(lent);
-  }
-
   /** The next rows, which the caller closes; null at the end. */
-  Block take(List<OutputColumn> columns, BufferAllocator allocator) throws IOException {
+  Block take(BufferAllocator allocator) throws IOException {
     if (runs != null || divides()) {
       return nextCollected();
     }
     read.refuseIfCancelled();
     while (rows.next()) {
-      try (RowBuffer copy = new RowBuffer(columns, allocator);
-          BatchMemory memory = new BatchMemory(allocator)) {
-        ColumnBatch batch = rows.columnBatch(memory);
-        if (batch.rows() > 0) {
-          copy.append(batch.columns(), batch.rows());
-          return copy.take();
-        }
+      if (rows.batchRows() > 0) {
+        return Block.copyOf(rows, allocator);
       }
     }
     return null;
@@ -201,37 +180,17 @@ public final class Feed implements AutoCloseable {
     return taken.remove();
   }
 
-  private void release() {
-    if (lent != null) {
-      lent.close();
-      lent = null;
-    }
-  }
-
   /** Its rows as a chain, which takes it over. */
-  public Rows asRows(List<OutputColumn> columns) {
-    Schema schema = Batches.schema(columns);
-    return new Rows() {
-      private VectorSchemaRoot batch;
-
+  public Rows asRows(List<OutputColumn> columns, BufferAllocator allocator) {
+    return new BlockRows(columns, allocator) {
       @Override
-      public List<OutputColumn> columns() {
-        return columns;
-      }
-
-      @Override
-      public boolean next() throws IOException {
-        batch = Feed.this.next().map(b -> Batches.of(schema, b.vectors(), b.rows())).orElse(null);
-        return batch != null;
-      }
-
-      @Override
-      public VectorSchemaRoot batch() {
-        return batch;
+      Block nextBlock() throws IOException {
+        return take(allocator);
       }
 
       @Override
       public void close() throws IOException {
+        release();
         Feed.this.close();
       }
     };
@@ -242,7 +201,7 @@ public final class Feed implements AutoCloseable {
     if (!closed) {
       closed = true;
       taken.forEach(Block::close);
-      release();
+
       Closing.all(Stream.<AutoCloseable>of(reader, rows, runs).filter(Objects::nonNull).toList());
     }
   }

@@ -1,20 +1,18 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.scalar.Types;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.math.BigInteger;
+import java.util.List;
 import java.util.function.UnaryOperator;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.FloatingPointVector;
 
 /**
  * A column of ORDER BY … WITH FILL. Its values are a {@link Double} for floats, and else the {@link
- * BigInteger} that the vector stores; null is NULL, or no bound.
+ * BigInteger} that the column stores; null is NULL, or no bound.
  *
  * @param column its place in a row
  * @param direction 1 or -1
@@ -51,37 +49,52 @@ public record FillAxis(
   }
 
   /** The value of a row. */
-  public static Number read(FieldVector vector, int row, DataType type) {
-    if (vector.isNull(row)) {
+  public static Number read(Values values, int row, DataType type) {
+    if (values.isNull(row)) {
       return null;
     }
-    if (vector instanceof FloatingPointVector floats) {
-      return floats.getValueAsDouble(row);
+    if (values instanceof Values.Doubles doubles) {
+      return doubles.buffer().getDouble(row);
     }
-    byte[] bytes = new byte[((BaseFixedWidthVector) vector).getTypeWidth()];
-    long at = Vectors.data(vector) + (long) row * bytes.length;
-    for (int i = 0; i < bytes.length; i++) {
-      bytes[bytes.length - 1 - i] = Memory.getByte(at + i);
+    if (values instanceof Values.Bigs bigs) {
+      return bigs.values()[bigs.at(row)];
     }
-    return unsigned(type) ? new BigInteger(1, bytes) : new BigInteger(bytes);
+    long whole = ((Values.Longs) values).buffer().get(row);
+    return whole < 0 && type == PlainType.UINT64
+        ? new BigInteger(Long.toUnsignedString(whole))
+        : BigInteger.valueOf(whole);
   }
 
   private static boolean unsigned(DataType type) {
     return type instanceof PlainType plain && plain.name().startsWith("UINT")
+        || type == PlainType.BOOL
         || type == PlainType.DATE
         || type.isDateTime();
   }
 
-  /** Appends a value to a vector that has so many rows. */
-  public static void write(Number value, DataType type, FieldVector to, int row) {
-    if (to instanceof FloatingPointVector floats) {
-      floats.setSafeWithPossibleTruncate(row, value.doubleValue());
-      return;
+  /** Values that are not NULL as a column of a type, in new arrays. */
+  public static Values column(List<Number> values, DataType type) {
+    if (type.isFloat()) {
+      return new Values.Doubles(
+          values.stream().mapToDouble(one -> rounded(one.doubleValue(), type)).toArray(),
+          false,
+          null);
     }
-    BaseFixedWidthVector fixed = (BaseFixedWidthVector) to;
-    BigInteger whole = (BigInteger) value;
-    int width = fixed.getTypeWidth();
-    int bits = type == PlainType.DATE ? 16 : type.isDateTime() ? 32 : 8 * width;
+    values.forEach(value -> requireWithin((BigInteger) value, type));
+    return Types.big(type)
+        ? new Values.Bigs(values.toArray(new BigInteger[0]), false, null)
+        : new Values.Longs(values.stream().mapToLong(Number::longValue).toArray());
+  }
+
+  private static double rounded(double value, DataType type) {
+    if (type == PlainType.BFLOAT16) {
+      return Float.intBitsToFloat(Float.floatToRawIntBits((float) value) & 0xFFFF0000);
+    }
+    return type == PlainType.FLOAT32 ? (float) value : value;
+  }
+
+  private static void requireWithin(BigInteger whole, DataType type) {
+    int bits = type == PlainType.BOOL ? 1 : 8 * type.widthBytes();
     if (unsigned(type)
         ? whole.signum() < 0 || whole.bitLength() > bits
         : whole.bitLength() >= bits) {
@@ -90,14 +103,6 @@ public record FillAxis(
           "WITH FILL comes to %s, which the type %s does not hold",
           whole,
           type.text());
-    }
-    Vectors.reserve(to, row + 1);
-    fixed.setIndexDefined(row);
-    byte[] bytes = whole.toByteArray();
-    long at = Vectors.data(to) + (long) row * width;
-    for (int i = 0; i < width; i++) {
-      Memory.putByte(
-          at + i, i < bytes.length ? bytes[bytes.length - 1 - i] : (byte) (whole.signum() >> 1));
     }
   }
 

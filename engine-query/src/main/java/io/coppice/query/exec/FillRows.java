@@ -2,30 +2,31 @@ package io.coppice.query.exec;
 
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Sorted rows, with the rows that WITH FILL adds in the gaps between them. */
-public final class FillRows implements Rows {
+public final class FillRows extends BlockRows {
   private final Rows from;
   private final Spec spec;
   private final int batchRows;
   private final Runnable check;
   private final BufferAllocator allocator;
-  private final Schema schema;
-  private final List<Defaults> defaults;
+  private final List<DataType> types;
+  private final Block defaults;
+  private final Schema placedSchema;
 
   /** Whether INTERPOLATE only repeats the values of the row before. */
   private final boolean repeats;
@@ -39,20 +40,18 @@ public final class FillRows implements Rows {
   private boolean ended;
   private RowKeys inputSeries;
 
+  /** The values of the input in each filled column. */
+  private List<Values> inputAxes;
+
   /** A row of the present series, and the keys that tell its series from others. */
   private Block sample;
 
   private RowKeys series;
 
-  /**
-   * The row that was given last, if INTERPOLATE needs it; before the first, one of default values.
-   */
+  /** The row that was given last, for INTERPOLATE; before the first, one of default values. */
   private Block previous;
 
   private int previousRow;
-
-  /** Whether {@link #previous} is a copy, and not the present batch of the input. */
-  private boolean ownsPrevious;
 
   private FillCursor cursor;
 
@@ -64,7 +63,7 @@ public final class FillRows implements Rows {
   /** Whether the series has had only the NULLs that are sorted first. */
   private boolean leadingNulls;
 
-  private List<FieldVector> output = List.of();
+  private List<FilledColumn> output;
   private int count;
 
   /**
@@ -87,20 +86,23 @@ public final class FillRows implements Rows {
    * @param check throws once no more rows are wanted
    */
   public FillRows(Rows from, Spec spec, int batchRows, Runnable check, BufferAllocator allocator) {
+    super(from.columns(), allocator);
     this.from = from;
     this.spec = spec;
     this.batchRows = batchRows;
     this.check = check;
     this.allocator = allocator;
-    this.schema = Batches.schema(from.columns());
+    this.types = Batches.types(from.columns());
     List<OutputColumn> placed = byPlace(from.columns());
+    this.placedSchema = Batches.schema(placed);
     this.repeats =
         spec.interpolated().entrySet().stream()
             .allMatch(
                 one ->
                     one.getValue() instanceof TypedExpression.ColumnReference column
                         && column.name().equals(placed.get(one.getKey()).name()));
-    this.defaults = from.columns().stream().map(column -> Defaults.of(column.type())).toList();
+    this.defaults = Block.defaults(types);
+    this.previous = defaults;
   }
 
   /** Columns under the names that the expressions of INTERPOLATE know them by. */
@@ -111,23 +113,41 @@ public final class FillRows implements Rows {
   }
 
   @Override
-  public List<OutputColumn> columns() {
-    return from.columns();
-  }
-
-  @Override
-  public boolean next() throws IOException {
+  Block nextBlock() throws IOException {
     check.run();
-    Vectors.close(output);
-    output = List.of();
-    output = Batches.vectors(columns(), allocator);
+    output = emptyColumns();
     count = 0;
     boolean more = true;
     while (more && count < batchRows) {
       more = step();
     }
-    output.forEach(vector -> Vectors.finish(vector, count));
-    return count > 0;
+    return count == 0 ? null : finish(output, count).countedBy(allocator);
+  }
+
+  private List<FilledColumn> emptyColumns() {
+    return types.stream().map(FilledColumn::new).toList();
+  }
+
+  private Block finish(List<FilledColumn> columns, int rows) {
+    return new Block(types, columns.stream().map(FilledColumn::finish).toList(), rows);
+  }
+
+  private void loadInput() throws IOException {
+    dropInput();
+    ended = !from.next();
+    row = 0;
+    if (!ended) {
+      input = Block.copyOf(from, allocator);
+      inputSeries = new RowKeys(input, spec.prefix());
+      inputAxes = spec.axes().stream().map(axis -> input.column(axis.column()).values()).toList();
+    }
+  }
+
+  private void dropInput() {
+    if (input != null) {
+      input.close();
+      input = null;
+    }
   }
 
   /** Gives a row, or comes closer to one; false at the end. */
@@ -145,13 +165,7 @@ public final class FillRows implements Rows {
       return true;
     }
     while (!ended && (input == null || row == input.rows())) {
-      if (previous != null && !ownsPrevious) {
-        remember(copyOfPrevious(), 0, true);
-      }
-      ended = !from.next();
-      input = ended ? null : new Block(from.batch().getFieldVectors(), from.batch().getRowCount());
-      inputSeries = ended ? null : new RowKeys(columns(), spec.prefix(), input.vectors());
-      row = 0;
+      loadInput();
     }
     Number[] none = new Number[spec.axes().size()];
     if (ended && cursor == null) {
@@ -180,91 +194,61 @@ public final class FillRows implements Rows {
   private Number[] key() {
     Number[] key = new Number[spec.axes().size()];
     for (int i = 0; i < key.length; i++) {
-      FillAxis axis = spec.axes().get(i);
-      key[i] = FillAxis.read(input.vectors().get(axis.column()), row, axis.type());
+      key[i] = FillAxis.read(inputAxes.get(i), row, spec.axes().get(i).type());
     }
     return key;
   }
 
   private void begin() {
-    closeSample();
-    sample = Block.take(input.vectors(), new int[] {row}, 0, 1, allocator);
-    series = new RowKeys(columns(), spec.prefix(), sample.vectors());
+    sample = input.take(new int[] {row}, 0, 1);
+    series = new RowKeys(sample, spec.prefix());
     cursor = new FillCursor(spec.axes(), key());
     leadingNulls = spec.nullsFirst() && key()[0] == null;
   }
 
   private void copy() {
     for (int i = 0; i < output.size(); i++) {
-      Gather.appendRange(input.vectors().get(i), row, 1, output.get(i), count);
+      output.get(i).add(input.column(i), row);
     }
-    if (!spec.interpolated().isEmpty()) {
-      remember(input, row, false);
-    }
-    row++;
+    previous = input;
+    previousRow = row++;
     count++;
   }
 
-  private void remember(Block rows, int at, boolean owned) {
-    if (ownsPrevious) {
-      previous.close();
-    }
-    previous = rows;
-    previousRow = at;
-    ownsPrevious = owned;
-  }
-
-  private Block copyOfPrevious() {
-    return Block.take(previous.vectors(), new int[] {previousRow}, 0, 1, allocator);
-  }
-
   private void add(Number[] key) {
-    if (spec.interpolated().isEmpty()) {
-      write(key, Map.of(), 0, output, count++);
-      return;
-    }
-    if (previous == null) {
-      try (RowBuffer first = new RowBuffer(columns(), allocator)) {
-        first.appendDefault();
-        remember(first.take(), 0, true);
-      }
-    }
+    count++;
     if (repeats) {
-      Map<Integer, FieldVector> same = new HashMap<>();
-      spec.interpolated()
-          .keySet()
-          .forEach(column -> same.put(column, previous.vectors().get(column)));
-      write(key, same, previousRow, output, count++);
+      write(key, previous::column, previousRow, output);
       return;
     }
-    if (!ownsPrevious) {
-      remember(copyOfPrevious(), 0, true);
-    }
-    Block made = new Block(Batches.vectors(columns(), allocator), 1);
-    try (BatchMemory memory = new BatchMemory(allocator)) {
-      VectorSchemaRoot before =
-          Batches.of(Batches.schema(byPlace(columns())), previous.vectors(), 1);
+    Block before = previous.take(new int[] {previousRow}, 0, 1);
+    Map<Integer, CompactColumn> computed = new HashMap<>();
+    try (BatchMemory lender = new BatchMemory(allocator)) {
       TypedExpression.Batch values =
-          new TypedExpression.Batch(ColumnBatch.of(before, memory), memory);
-      Map<Integer, FieldVector> computed = new HashMap<>();
+          new TypedExpression.Batch(
+              new ColumnBatch(placedSchema, before.open(lender), 1, new DictionaryResults()),
+              lender);
       spec.interpolated()
-          .forEach((column, value) -> computed.put(column, value.column(values).vector()));
-      write(key, computed, 0, made.vectors(), 0);
-      write(key, computed, 0, output, count++);
-    } catch (RuntimeException | Error e) {
-      made.close();
-      throw e;
+          .forEach(
+              (column, value) ->
+                  computed.put(
+                      column, CompactColumn.copyOf(value.column(values), types.get(column), 0, 1)));
     }
-    made.vectors().forEach(vector -> Vectors.finish(vector, 1));
-    remember(made, 0, true);
+    List<FilledColumn> made = emptyColumns();
+    write(key, computed::get, 0, made);
+    write(key, computed::get, 0, output);
+    previous = finish(made, 1);
+    previousRow = 0;
   }
 
+  /**
+   * @param interpolated gives the source of each column of INTERPOLATE
+   */
   private void write(
       Number[] key,
-      Map<Integer, FieldVector> computed,
-      int computedRow,
-      List<FieldVector> to,
-      int at) {
+      IntFunction<CompactColumn> interpolated,
+      int interpolatedRow,
+      List<FilledColumn> to) {
     for (int column = 0; column < to.size(); column++) {
       int source = spec.same().getOrDefault(column, -1);
       int axis = spec.axes().size() - 1;
@@ -272,34 +256,21 @@ public final class FillRows implements Rows {
         axis--;
       }
       if (axis >= 0 && key[axis] != null) {
-        FillAxis.write(key[axis], spec.axes().get(axis).type(), to.get(column), at);
+        to.get(column).add(key[axis]);
       } else if (axis < 0 && source >= 0 && sample != null) {
-        Gather.appendRange(sample.vectors().get(source), 0, 1, to.get(column), at);
-      } else if (computed.containsKey(column)) {
-        Gather.appendRange(computed.get(column), computedRow, 1, to.get(column), at);
+        to.get(column).add(sample.column(source), 0);
+      } else if (spec.interpolated().containsKey(column)) {
+        to.get(column).add(interpolated.apply(column), interpolatedRow);
       } else {
-        defaults.get(column).appendMissing(to.get(column), at, 1);
+        to.get(column).add(defaults.column(column), 0);
       }
     }
   }
 
-  private void closeSample() {
-    if (sample != null) {
-      sample.close();
-      sample = null;
-    }
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return Batches.of(schema, output, count);
-  }
-
   @Override
   public void close() throws IOException {
-    Vectors.close(output);
-    remember(null, 0, false);
-    closeSample();
+    release();
+    dropInput();
     from.close();
   }
 }

@@ -1,11 +1,15 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBuffer;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.Gather;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
@@ -56,10 +60,11 @@ final class FrameAggregation implements AutoCloseable {
   }
 
   /**
-   * Fills a vector with the result for the rows [starts[i], ends[i]) of each row i. Frames of a
-   * later call lie behind these.
+   * The result for the rows [starts[i], ends[i]) of each row i. Frames of a later call lie behind
+   * these.
    */
-  void compute(int[] starts, int[] ends, FieldVector to) {
+  CompactColumn compute(int[] starts, int[] ends) {
+    ColumnBuffer all = new ColumnBuffer(function.type());
     int[] frameOfRow = Heap.ints(starts.length);
     for (int first = 0, end; first < starts.length; first = end) {
       check.run();
@@ -82,10 +87,15 @@ final class FrameAggregation implements AutoCloseable {
         }
         frameOfRow[end] = count - 1;
       }
-      try (FieldVector results = results(count)) {
-        Gather.append(results, frameOfRow, first, end - first, to, first);
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        Selection frames =
+            Selection.ascending(Arrays.copyOfRange(frameOfRow, first, end), end - first);
+        all.add(
+            BatchColumn.of(memory.own(results(count)), count, memory).pick(frames), 0, end - first);
       }
+      reserved.growTo(all.heapBytes());
     }
+    return all.take();
   }
 
   @Override

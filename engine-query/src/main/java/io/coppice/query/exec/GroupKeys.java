@@ -153,7 +153,7 @@ final class GroupKeys implements AutoCloseable {
 
   /** The size of the keys that it holds off the heap. */
   long keyBytes() {
-    long bytes = Block.sizeBytes(groups.keys());
+    long bytes = Batches.sizeBytes(groups.keys());
     for (KeyNumbers numbers : numbered) {
       bytes += numbers == null ? 0 : numbers.valueBytes();
     }

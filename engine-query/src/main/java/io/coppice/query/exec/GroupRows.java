@@ -134,7 +134,7 @@ public final class GroupRows implements Rows {
     if (few.count() < 2 * RUN_ROWS) {
       return Optional.empty();
     }
-    Block finished = new Block(few.finish(), few.count());
+    Block finished = Block.ofVectors(few.finish(), few.count());
     return Optional.of(
         new RunSource() {
           private int row;

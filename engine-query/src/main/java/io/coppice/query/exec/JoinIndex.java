@@ -4,7 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.hash.IntHash;
 import io.coppice.base.table.LongTable;
-import io.coppice.parts.aggregate.KeyHashes;
+import io.coppice.expression.keys.RowHashes;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.Arrays;
@@ -76,10 +76,12 @@ final class JoinIndex {
         pieces(rows),
         piece -> {
           cancellation.check();
-          KeyHashes hashes = new KeyHashes();
+          RowHashes hashes = new RowHashes();
+          long[] block = new long[JoinKeys.BLOCK];
           int end = Math.min(rows, (piece + 1) * PIECE_ROWS);
           for (int row = piece * PIECE_ROWS; row < end; row += JoinKeys.BLOCK) {
-            keys.words(row, Math.min(JoinKeys.BLOCK, end - row), hashes, words, row);
+            int size = Math.min(JoinKeys.BLOCK, end - row);
+            System.arraycopy(keys.words(row, size, hashes, block), 0, words, row, size);
           }
         });
     if (!keys.exact() || !buildBitmap(words)) {
@@ -87,10 +89,6 @@ final class JoinIndex {
     }
     // A row that is in no chain keeps its 0, and chains ascend.
     this.unique = Arrays.stream(next).allMatch(following -> following <= 0);
-  }
-
-  JoinKeys keys() {
-    return keys;
   }
 
   /** Whether each chain has one row. */
@@ -269,12 +267,12 @@ final class JoinIndex {
   }
 
   private void find(JoinKeys probe, int from, int to, int[] first) {
-    KeyHashes hashes = probe.exact() ? null : new KeyHashes();
-    long[] block = new long[JoinKeys.BLOCK];
+    RowHashes hashes = probe.exact() ? null : new RowHashes();
+    long[] spare = probe.exact() ? new long[JoinKeys.BLOCK] : null;
     int[] candidates = tables == null ? null : new int[JoinKeys.BLOCK];
     for (int row = from; row < to; row += JoinKeys.BLOCK) {
       int size = Math.min(JoinKeys.BLOCK, to - row);
-      probe.words(row, size, hashes, block, 0);
+      long[] block = probe.words(row, size, hashes, spare);
       if (direct != null) {
         findDirectly(block, size, first, row);
       } else if (ranks != null) {

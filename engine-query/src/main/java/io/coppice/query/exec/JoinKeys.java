@@ -1,247 +1,170 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Memory;
-import io.coppice.base.check.Check;
+import io.coppice.expression.keys.RowEquality;
+import io.coppice.expression.keys.RowHashes;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.KeyHashes;
-import io.coppice.parts.column.ValueComparator;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.BitVector;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.FloatingPointVector;
-import org.apache.arrow.vector.NullVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
- * The join keys of a batch, which is borrowed. Each row has a word: its keys side by side if they
- * fit, else their hash. Floats are equal when their bits are. Any thread may read it.
+ * The join keys of some rows; valid while their columns are. Each row has a word: its keys side by
+ * side if they are integers that fit, and else their hash. Floats are equal when their bits are.
+ * Any thread may read it.
  */
 final class JoinKeys {
-  /** The most rows that {@link KeyHashes} takes at once. */
-  static final int BLOCK = 1024;
+  /** The most rows that {@link RowHashes} takes at once. */
+  static final int BLOCK = RowHashes.BLOCK;
 
-  private final List<FieldVector> vectors;
+  private final List<IndexedValues> keys = new ArrayList<>();
 
-  /** Null where a key is not of fixed width. */
-  private final Fixed[] fixed;
-
-  /** The validity bits of the columns that have a NULL which matches nothing. */
-  private final long[] required;
-
-  /** The float columns whose NaN matches nothing. */
-  private final List<FloatingPointVector> ordered;
-
-  /** Null unless the keys are integers on the heap, which {@link #fixed} has the widths of. */
-  private final List<NumberBuffer> integers;
-
-  /** For such keys, the rows that have a NULL, or null. */
-  private final boolean[] nulls;
-
-  private final boolean exact;
-  private final boolean nothing;
-
-  /** Values of a width in bytes, none of them NULL where they are looked at. */
-  private record Fixed(long address, int width) {}
+  /** The bits of each key in a word; null if words are hashes. */
+  private final int[] bits;
 
   /**
-   * @param nullSafe for each key, whether NULL equals NULL
-   * @param others further columns whose NULL or NaN keeps a row from matching
+   * The rows that match nothing, because of a NULL, or a NaN in the inequality of ASOF; or null.
    */
-  JoinKeys(List<FieldVector> vectors, List<Boolean> nullSafe, List<FieldVector> others) {
-    this.vectors = vectors;
-    this.integers = null;
-    this.nulls = null;
-    this.fixed = new Fixed[vectors.size()];
-    List<FieldVector> strict = new ArrayList<>(others);
-    int bytes = 0;
-    for (int key = 0; key < fixed.length; key++) {
-      FieldVector vector = vectors.get(key);
-      if (!nullSafe.get(key)) {
-        strict.add(vector);
-        if (vector instanceof BaseFixedWidthVector values && values.getTypeWidth() > 0) {
-          fixed[key] = new Fixed(Vectors.data(vector), values.getTypeWidth());
-        }
-      }
-      bytes +=
-          fixed[key] != null && Integer.bitCount(fixed[key].width()) == 1 ? fixed[key].width() : 9;
+  private final boolean[] absent;
+
+  /**
+   * @param types of the keys
+   * @param nullSafe for each key, whether NULL equals NULL
+   * @param bits as {@link #bitsOf} gives them for the keys of the build side
+   * @param excluded further rows that match nothing, or null
+   */
+  JoinKeys(
+      List<BatchColumn> columns,
+      List<DataType> types,
+      List<Boolean> nullSafe,
+      int[] bits,
+      boolean[] excluded) {
+    boolean[] missing = excluded;
+    for (int key = 0; key < columns.size(); key++) {
+      BatchColumn column = columns.get(key);
+      DataType type = types.get(key);
+      keys.add(
+          bits == null ? column.indexedValues(type) : new IndexedValues(column.values(type), null));
+      missing =
+          nullSafe.get(key) || !type.withoutLowCardinality().nullable()
+              ? missing
+              : NullFlags.either(missing, column.nulls());
     }
-    this.ordered =
-        others.stream()
-            .filter(FloatingPointVector.class::isInstance)
-            .map(FloatingPointVector.class::cast)
-            .toList();
-    this.exact = bytes <= Long.BYTES;
-    this.nothing = strict.stream().anyMatch(NullVector.class::isInstance);
-    this.required =
-        strict.stream()
-            .filter(one -> !nothing && one.getField().isNullable() && one.getNullCount() > 0)
-            .mapToLong(one -> one.getValidityBuffer().memoryAddress())
-            .toArray();
+    this.bits = bits;
+    this.absent = missing;
   }
 
-  private JoinKeys(Fixed[] widths, List<NumberBuffer> integers, boolean[] nulls) {
-    this.vectors = List.of();
-    this.fixed = widths;
-    this.integers = integers;
-    this.nulls = nulls;
-    this.required = new long[0];
-    this.ordered = List.of();
-    this.exact = true;
-    this.nothing = false;
+  /** The bits of each key in an exact word; null if the keys need a hash. */
+  static int[] bitsOf(List<DataType> types, List<Boolean> nullSafe) {
+    int[] bits = types.stream().mapToInt(type -> Byte.SIZE * type.bare().widthBytes()).toArray();
+    boolean fit =
+        types.stream().allMatch(TypePredicates::heldAsLongs)
+            && !nullSafe.contains(true)
+            && Arrays.stream(bits).sum() <= Long.SIZE;
+    return fit ? bits : null;
   }
 
-  /** The keys of other rows, which are integers of the types of these {@link #exact} ones. */
-  JoinKeys like(List<BatchColumn> keys, List<DataType> types) {
-    List<NumberBuffer> numbers = new ArrayList<>();
-    boolean[] missing = null;
-    for (BatchColumn key : keys) {
-      numbers.add(key.numbers(types.get(numbers.size())));
-      missing = NullFlags.either(missing, key.nulls());
+  /** The keys of the build side of a join. They stay valid while the memory is not released. */
+  static JoinKeys ofRight(JoinSpec spec, Block rows, BatchMemory memory) {
+    List<DataType> types = rightTypes(spec);
+    return new JoinKeys(
+        spec.keys().stream().map(key -> rows.open(key.right(), memory)).toList(),
+        types,
+        spec.nullSafe(),
+        bitsOf(types, spec.nullSafe()),
+        spec.closest()
+            .map(by -> unordered(rows.open(by.right(), memory), rows.types().get(by.right())))
+            .orElse(null));
+  }
+
+  /**
+   * The keys of rows of the other side.
+   *
+   * @param closest their column of the inequality of ASOF; or null
+   */
+  static JoinKeys ofLeft(JoinSpec spec, List<BatchColumn> keys, BatchColumn closest) {
+    return new JoinKeys(
+        keys,
+        spec.keys().stream().map(key -> key.left().type()).toList(),
+        spec.nullSafe(),
+        bitsOf(rightTypes(spec), spec.nullSafe()),
+        closest == null ? null : unordered(closest, spec.closest().orElseThrow().left().type()));
+  }
+
+  static List<DataType> rightTypes(JoinSpec spec) {
+    return spec.keys().stream().map(key -> spec.stored().get(key.right()).type()).toList();
+  }
+
+  /** The rows that are NULL or NaN; null if there are none. */
+  private static boolean[] unordered(BatchColumn column, DataType type) {
+    if (!type.bare().isFloat()) {
+      return column.nulls();
     }
-    return new JoinKeys(fixed, numbers, missing);
+    NumberBuffer floats = column.numbers(type);
+    boolean[] isNaN = new boolean[column.rows()];
+    for (int row = 0; row < isNaN.length; row++) {
+      isNaN[row] = Double.isNaN(floats.getDouble(row));
+    }
+    return NullFlags.either(
+        NullFlags.count(isNaN, isNaN.length) == 0 ? null : isNaN, column.nulls());
   }
 
   /** Whether equal words mean equal keys. */
   boolean exact() {
-    return exact;
+    return bits != null;
   }
 
   /** Whether some row may be {@link #absent}. */
   boolean anyAbsent() {
-    return nothing || nulls != null || required.length > 0 || !ordered.isEmpty();
+    return absent != null;
   }
 
-  /** Whether a row matches nothing, because of a NULL, or a NaN in the inequality of ASOF. */
+  /** Whether a row matches nothing. */
   boolean absent(int row) {
-    for (long bits : required) {
-      if ((Memory.getByte(bits + (row >>> 3)) >>> (row & 7) & 1) == 0) {
-        return true;
-      }
-    }
-    for (int i = 0; i < ordered.size(); i++) {
-      if (Double.isNaN(ordered.get(i).getValueAsDouble(row))) {
-        return true;
-      }
-    }
-    return nothing || (nulls != null && nulls[row]);
+    return absent != null && absent[row];
   }
 
-  /** Puts the words of at most {@link #BLOCK} rows into {@code to}, from {@code at} on. */
-  void words(int first, int size, KeyHashes hashes, long[] to, int at) {
-    if (!exact) {
-      System.arraycopy(hashes.of(vectors, first, size), 0, to, at, size);
-      return;
+  /** The words of at most {@link #BLOCK} rows, in the given array or in that of the hashes. */
+  long[] words(int first, int size, RowHashes hashes, long[] to) {
+    if (bits == null) {
+      return hashes.of(keys, first, size);
     }
-    if (integers != null) {
-      Check.argument(at == 0, "words of a probe at %d", at);
-      wordsOfIntegers(first, size, to);
-      return;
-    }
-    Arrays.fill(to, at, at + size, 0);
-    for (Fixed key : fixed) {
-      append(key.address() + (long) first * key.width(), key.width(), size, to, at);
-    }
-  }
-
-  private void wordsOfIntegers(int first, int size, long[] to) {
-    for (int key = 0; key < fixed.length; key++) {
-      int bits = 8 * fixed[key].width();
-      long mask = -1L >>> 64 - bits;
-      long[] values = key == 0 ? to : new long[size];
-      integers.get(key).read(first, values, size);
-      long earlier = key == 0 ? 0 : -1;
+    read(0, first, size, to);
+    long[] later = bits.length > 1 ? new long[size] : null;
+    for (int key = 1; key < bits.length; key++) {
+      read(key, first, size, later);
+      int shift = bits[key];
+      long mask = -1L >>> Long.SIZE - shift;
       for (int i = 0; i < size; i++) {
-        to[i] = to[i] << bits & earlier | values[i] & mask;
+        to[i] = to[i] << shift | later[i] & mask;
       }
+    }
+    return to;
+  }
+
+  /** A key of the type Nothing has no integers, and all its rows are absent. */
+  private void read(int key, int first, int size, long[] to) {
+    if (keys.get(key).values() instanceof Values.Longs longs) {
+      longs.buffer().read(first, to, size);
     }
   }
 
-  private static void append(long from, int width, int size, long[] to, int at) {
-    switch (width) {
-      case 1 -> {
-        for (int i = 0; i < size; i++) {
-          to[at + i] = to[at + i] << 8 | Memory.getByte(from + i) & 0xFFL;
-        }
-      }
-      case 2 -> {
-        for (int i = 0; i < size; i++) {
-          to[at + i] = to[at + i] << 16 | Memory.getShort(from + i * 2L) & 0xFFFFL;
-        }
-      }
-      case 4 -> {
-        for (int i = 0; i < size; i++) {
-          to[at + i] = to[at + i] << 32 | Memory.getInt(from + i * 4L) & 0xFFFFFFFFL;
-        }
-      }
-      default -> {
-        for (int i = 0; i < size; i++) {
-          to[at + i] = Memory.getLong(from + i * 8L);
-        }
-      }
-    }
-  }
-
-  /** Whether a row has the keys of a row of another batch. Neither row is absent. */
+  /** Whether a row has the keys of one of other rows. Neither row is absent. */
   boolean equal(int row, JoinKeys other, int otherRow) {
-    for (int key = 0; key < fixed.length; key++) {
-      Fixed own = fixed[key];
-      boolean equal =
-          own != null && own.width() == 8
-              ? Memory.getLong(own.address() + row * 8L)
-                  == Memory.getLong(other.fixed[key].address() + otherRow * 8L)
-              : equal(vectors.get(key), row, other.vectors.get(key), otherRow);
-      if (!equal) {
+    for (int key = 0; key < keys.size(); key++) {
+      IndexedValues own = keys.get(key);
+      IndexedValues theirs = other.keys.get(key);
+      if (!RowEquality.equal(
+          own.values(), own.place(row), theirs.values(), theirs.place(otherRow))) {
         return false;
       }
     }
     return true;
-  }
-
-  private static boolean equal(FieldVector x, int a, FieldVector y, int b) {
-    if (x.isNull(a) || y.isNull(b)) {
-      return x.isNull(a) && y.isNull(b);
-    }
-    if (x instanceof BitVector bits) {
-      return bits.get(a) == ((BitVector) y).get(b);
-    }
-    if (x instanceof BaseFixedWidthVector values) {
-      int width = values.getTypeWidth();
-      return 0
-          == ValueComparator.compareBytes(
-              Vectors.data(x) + (long) a * width, width, Vectors.data(y) + (long) b * width, width);
-    }
-    if (x instanceof BaseVariableWidthVector) {
-      return ValueComparator.compareBytes(x, a, y, b) == 0;
-    }
-    if (x instanceof ListVector list) {
-      return equalLists(list, a, (ListVector) y, b);
-    }
-    List<FieldVector> own = x.getChildrenFromFields();
-    List<FieldVector> others = y.getChildrenFromFields();
-    for (int i = 0; i < own.size(); i++) {
-      if (!equal(own.get(i), a, others.get(i), b)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static boolean equalLists(ListVector x, int a, ListVector y, int b) {
-    int start = x.getElementStartIndex(a);
-    int otherStart = y.getElementStartIndex(b);
-    int size = x.getElementEndIndex(a) - start;
-    boolean equal = size == y.getElementEndIndex(b) - otherStart;
-    for (int i = 0; equal && i < size; i++) {
-      equal = equal(x.getDataVector(), start + i, y.getDataVector(), otherStart + i);
-    }
-    return equal;
   }
 }

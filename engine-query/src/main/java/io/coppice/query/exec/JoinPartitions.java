@@ -2,13 +2,12 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.IntHash;
-import io.coppice.parts.aggregate.KeyHashes;
+import io.coppice.expression.keys.RowHashes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Schema;
+import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * One side of a join in a temporary file, split by a hash of its keys. The rows of a partition keep
@@ -27,8 +26,9 @@ final class JoinPartitions implements AutoCloseable {
   private final long batchBytes;
   private final List<RowBuffer> pending = new ArrayList<>();
   private final List<List<Integer>> batches = new ArrayList<>();
-  private final KeyHashes hashes = new KeyHashes();
-  private final long[] words = new long[JoinKeys.BLOCK];
+  private final BufferAllocator allocator;
+  private final RowHashes hashes = new RowHashes();
+  private final long[] spare = new long[JoinKeys.BLOCK];
   private int[] partitions = new int[0];
   private int[] order = new int[0];
 
@@ -41,6 +41,7 @@ final class JoinPartitions implements AutoCloseable {
   JoinPartitions(
       List<OutputColumn> columns, int level, SpillFiles files, GroupResources resources) {
     this.columns = columns;
+    this.allocator = resources.allocator();
     this.seed = IntHash.murmurFinalizer(level + 1L);
     this.batchBytes =
         Math.max(
@@ -71,7 +72,7 @@ final class JoinPartitions implements AutoCloseable {
     boolean gaps = keys.anyAbsent();
     for (int at = 0; at < count; at += JoinKeys.BLOCK) {
       int size = Math.min(JoinKeys.BLOCK, count - at);
-      keys.words(first + at, size, hashes, words, 0);
+      long[] words = keys.words(first + at, size, hashes, spare);
       for (int i = 0; i < size; i++) {
         int partition =
             gaps && keys.absent(first + at + i)
@@ -88,10 +89,11 @@ final class JoinPartitions implements AutoCloseable {
     for (int row = 0; row < count; row++) {
       order[next[partitions[row]]++] = first + row;
     }
+    Block ordered = rows.take(order, 0, count);
     for (int partition = 0; partition < COUNT; partition++) {
       int size = starts[partition + 1] - starts[partition];
       if (size > 0) {
-        pending.get(partition).append(rows, order, starts[partition], size);
+        pending.get(partition).append(ordered, starts[partition], starts[partition + 1]);
         if (pending.get(partition).sizeBytes() >= batchBytes) {
           write(partition);
         }
@@ -101,7 +103,7 @@ final class JoinPartitions implements AutoCloseable {
 
   private void write(int partition) {
     try (Block block = pending.get(partition).take()) {
-      batches.get(partition).add(file.write(block.vectors(), block.rows()));
+      batches.get(partition).add(file.write(block));
     }
   }
 
@@ -122,42 +124,9 @@ final class JoinPartitions implements AutoCloseable {
 
   /** The batches [from, to) of a partition. */
   Rows open(int partition, int from, int to) {
-    return new Stored(batches.get(partition).subList(from, to).iterator());
-  }
-
-  private final class Stored implements Rows {
-    private final Iterator<Integer> numbers;
-    private final Schema schema = Batches.schema(columns);
-    private SpillFile.Batch read;
-
-    Stored(Iterator<Integer> numbers) {
-      this.numbers = numbers;
-    }
-
-    @Override
-    public List<OutputColumn> columns() {
-      return columns;
-    }
-
-    @Override
-    public boolean next() throws IOException {
-      close();
-      read = numbers.hasNext() ? file.read(numbers.next()) : null;
-      return read != null;
-    }
-
-    @Override
-    public VectorSchemaRoot batch() {
-      return Batches.of(schema, read.vectors(), read.rows());
-    }
-
-    @Override
-    public void close() {
-      if (read != null) {
-        read.close();
-        read = null;
-      }
-    }
+    Iterator<Integer> numbers = batches.get(partition).subList(from, to).iterator();
+    return BlockRows.of(
+        columns, () -> numbers.hasNext() ? file.read(numbers.next()) : null, allocator);
   }
 
   @Override

@@ -7,13 +7,11 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
@@ -27,8 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -38,7 +34,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * one row keep theirs. Right rows without a partner come last. However many partners a row has, a
  * batch is of bounded size. Over a table that has spilled, that order holds for each partition.
  */
-public final class JoinRows implements Rows {
+public final class JoinRows extends ColumnRows {
   private static final long BATCH_BYTES = 16 << 20;
 
   // A run is held as a whole. So a join has runs only if it adds few rows and bytes to a left row.
@@ -55,10 +51,9 @@ public final class JoinRows implements Rows {
   private final Schema schema;
   private final Map<String, Integer> stored = new HashMap<>();
 
-  /** Of the present left batch, and of the present output. */
+  /** Of the present left batch. */
   private final BatchMemory leftMemory;
 
-  private final BatchMemory memory;
   private final boolean leftOnce;
   private final boolean rightOnce;
 
@@ -88,11 +83,8 @@ public final class JoinRows implements Rows {
   private int unmatchedRight;
   private SpilledJoinRows spilled;
 
-  /** How many of the listed pairs are the present batch, and that batch once it is asked for. */
-  private int given;
-
-  private ColumnBatch columns;
-  private VectorSchemaRoot batch;
+  /** For the batches that have no left batch. */
+  private final DictionaryResults results = new DictionaryResults();
 
   /**
    * @param table stays with its owner
@@ -105,6 +97,7 @@ public final class JoinRows implements Rows {
       Workers workers,
       Runnable check,
       BufferAllocator allocator) {
+    super(allocator);
     this.from = from;
     this.table = table;
     this.spec = table.spec();
@@ -113,7 +106,7 @@ public final class JoinRows implements Rows {
     this.check = check;
     this.allocator = allocator;
     this.leftMemory = new BatchMemory(allocator);
-    this.memory = new BatchMemory(allocator);
+
     this.schema = Batches.schema(spec.columns());
     this.leftOnce = spec.once(Join.Kind.LEFT);
     this.rightOnce = spec.once(Join.Kind.RIGHT);
@@ -130,8 +123,7 @@ public final class JoinRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
-    release();
+  ColumnBatch nextBatch() throws IOException {
     table.build();
     if (table.hasSpilled()) {
       return nextOfPartitions();
@@ -145,12 +137,11 @@ public final class JoinRows implements Rows {
       }
       int count = givesEachRowOnce() ? eachRow() : nextPairs();
       if (count > 0) {
-        given = count;
-        return true;
+        return left.with(schema, paired(count), count);
       }
     }
     ended = !resumes();
-    return spec.keepsUnmatched(Join.Kind.RIGHT) && nextUnmatchedRight();
+    return spec.keepsUnmatched(Join.Kind.RIGHT) ? nextUnmatchedRight() : null;
   }
 
   @Override
@@ -158,7 +149,7 @@ public final class JoinRows implements Rows {
     return from.resumes() && !spec.marksRight() && !table.hasSpilled();
   }
 
-  private boolean nextOfPartitions() throws IOException {
+  private ColumnBatch nextOfPartitions() throws IOException {
     if (spilled == null) {
       spilled =
           new SpilledJoinRows(
@@ -168,8 +159,7 @@ public final class JoinRows implements Rows {
               check,
               allocator);
     }
-    batch = spilled.next().orElse(null);
-    return batch != null;
+    return spilled.next(memory);
   }
 
   private void nextLeft() throws IOException {
@@ -198,8 +188,8 @@ public final class JoinRows implements Rows {
         find(keys, ofKeys);
         return;
       }
-      FieldVector closest = spec.closest().get().left().column(values).vector();
-      JoinKeys probe = new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), List.of(closest));
+      BatchColumn closest = spec.closest().get().left().column(values);
+      JoinKeys probe = JoinKeys.ofLeft(spec, keys, closest);
       table.findClosest(probe, closest, leftRows, candidates, workers);
     }
   }
@@ -246,11 +236,7 @@ public final class JoinRows implements Rows {
   }
 
   private JoinKeys probe(List<BatchColumn> keys) {
-    List<DataType> types = spec.keys().stream().map(key -> key.left().type()).toList();
-    Optional<JoinKeys> own = table.keys().filter(JoinKeys::exact);
-    return own.isPresent() && types.stream().allMatch(TypePredicates::heldAsLongs)
-        ? own.get().like(keys, types)
-        : new JoinKeys(BatchColumn.vectors(keys), spec.nullSafe(), List.of());
+    return JoinKeys.ofLeft(spec, keys, null);
   }
 
   private int nextPairs() throws IOException {
@@ -358,7 +344,7 @@ public final class JoinRows implements Rows {
               : table.pick(place, ofRight, spec.stored().get(place).type(), memory));
     }
     boolean[] holds = condition.truths(left.with(conditionSchema(), read, count), allocator);
-    release();
+    memory.release();
     int kept = 0;
     for (int i = 0; i < count; i++) {
       lefts[kept] = lefts[i];
@@ -427,7 +413,7 @@ public final class JoinRows implements Rows {
     return total;
   }
 
-  private boolean nextUnmatchedRight() throws IOException {
+  private ColumnBatch nextUnmatchedRight() throws IOException {
     check.run();
     int most = (int) Math.max(1, Math.min(batchRows, BATCH_BYTES / table.rowBytes()));
     int count = 0;
@@ -438,18 +424,11 @@ public final class JoinRows implements Rows {
       unmatchedRight = matchedRight.nextClearBit(unmatchedRight + 1);
     }
     left = null;
-    if (count > 0) {
-      given = count;
-    }
-    return count > 0;
+    return count > 0 ? new ColumnBatch(schema, paired(count), count, results) : null;
   }
 
-  /**
-   * The columns of the listed pairs.
-   *
-   * @param asVectors whether they are wanted as Arrow vectors
-   */
-  private List<BatchColumn> paired(boolean asVectors) {
+  /** The columns of the first of the listed pairs. */
+  private List<BatchColumn> paired(int given) {
     boolean whole = left != null && given == leftRows && eachOnce();
     Selection ofLeft = Selection.ascending(lefts, given);
     Selection ofRight = Selection.of(rights, given);
@@ -462,15 +441,9 @@ public final class JoinRows implements Rows {
               : spec.filled().getOrDefault(field.getName(), field.getName());
       Integer place = stored.get(name);
       if (place != null) {
-        all.add(
-            asVectors
-                ? table.pickVector(place, ofRight, type, memory)
-                : table.pick(place, ofRight, type, memory));
+        all.add(table.pick(place, ofRight, type, memory));
       } else if (left == null) {
-        FieldVector defaults = memory.own(field.createVector(allocator));
-        Defaults.of(type).appendMissing(defaults, 0, given);
-        Vectors.finish(defaults, given);
-        all.add(BatchColumn.of(defaults, given, memory));
+        all.add(BatchColumn.of(DefaultValues.of(type), type, given, memory));
       } else if (whole && left.field(name).isNullable() == field.isNullable()) {
         all.add(left.column(name));
       } else {
@@ -487,41 +460,6 @@ public final class JoinRows implements Rows {
       }
     }
     return true;
-  }
-
-  private void release() {
-    columns = null;
-    batch = null;
-    memory.release();
-  }
-
-  @Override
-  public ColumnBatch columnBatch(BatchMemory unused) {
-    if (columns == null) {
-      columns =
-          spilled != null || left == null
-              ? ColumnBatch.of(batch(), memory)
-              : left.with(schema, paired(false), given);
-    }
-    return columns;
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    if (batch == null) {
-      List<BatchColumn> all = paired(true);
-      List<BatchColumn> copied =
-          all.stream().distinct().filter(BatchColumn::prepareVector).toList();
-      try {
-        workers
-            .forValues((long) given * copied.size())
-            .each(copied.size(), i -> copied.get(i).vector());
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      batch = Batches.of(schema, BatchColumn.vectors(all), given);
-    }
-    return batch;
   }
 
   @Override
@@ -552,7 +490,7 @@ public final class JoinRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    release();
+    memory.release();
     leftMemory.release();
     Closing.all(spilled == null ? List.of(from) : List.of(spilled, from));
   }

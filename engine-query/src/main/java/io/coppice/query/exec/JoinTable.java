@@ -3,16 +3,15 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.Compactor;
-import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.Arrays;
@@ -23,8 +22,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The right side of a hash join. The statement's thread builds it, and then any thread may probe
@@ -108,10 +105,9 @@ public final class JoinTable implements AutoCloseable {
     if (block != null || spilled != null) {
       return;
     }
-    try (Slice all = new Slice();
-        RowBuffer defaults = new RowBuffer(spec.stored(), allocator)) {
-      for (Block next; (next = feed.take(spec.stored(), allocator)) != null; ) {
-        try (SharedBlock some = new SharedBlock(next)) {
+    try (Slice all = new Slice()) {
+      for (Block next; (next = feed.take(allocator)) != null; ) {
+        try (Block some = next) {
           add(some, all);
         }
       }
@@ -121,45 +117,46 @@ public final class JoinTable implements AutoCloseable {
         return;
       }
       reserved.growTo(JoinIndex.heapBytes(all.rows()));
-      defaults.appendDefault();
-      try (SharedBlock last = new SharedBlock(defaults.take())) {
-        all.add(last, 0, 1);
-      }
+      all.add(Block.defaults(Batches.types(spec.stored())), 0, 1);
       block = all.join(spec.stored(), workers, allocator);
       rowBytes = block.rowBytes();
     }
     if (spec.closest().isPresent()) {
       asof = new AsofIndex(spec, block, rows(), resources);
     } else if (!spec.keys().isEmpty()) {
-      index = new JoinIndex(keys(spec, block), rows(), workers, read.cancellation());
+      index =
+          new JoinIndex(
+              JoinKeys.ofRight(spec, block, new BatchMemory(allocator)),
+              rows(),
+              workers,
+              read.cancellation());
     }
   }
 
-  static JoinKeys keys(JoinSpec spec, Block rows) {
-    return new JoinKeys(
-        spec.keys().stream().map(key -> rows.vectors().get(key.right())).toList(),
-        spec.nullSafe(),
-        spec.closest().stream().map(by -> rows.vectors().get(by.right())).toList());
-  }
-
-  private void add(SharedBlock shared, Slice all) {
-    Block some = shared.block();
+  private void add(Block some, Slice all) {
     rowsRead += some.rows();
     bytesRead += some.sizeBytes();
     for (int i = 0; i < stringBytes.length; i++) {
-      FieldVector vector = some.vectors().get(i);
-      stringBytes[i] += vector instanceof BaseFixedWidthVector ? 0 : vector.getBufferSize();
+      DataType type = some.types().get(i).bare();
+      stringBytes[i] +=
+          TypePredicates.heldAsLongs(type) || type.isFloat() ? 0 : some.column(i).flatBytes();
     }
     if (spilled == null && mustSpill()) {
       files = resources.files().get();
       spilled = partitionsOf(spec.stored());
-      all.moveTo((held, from, to) -> spilled.add(held, keys(spec, held)));
+      all.moveTo((held, from, to) -> spill(held));
     }
     check();
     if (spilled == null) {
-      all.add(shared, 0, some.rows());
+      all.add(some, 0, some.rows());
     } else {
-      spilled.add(some, keys(spec, some));
+      spill(some);
+    }
+  }
+
+  private void spill(Block rows) {
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      spilled.add(rows, JoinKeys.ofRight(spec, rows, memory));
     }
   }
 
@@ -173,7 +170,7 @@ public final class JoinTable implements AutoCloseable {
 
     return rowsRead > MAX_ROWS
         || longestStrings > MAX_STRING_BYTES
-        || resources.threshold().exceeded(2 * bytesRead + indexBytes, indexBytes)
+        || resources.threshold().exceeded(2 * bytesRead + indexBytes)
             && (level == 0 || 2 * bytesRead + indexBytes > FEWEST_SPLIT_BYTES);
   }
 
@@ -223,8 +220,7 @@ public final class JoinTable implements AutoCloseable {
 
   /** The row with the least or the greatest value of a column. There must be a row. */
   public int extreme(int column, boolean greatest) {
-    RowKeys values =
-        new RowKeys(spec.stored(), List.of(new SortKey(column, greatest, false)), block.vectors());
+    RowKeys values = new RowKeys(block, List.of(new SortKey(column, greatest, false)));
     int[] candidates =
         asof != null && spec.keys().stream().anyMatch(key -> key.right() == column)
             ? asof.firstRows()
@@ -255,49 +251,32 @@ public final class JoinTable implements AutoCloseable {
     return best;
   }
 
-  /** A column, which is borrowed. Its last row is that of default values. */
-  public FieldVector vector(int column) {
-    return block.vectors().get(column);
+  /** A column. Its last row is that of default values. */
+  public CompactColumn column(int column) {
+    return block.column(column);
   }
 
   /** Some rows of a column, as a type that may add Nullable to the column's. */
   BatchColumn pick(int column, Selection rows, DataType type, BatchMemory memory) {
-    Optional<CompactColumn> compact = compact(column);
+    Optional<CompactColumn> compact = compacted.computeIfAbsent(column, this::compact);
     return compact.isPresent()
         ? compact.get().pick(rows, type, memory)
-        : pickVector(column, rows, type, memory);
-  }
-
-  /** As {@link #pick}, for rows that are wanted as a vector. */
-  BatchColumn pickVector(int column, Selection rows, DataType type, BatchMemory memory) {
-    return BatchColumn.of(vector(column), block.rows(), memory).pick(rows, type, memory);
+        : block.column(column).open(type, memory).pick(rows);
   }
 
   /**
-   * A narrow copy of a small column. It stays in a core's cache, and its codes survive the join.
+   * The narrowest copy of a small column. It stays in a core's cache, and strings that repeat get
+   * codes.
    */
-  private Optional<CompactColumn> compact(int column) {
-    return compacted.computeIfAbsent(
-        column,
-        any -> {
-          FieldVector vector = vector(column);
-          long bytes = Integer.toUnsignedLong(vector.getBufferSize());
-          if (bytes > Math.min(MAX_COMPACTED_BYTES, resources.threshold().bytes() / 64)
-              || !KeyColumns.flat(vector)) {
-            return Optional.empty();
-          }
-          DataType type = spec.stored().get(column).type();
-          return Optional.of(
-              new Compactor()
-                  .withoutRuns(
-                      ScratchArrays.unlent(
-                          () -> ArrowValues.readNarrow(vector, type, block.rows()))));
-        });
-  }
-
-  /** The keys of its rows; empty if the join has none. */
-  Optional<JoinKeys> keys() {
-    return Optional.ofNullable(index).map(JoinIndex::keys);
+  private Optional<CompactColumn> compact(int number) {
+    CompactColumn column = block.column(number);
+    Values values = column.values();
+    boolean pays =
+        column.dictionary() == null
+            && (values instanceof Values.Longs || values instanceof Values.Strings)
+            && column.flatBytes()
+                <= Math.min(MAX_COMPACTED_BYTES, resources.threshold().bytes() / 64);
+    return pays ? Optional.of(new Compactor().withoutRuns(values)) : Optional.empty();
   }
 
   /** Puts the first partner of each row into {@code first}, or {@link JoinIndex#NONE}. */
@@ -325,7 +304,7 @@ public final class JoinTable implements AutoCloseable {
   }
 
   /** As {@link #find}, for the closest partner by the left side's column of the inequality. */
-  void findClosest(JoinKeys probe, FieldVector left, int rows, int[] found, Workers threads)
+  void findClosest(JoinKeys probe, BatchColumn left, int rows, int[] found, Workers threads)
       throws IOException {
     asof.find(probe, left, rows, found, threads);
   }

@@ -91,7 +91,7 @@ final class KeyNumbers implements AutoCloseable {
   }
 
   long valueBytes() {
-    return Block.sizeBytes(values.keys());
+    return Batches.sizeBytes(values.keys());
   }
 
   /** Forgets all values. */

@@ -5,86 +5,98 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.expression.vector.NumberPicks;
 import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Offsets;
-import io.coppice.expression.vector.RowCodes;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
  * The {@linkplain KeyColumn words} of the keys of ORDER BY, for one batch of columns after another.
- * Numbers and strings are read in the form that they have. Any other key becomes a vector when it
- * is first needed. Keys are numbered as in {@link RowKeys}. Confined to one thread.
+ * A column is read when its key is first needed. Keys are numbered as in {@link RowKeys}. Confined
+ * to one thread.
  */
 final class KeyWords {
   private final List<OutputColumn> columns;
   private final List<SortKey> order;
+  private final boolean hasFirstWord;
 
-  /** The keys before the first one that is nested or always NULL. */
-  private final List<Key> scalars = new ArrayList<>();
+  /** Null unless the first element of the order is a scalar. */
+  private final FirstKey first;
 
   private List<BatchColumn> batch;
   private BatchMemory memory;
 
-  /** All keys of the batch as vectors; null until they are needed. */
-  private RowKeys vectors;
+  /** The keys of so many elements of the order, for the present batch. */
+  private final List<KeyColumn> keys = new ArrayList<>();
+
+  private int elementsRead;
 
   KeyWords(List<OutputColumn> columns, List<SortKey> order) {
     this.columns = columns;
     this.order = order;
-    for (SortKey key : order) {
-      DataType type = columns.get(key.column()).type();
-      if (!KeyColumn.hasWords(TypeOperators.of(type))) {
-        break;
-      }
-      scalars.add(new Key(key, type));
-    }
+    this.hasFirstWord =
+        order.stream()
+            .map(this::type)
+            .flatMap(KeyColumn::partsOf)
+            .limit(1)
+            .anyMatch(KeyColumn::hasWords);
+    this.first =
+        !order.isEmpty() && KeyColumn.hasWords(type(order.get(0)))
+            ? new FirstKey(order.get(0))
+            : null;
+  }
+
+  private DataType type(SortKey key) {
+    return columns.get(key.column()).type();
   }
 
   /** Goes on to other columns, which are borrowed. Only those of the keys are read. */
   void moveTo(List<BatchColumn> next, BatchMemory lender) {
     batch = next;
     memory = lender;
-    vectors = null;
-    scalars.forEach(key -> key.ofVector = null);
+    keys.clear();
+    elementsRead = 0;
   }
 
-  /** The keys as vectors, for those that can only be compared. */
-  RowKeys vectors() {
-    if (vectors == null) {
-      vectors = new RowKeys(columns, order, column -> batch.get(column).vector());
+  /** A key of the present batch. */
+  KeyColumn get(int key) {
+    while (keys.size() <= key) {
+      SortKey element = order.get(elementsRead++);
+      KeyColumn.of(batch.get(element.column()), type(element), element).addTo(keys);
     }
-    return vectors;
+    return keys.get(key);
   }
 
   boolean hasFirstWord() {
-    return !scalars.isEmpty() || (vectors().count() > 0 && vectors().get(0).hasWords(0));
+    return hasFirstWord;
   }
 
   /** Puts the word of {@code rows[i]} into {@code words[i]}, for each i below {@code count}. */
   void words(int key, int level, int[] rows, int count, long[] words) {
-    if (key < scalars.size()) {
-      scalars.get(key).words(level, rows, count, words);
-    } else {
-      vectors().get(key).words(level, rows, 0, count, words);
-    }
+    get(key).words(level, rows, 0, count, words);
   }
 
-  /** As {@link RowKeys#atMost}. The bound is the greatest word, or above no earlier bound. */
+  /**
+   * Lists the rows in [from, to) whose {@link RowKeys#firstWord} is at most a bound; returns how
+   * many. The bound is the greatest word, or above no earlier bound.
+   */
   int atMost(long bound, int from, int to, int[] rows) {
-    if (bound == Long.MAX_VALUE) {
-      return listAll(from, to, rows);
+    int count = listAll(from, to, rows);
+    if (bound == Long.MAX_VALUE || !hasFirstWord) {
+      return count;
     }
-    return scalars.isEmpty()
-        ? vectors().atMost(bound, from, to, rows)
-        : scalars.get(0).atMost(bound, from, to, rows);
+    return first == null ? atMost(get(0), bound, rows, count) : first.atMost(bound, rows, count);
+  }
+
+  private int atMost(KeyColumn key, long bound, int[] rows, int count) {
+    long[] words = memory.lendingTo(() -> NumberBuffer.forResults(NumberBuffer.INT64, count)).longs;
+    key.words(0, rows, 0, count, words);
+    return keep(words, bound, rows, count);
   }
 
   private static int listAll(int from, int to, int[] rows) {
@@ -95,17 +107,13 @@ final class KeyWords {
     return to - from;
   }
 
-  /** A key that has words. */
-  private final class Key {
+  /** Tests the first key in the form that it has, so that most rows need no word. */
+  private final class FirstKey {
     private final SortKey key;
     private final DataType type;
-    private final boolean takesValues;
     private final boolean single;
     private final long flip;
     private final long nullWord;
-
-    /** Null until the batch's column is read as a vector. */
-    private KeyColumn ofVector;
 
     /** The last dictionary, and the rows that it has had since {@link #passing} was filled. */
     private Values dictionary;
@@ -118,73 +126,17 @@ final class KeyWords {
     private long passingBound;
     private boolean anyPasses;
 
-    Key(SortKey key, DataType type) {
-      TypeOperators operators = TypeOperators.of(type);
+    FirstKey(SortKey key) {
       this.key = key;
-      this.type = type;
-      this.takesValues =
-          switch (operators.representation()) {
-            case SIGNED, UNSIGNED -> true;
-            case FLOAT -> type.bare() != PlainType.BFLOAT16;
-            default -> type.bare() == PlainType.STRING;
-          };
+      this.type = type(key);
       this.single = type.bare() == PlainType.FLOAT32;
-      this.flip = KeyColumn.flip(operators, key);
+      this.flip = KeyColumn.flip(TypeOperators.of(type), key);
       this.nullWord = KeyColumn.nullWord(key);
     }
 
-    /** The key as a vector; null if its values are read. */
-    private KeyColumn ofVector() {
+    int atMost(long bound, int[] rows, int listed) {
       BatchColumn column = batch.get(key.column());
-      if (ofVector == null && (!takesValues || column.isVector())) {
-        ofVector = new KeyColumn(column.vector(), TypeOperators.of(type), key);
-      }
-      return ofVector;
-    }
-
-    void words(int level, int[] rows, int count, long[] words) {
-      BatchColumn column = batch.get(key.column());
-      if (ofVector() != null) {
-        ofVector.words(level, rows, 0, count, words);
-      } else if (column.coded() == null) {
-        words(column.values(type), level, rows, count, words);
-      } else {
-        RowCodes codes = column.pick(Selection.of(rows, count), memory).coded().codes();
-        words(column.coded().dictionary(), level, memory.lendingTo(codes::ints), count, words);
-      }
-    }
-
-    private void words(Values values, int level, int[] rows, int count, long[] words) {
-      if (values instanceof Values.Strings strings) {
-        for (int i = 0; i < count; i++) {
-          words[i] = KeyColumn.stringWord(strings, level, rows[i]) ^ flip;
-        }
-      } else if (level > 0) {
-        Arrays.fill(words, 0, count, 0);
-      } else if (values instanceof Values.Longs longs) {
-        memory.lendingTo(() -> NumberPicks.of(longs.buffer(), rows, count)).read(0, words, count);
-        for (int i = 0; i < count; i++) {
-          words[i] ^= flip;
-        }
-      } else if (values instanceof Values.Doubles doubles) {
-        double[] numbers =
-            memory.lendingTo(() -> doubles.withNulls(null).pick(rows, count)).values();
-        for (int i = 0; i < count; i++) {
-          long number = TypeOperators.sortKey(single ? (float) numbers[i] : numbers[i]);
-          words[i] = KeyColumn.numberWord(number, flip, nullWord);
-        }
-      }
-      for (int i = 0; values.nulls() != null && i < count; i++) {
-        words[i] = values.isNull(rows[i]) ? nullWord : words[i];
-      }
-    }
-
-    int atMost(long bound, int from, int to, int[] rows) {
-      if (ofVector() != null) {
-        return ofVector.atMost(bound, from, to, rows);
-      }
-      BatchColumn column = batch.get(key.column());
-      int count = listAll(from, to, rows);
+      int count = listed;
       CodedValues coded = column.coded();
       if (coded == null) {
         return atMost(column.values(type), bound, rows, count);
@@ -196,9 +148,7 @@ final class KeyWords {
       if (count == 0 || (passing != null && passingBound == bound)) {
         return count;
       }
-      long[] words = scratch(count);
-      words(0, rows, count, words);
-      return keep(words, bound, rows, count);
+      return KeyWords.this.atMost(get(0), bound, rows, count);
     }
 
     /** Tests the values of a dictionary, once it has had as many rows as it has values. */
@@ -253,13 +203,7 @@ final class KeyWords {
                 count);
         return NumberTests.withoutNulls(values, rows, left);
       }
-      long[] words = scratch(count);
-      words(values, 0, rows, count, words);
-      return keep(words, bound, rows, count);
-    }
-
-    private long[] scratch(int count) {
-      return memory.lendingTo(() -> NumberBuffer.forResults(NumberBuffer.INT64, count)).longs;
+      return KeyWords.this.atMost(new KeyColumn(values, null, type, key), bound, rows, count);
     }
   }
 

@@ -1,28 +1,31 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.sort.MultiKeySort;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.TypeOperators;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
+import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BigIntVector;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * The rows of parts, each in the order of its key, merged to the order that a query asks for. Rows
@@ -30,7 +33,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * sorting all rows would give. Only rows with one value of what the parts are in order of are
  * sorted at once, by {@link SortRows} if they are many. Confined to one thread.
  */
-public final class MergedRows implements Rows {
+public final class MergedRows extends ColumnRows {
   /*
    * Of the parts the one with the least next row gives rows until another has a lesser one; how many that are
    * is found by doubling and halving, so that parts whose keys lie apart are copied whole. Where their keys are mixed,
@@ -50,7 +53,8 @@ public final class MergedRows implements Rows {
   private final PartStreams parts;
   private final List<OutputColumn> columns;
   private final List<SortKey> keys;
-  private final List<TypeOperators> keyOperators;
+  private final Schema schema;
+  private final DictionaryResults results = new DictionaryResults();
   private final KeyOrder order;
   private final boolean sorting;
   private final long wanted;
@@ -58,13 +62,17 @@ public final class MergedRows implements Rows {
   private final ReadProgress counter;
   private final BufferAllocator allocator;
   private final PriorityQueue<Cursor> queue = new PriorityQueue<>(this::compare);
-  private List<FieldVector> held;
-  private int rows;
+
+  /** The rows that were taken, range by range, and the keys of the one that was taken last. */
+  private final Slice held = new Slice();
+
+  private RowKeys lastKeys;
+  private int lastRow;
 
   /** Whether the held rows have ranges of several parts that are not merged. */
   private boolean mixed;
 
-  private VectorSchemaRoot batch;
+  private Block given;
 
   /** The sorted rows of a {@link LargeGroup}, while they are given. */
   private Rows large;
@@ -78,7 +86,8 @@ public final class MergedRows implements Rows {
     final BatchStream stream;
     private long rowsCounted;
     private long bytesCounted;
-    List<FieldVector> vectors = List.of();
+    Block block;
+    RowKeys ordered;
     int row;
 
     Cursor(int part, BatchStream stream) {
@@ -88,23 +97,29 @@ public final class MergedRows implements Rows {
 
     /** Goes to the next batch; false behind the last. */
     boolean load() throws IOException {
-      boolean more = stream.next();
+      try (BatchMemory lender = new BatchMemory(allocator)) {
+        ColumnBatch batch = stream.nextColumns(lender);
+        block =
+            batch == null
+                ? null
+                : Block.copyOf(Batches.types(columns), batch.columns(), 0, batch.rows());
+      }
       long read = stream.report().rowsRead();
       long bytes = stream.report().uncompressedBytes();
       counter.add(read - rowsCounted, bytes - bytesCounted);
       rowsCounted = read;
       bytesCounted = bytes;
-      if (more) {
-        rowsLoaded += stream.batch().getRowCount();
-        vectors = stream.batch().getFieldVectors();
-        row = order.reversed() ? stream.batch().getRowCount() - 1 : 0;
+      if (block != null) {
+        rowsLoaded += block.rows();
+        ordered = new RowKeys(block, keys.subList(0, order.elements()));
+        row = order.reversed() ? block.rows() - 1 : 0;
       }
-      return more;
+      return block != null;
     }
 
     /** Rows left in the batch. */
     int left() {
-      return order.reversed() ? row + 1 : stream.batch().getRowCount() - row;
+      return order.reversed() ? row + 1 : block.rows() - row;
     }
 
     /** The last of so many rows, or of the batch. */
@@ -133,18 +148,17 @@ public final class MergedRows implements Rows {
       Supplier<SortRows.Resources> sorts,
       ReadProgress counter,
       BufferAllocator allocator) {
+    super(allocator);
     this.parts = parts;
     this.columns = List.copyOf(columns);
     this.keys = List.copyOf(keys);
-    this.keyOperators =
-        keys.stream().map(key -> TypeOperators.of(columns.get(key.column()).type())).toList();
+    this.schema = Batches.schema(columns);
     this.order = order;
     this.sorting = order.reversed() || order.elements() < keys.size();
     this.wanted = wanted;
     this.sorts = sorts;
     this.counter = counter;
     this.allocator = allocator;
-    this.held = Batches.vectors(columns, allocator);
   }
 
   @Override
@@ -153,7 +167,7 @@ public final class MergedRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
+  ColumnBatch nextBatch() throws IOException {
     release();
     if (!started) {
       started = true;
@@ -167,13 +181,12 @@ public final class MergedRows implements Rows {
     while (true) {
       if (large == null) {
         if (!gather((int) Math.max(1, Math.min(MAX_GATHERED, wanted)))) {
-          return rows > 0 && give();
+          return held.rows() > 0 ? give() : null;
         }
         large = sorted(new LargeGroup());
       }
       if (large.next()) {
-        batch = large.batch();
-        return true;
+        return large.columnBatch(memory);
       }
       large.close();
       large = null;
@@ -189,46 +202,38 @@ public final class MergedRows implements Rows {
   }
 
   /** The held rows and all that equal the last of them, unsorted, with their numbers. */
-  private final class LargeGroup implements Rows {
-    private final List<OutputColumn> numbered =
-        Stream.concat(columns.stream(), Stream.of(new OutputColumn("number", PlainType.INT64)))
-            .toList();
-    private final BigIntVector numbers = new BigIntVector("number", allocator);
+  private final class LargeGroup extends BlockRows {
     private long count;
     private boolean more = true;
 
-    @Override
-    public List<OutputColumn> columns() {
-      return numbered;
+    LargeGroup() {
+      super(
+          Stream.concat(columns.stream(), Stream.of(new OutputColumn("number", PlainType.INT64)))
+              .toList(),
+          allocator);
     }
 
     @Override
-    public boolean next() throws IOException {
+    Block nextBlock() throws IOException {
       if (count > 0) {
-        clear();
         if (!more) {
-          return false;
+          return null;
         }
         more = gather(1);
       }
-      held.forEach(vector -> Vectors.finish(vector, rows));
-      for (int row = 0; row < rows; row++) {
-        numbers.setSafe(row, count++);
+      try (Block rows = takeHeld()) {
+        long[] numbers = Heap.longs(rows.rows());
+        Arrays.setAll(numbers, row -> count + (order.reversed() ? numbers.length - 1 - row : row));
+        count += numbers.length;
+        List<CompactColumn> all = new ArrayList<>(rows.columns());
+        all.add(CompactColumn.ofOwn(new Values.Longs(numbers)));
+        return new Block(Batches.types(columns()), all, numbers.length);
       }
-      numbers.setValueCount(rows);
-      return true;
-    }
-
-    @Override
-    public VectorSchemaRoot batch() {
-      List<FieldVector> vectors = new ArrayList<>(held);
-      vectors.add(numbers);
-      return Batches.of(Batches.schema(numbered), vectors, rows);
     }
 
     @Override
     public void close() {
-      numbers.close();
+      release();
     }
   }
 
@@ -241,8 +246,9 @@ public final class MergedRows implements Rows {
     while (!queue.isEmpty()) {
       Cursor least = queue.poll();
       int run = run(least);
+      int rows = held.rows();
       boolean full = rows >= gathered;
-      boolean complete = full && (!sorting || !sameAsLast(least));
+      boolean complete = full && (!sorting || !lastEquals(least, least.row));
       if (complete || rows >= MAX_SORTED_HERE) {
         queue.add(least);
         return !complete;
@@ -344,93 +350,58 @@ public final class MergedRows implements Rows {
   }
 
   private int compare(Cursor a, int rowA, Cursor b, int rowB) {
-    for (int i = 0; i < order.elements(); i++) {
-      SortKey key = keys.get(i);
-      int compared =
-          keyOperators
-              .get(i)
-              .compare(a.vectors.get(key.column()), rowA, b.vectors.get(key.column()), rowB);
-      if (compared != 0) {
-        return key.descending() ? -compared : compared;
-      }
+    int compared = a.ordered.compare(0, rowA, b.ordered, rowB);
+    if (compared != 0) {
+      return compared;
     }
     int parted = Integer.compare(a.part, b.part);
     return order.reversed() ? -parted : parted;
   }
 
-  private boolean sameAsLast(Cursor cursor) {
-    held.forEach(vector -> Vectors.finish(vector, rows));
-    return lastEquals(cursor, cursor.row);
-  }
-
   private boolean lastEquals(Cursor cursor, int row) {
-    for (int i = 0; i < order.elements(); i++) {
-      SortKey key = keys.get(i);
-      FieldVector last = held.get(key.column());
-      FieldVector vector = cursor.vectors.get(key.column());
-      if (keyOperators.get(i).compare(last, rows - 1, vector, row) != 0) {
-        return false;
-      }
-    }
-    return true;
+    return lastKeys.compare(0, lastRow, cursor.ordered, row) == 0;
   }
 
   private void take(Cursor cursor, int count) {
-    int[] backwards =
-        order.reversed()
-            ? IntStream.range(0, count).map(after -> cursor.row - after).toArray()
-            : null;
-    for (int i = 0; i < held.size(); i++) {
-      if (backwards == null) {
-        Gather.appendRange(cursor.vectors.get(i), cursor.row, count, held.get(i), rows);
-      } else {
-        Gather.append(cursor.vectors.get(i), backwards, 0, count, held.get(i), rows);
-      }
+    if (count > 0) {
+      lastKeys = cursor.ordered;
+      lastRow = cursor.at(count - 1);
+      int first = Math.min(cursor.row, lastRow);
+      held.add(cursor.block, first, first + count);
     }
-    rows = Math.addExact(rows, count);
+  }
+
+  /** The held rows in a block that the caller closes, turned round if they were taken backwards. */
+  private Block takeHeld() throws IOException {
+    if (order.reversed()) {
+      held.reverse();
+    }
+    mixed = false;
+    return held.join(columns, Workers.NONE, allocator);
   }
 
   /** Makes a batch of what is held. */
-  private boolean give() {
-    held.forEach(vector -> Vectors.finish(vector, rows));
-    if (order.reversed()) {
-      int last = rows - 1;
-      reorder(IntStream.rangeClosed(0, last).map(row -> last - row).toArray());
+  private ColumnBatch give() throws IOException {
+    boolean unsorted = sorting || mixed;
+    given = takeHeld();
+    int rows = given.rows();
+    if (!unsorted) {
+      return new ColumnBatch(schema, given.open(0, rows, memory), rows, results);
     }
-    if (sorting || mixed) {
-      try (Reserved heap = new Reserved(allocator, "ORDER BY")) {
-        heap.growTo((long) rows * MultiKeySort.ROW_BYTES);
-        reorder(new RowKeys(columns, keys, held).permutation(rows));
-      }
+    try (Reserved heap = new Reserved(allocator, "ORDER BY")) {
+      heap.growTo((long) rows * MultiKeySort.ROW_BYTES);
+      Selection sorted = Selection.of(new RowKeys(given, keys).permutation(rows), rows);
+      return new ColumnBatch(schema, given.open(memory), rows, results).pick(sorted, memory);
     }
-    batch = Batches.of(Batches.schema(columns), held, rows);
-    return true;
-  }
-
-  private void reorder(int[] permutation) {
-    List<FieldVector> reordered = Batches.take(held, permutation, rows, allocator);
-    Vectors.close(held);
-    held = reordered;
   }
 
   /** Lets go of the batch that was given. */
   private void release() {
-    if (batch != null) {
-      batch = null;
-      clear();
+    memory.release();
+    if (given != null) {
+      given.close();
+      given = null;
     }
-  }
-
-  private void clear() {
-    rows = 0;
-    mixed = false;
-    Vectors.close(held);
-    held = Batches.vectors(columns, allocator);
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
   }
 
   @Override
@@ -440,8 +411,8 @@ public final class MergedRows implements Rows {
 
   @Override
   public void close() throws IOException {
-    Vectors.close(held);
-    held = List.of();
+    release();
+    held.close();
     Closing.all(large == null ? List.of(parts) : List.of(large, parts));
   }
 }

@@ -94,11 +94,10 @@ public final class PartitionTopRows extends ColumnRows {
       boolean due = ended || tops.add(from.columnBatch(memory));
       memory.release();
       if (due) {
-        Block rows = tops.take();
-        rows.vectors().forEach(memory::own);
-        if (rows.rows() > 0) {
-          return new ColumnBatch(
-              schema, BatchColumn.of(rows.vectors(), rows.rows(), memory), rows.rows(), results);
+        try (Block rows = tops.take()) {
+          if (rows.rows() > 0) {
+            return new ColumnBatch(schema, rows.open(memory), rows.rows(), results);
+          }
         }
       }
     }
@@ -174,13 +173,14 @@ public final class PartitionTopRows extends ColumnRows {
     }
 
     void scatter() {
-      try (Block rows = kept.take()) {
+      try (Block rows = kept.take();
+          BatchMemory lender = new BatchMemory(resources.allocator())) {
         if (rows.rows() > 0) {
+          List<FieldVector> vectors = BatchColumn.vectors(rows.open(lender));
           List<FieldVector> keys =
-              partition.stream().map(key -> rows.vectors().get(key.column())).toList();
+              partition.stream().map(key -> vectors.get(key.column())).toList();
           chunks.add(
-              new Chunk.Maker(shares.bits())
-                  .of(keys, rows.vectors(), rows.rows(), resources.allocator()));
+              new Chunk.Maker(shares.bits()).of(keys, vectors, rows.rows(), resources.allocator()));
         }
       }
     }

@@ -181,7 +181,7 @@ final class PartitionTops implements AutoCloseable {
   private void compact() {
     if (held.rows() > 0) {
       try (Block block = held.take()) {
-        List<BatchColumn> all = BatchColumn.of(block.vectors(), block.rows(), memory);
+        List<BatchColumn> all = block.open(memory);
         keep(all, block.rows(), read(all, block.rows()));
         memory.release();
       }

@@ -182,7 +182,7 @@ final class PartitionedStates implements AutoCloseable {
     try {
       int count = finished.count();
       if (count > 0) {
-        new Block(finished.finish(), count)
+        Block.ofVectors(finished.finish(), count)
             .giveTo(sink, schema, 0, count, count, resources.allocator());
       }
     } finally {

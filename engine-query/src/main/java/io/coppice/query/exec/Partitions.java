@@ -1,6 +1,8 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import java.io.IOException;
@@ -130,7 +132,7 @@ final class Partitions implements AutoCloseable {
     if (count == written[partition].length) {
       written[partition] = Arrays.copyOf(written[partition], 2 * count + 4);
     }
-    written[partition][count] = stripes[stripe].write(vectors, rows);
+    written[partition][count] = stripes[stripe].write(Block.ofVectors(vectors, rows));
     writtenCounts[partition]++;
   }
 
@@ -157,8 +159,9 @@ final class Partitions implements AutoCloseable {
   void read(int partition, Sink sink) throws IOException {
     for (int i = 0; i < writtenCounts[partition]; i++) {
       SpillFile file = stripes[partition % stripes.length];
-      try (SpillFile.Batch batch = file.read(written[partition][i])) {
-        sink.add(batch.vectors(), batch.rows());
+      try (Block batch = file.read(written[partition][i]);
+          BatchMemory memory = new BatchMemory(resources.allocator())) {
+        sink.add(BatchColumn.vectors(batch.open(memory)), batch.rows());
       }
     }
     readHeld(partition, sink);

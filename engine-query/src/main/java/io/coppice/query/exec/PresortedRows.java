@@ -1,6 +1,10 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
@@ -8,7 +12,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -16,7 +19,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * those keys change, and one piece at a time is sorted. Rows that are sorted by all keys only pass.
  * The rows and the batches are those of {@link SortRows}. Confined to one thread.
  */
-public final class PresortedRows implements Rows {
+public final class PresortedRows extends ColumnRows {
   private final Rows from;
   private final List<SortKey> keys;
   private final List<SortKey> sortedKeys;
@@ -33,7 +36,7 @@ public final class PresortedRows implements Rows {
   private final RowBuffer output;
 
   /** The rows of the input that are in no piece yet. */
-  private final Position input = new Position();
+  private final Position input;
 
   /** The sorted rows that have not been given; those of the input if it needs no sort. */
   private final Position sorted;
@@ -45,20 +48,36 @@ public final class PresortedRows implements Rows {
   private long rowsTaken;
   private long rowsGiven;
   private Block given;
-  private VectorSchemaRoot batch;
+  private final DictionaryResults results = new DictionaryResults();
 
   /** The rest of a borrowed batch. */
-  private static final class Position {
-    Block block = new Block(List.of(), 0);
+  private static final class Position implements AutoCloseable {
+    final BatchMemory memory;
+
+    /** Null before the first batch. */
+    ColumnBatch batch;
+
     int row;
 
-    int left() {
-      return block.rows() - row;
+    Position(BufferAllocator allocator) {
+      this.memory = new BatchMemory(allocator);
     }
 
-    void moveTo(VectorSchemaRoot batch) {
-      block = new Block(batch.getFieldVectors(), batch.getRowCount());
+    int left() {
+      return batch == null ? 0 : batch.rows() - row;
+    }
+
+    /** Goes to the next batch of a chain; false at its end. */
+    boolean next(Rows chain) throws IOException {
+      memory.release();
+      batch = chain.next() ? chain.columnBatch(memory) : null;
       row = 0;
+      return batch != null;
+    }
+
+    @Override
+    public void close() {
+      memory.close();
     }
   }
 
@@ -73,7 +92,19 @@ public final class PresortedRows implements Rows {
       int sortedCount,
       long limit,
       Supplier<SortRows.Resources> sorts) {
-    this.resources = sorts.get();
+    this(from, keys, sortedCount, limit, sorts, sorts.get());
+  }
+
+  private PresortedRows(
+      Rows from,
+      List<SortKey> keys,
+      int sortedCount,
+      long limit,
+      Supplier<SortRows.Resources> sorts,
+      SortRows.Resources resources) {
+    super(resources.allocator());
+    this.resources = resources;
+    this.input = new Position(resources.allocator());
     this.from = from;
     this.keys = keys;
     this.sortedKeys = keys.subList(0, sortedCount);
@@ -83,7 +114,7 @@ public final class PresortedRows implements Rows {
     this.allocator = resources.allocator();
     this.schema = Batches.schema(from.columns());
     this.output = new RowBuffer(from.columns(), allocator);
-    this.sorted = sortedCount == keys.size() ? input : new Position();
+    this.sorted = sortedCount == keys.size() ? input : new Position(allocator);
   }
 
   @Override
@@ -93,38 +124,31 @@ public final class PresortedRows implements Rows {
 
   /** Batches end where a sort ends them, because inserts and some functions depend on that. */
   @Override
-  public boolean next() throws IOException {
+  ColumnBatch nextBatch() throws IOException {
     releaseGiven();
     int wanted = (int) Math.min(batchRows, limit - rowsGiven);
     long maxBytes = SortRows.maxBatchBytes(allocator);
     while (output.rows() < wanted && output.sizeBytes() < maxBytes && loadSorted()) {
       int count = Math.min(sorted.left(), wanted - output.rows());
       sorted.row += count;
-      if (count == wanted && count == sorted.block.rows()) {
-        return give(sorted.block);
+      if (count == wanted && count == sorted.batch.rows()) {
+        rowsGiven += count;
+        return sorted.batch.with(schema, sorted.batch.columns(), count);
       }
-      output.append(sorted.block, sorted.row - count, sorted.row);
+      output.append(sorted.batch.columns(), sorted.row - count, sorted.row);
     }
     if (output.rows() == 0) {
-      return false;
+      return null;
     }
     given = output.take();
-    return give(given);
-  }
-
-  private boolean give(Block rows) {
-    rowsGiven += rows.rows();
-    batch = Batches.of(schema, rows.vectors(), rows.rows());
-    return true;
+    rowsGiven += given.rows();
+    return new ColumnBatch(schema, given.open(0, given.rows(), memory), given.rows(), results);
   }
 
   private boolean loadInput() throws IOException {
     while (input.left() == 0 && !ended) {
-      ended = !from.next();
-      if (!ended) {
-        input.moveTo(from.batch());
-        rowsTaken += input.left();
-      }
+      ended = !input.next(from);
+      rowsTaken += input.left();
     }
     return input.left() > 0;
   }
@@ -134,8 +158,7 @@ public final class PresortedRows implements Rows {
       return loadInput();
     }
     while (sorted.left() == 0) {
-      if (piece != null && piece.next()) {
-        sorted.moveTo(piece.batch());
+      if (piece != null && sorted.next(piece)) {
         continue;
       }
       closePiece();
@@ -149,17 +172,14 @@ public final class PresortedRows implements Rows {
   }
 
   /** Some rows of the input, and all that equal the last of them in the sorted keys. */
-  private final class Piece implements Rows {
-    private final RowBuffer part = new RowBuffer(from.columns(), allocator);
+  private final class Piece extends ColumnRows {
     private long missing;
 
-    /** A copy of the last row that was missing; null until it has come. */
-    private Block last;
-
-    private Block copied;
-    private VectorSchemaRoot rows;
+    /** The keys of the last row that was missing; null until it has come. */
+    private RowKeys last;
 
     Piece(long minRows) {
+      super(allocator);
       this.missing = minRows;
     }
 
@@ -169,56 +189,31 @@ public final class PresortedRows implements Rows {
     }
 
     @Override
-    public boolean next() throws IOException {
-      releaseCopy();
+    ColumnBatch nextBatch() throws IOException {
       if (!loadInput()) {
-        return false;
+        return null;
       }
-      Block block = input.block;
+      ColumnBatch batch = input.batch;
+      int first = input.row;
       if (last == null && missing <= input.left()) {
-        int[] row = {input.row + (int) missing - 1};
-        last = Block.take(block.vectors(), row, 0, 1, allocator);
+        last = RowKeys.copyOf(columns(), sortedKeys, batch.columns(), first + (int) missing - 1);
       }
-      int end = last == null ? block.rows() : firstBehindLast();
-      if (end == input.row) {
-        return false;
+      int end =
+          last == null
+              ? batch.rows()
+              : new RowKeys(columns(), sortedKeys, batch.columns())
+                  .firstAtLeast(1, first, batch.rows(), last, 0);
+      if (end == first) {
+        return null;
       }
-      if (end - input.row < block.rows()) {
-        part.append(block, input.row, end);
-        copied = part.take();
-        block = copied;
-      }
-      missing -= block.rows();
+      missing -= end - first;
       input.row = end;
-      rows = Batches.of(schema, block.vectors(), block.rows());
-      return true;
-    }
-
-    private int firstBehindLast() {
-      RowKeys bound = new RowKeys(columns(), sortedKeys, last.vectors());
-      RowKeys all = new RowKeys(columns(), sortedKeys, input.block.vectors());
-      return all.firstAtLeast(1, input.row, input.block.rows(), bound, 0);
-    }
-
-    private void releaseCopy() {
-      if (copied != null) {
-        copied.close();
-        copied = null;
-      }
-    }
-
-    @Override
-    public VectorSchemaRoot batch() {
-      return rows;
+      return end - first == batch.rows() ? batch : batch.pick(Selection.range(first, end), memory);
     }
 
     @Override
     public void close() {
-      releaseCopy();
-      part.close();
-      if (last != null) {
-        last.close();
-      }
+      memory.close();
     }
   }
 
@@ -235,11 +230,6 @@ public final class PresortedRows implements Rows {
     if (done != null) {
       done.close();
     }
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
   }
 
   @Override
@@ -266,6 +256,6 @@ public final class PresortedRows implements Rows {
   @Override
   public void close() throws IOException {
     releaseGiven();
-    Closing.all(this::closePiece, output, runs == null ? from : runs);
+    Closing.all(memory, sorted, input, this::closePiece, output, runs == null ? from : runs);
   }
 }

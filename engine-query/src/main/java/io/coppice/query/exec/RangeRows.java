@@ -209,7 +209,7 @@ public final class RangeRows implements Rows {
         return false;
       }
       VectorSchemaRoot rows = stream.batch();
-      List<FieldVector> vectors = Block.moved(rows.getFieldVectors(), allocator);
+      List<FieldVector> vectors = Batches.moved(rows.getFieldVectors(), allocator);
       buffer.add(new VectorSchemaRoot(rows.getSchema(), vectors, rows.getRowCount()));
       return true;
     }

@@ -3,23 +3,21 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * The rows of a recursive query. Each step reads the rows of the step before, which are held in
  * memory, until a step gives none. A step begins only when its rows are asked for.
  */
-public final class RecursiveRows implements Rows {
-  private final List<OutputColumn> columns;
+public final class RecursiveRows extends BlockRows {
   private final Steps steps;
   private final BufferAllocator allocator;
-  private final Schema schema;
-  private List<VectorSchemaRoot> before = new ArrayList<>();
-  private List<VectorSchemaRoot> given = new ArrayList<>();
+  private List<Block> before = new ArrayList<>();
+  private List<Block> given = new ArrayList<>();
   private Rows current;
   private long depth;
 
@@ -29,44 +27,36 @@ public final class RecursiveRows implements Rows {
      * Opens a step.
      *
      * @param depth 0 for the rows that need no others
-     * @param before the batches of the step before, which are borrowed until the rows are closed
+     * @param before opens the rows of the step before, any number of times
      */
-    Rows open(long depth, List<VectorSchemaRoot> before) throws IOException;
+    Rows open(long depth, Supplier<Rows> before) throws IOException;
   }
 
   public RecursiveRows(List<OutputColumn> columns, Steps steps, BufferAllocator allocator) {
-    this.columns = columns;
+    super(columns, allocator);
     this.steps = steps;
     this.allocator = allocator;
-    this.schema = Batches.schema(columns);
   }
 
   @Override
-  public List<OutputColumn> columns() {
-    return columns;
-  }
-
-  @Override
-  public boolean next() throws IOException {
+  Block nextBlock() throws IOException {
     while (current != null || depth == 0 || !before.isEmpty()) {
       if (current == null) {
-        current = steps.open(depth++, before);
+        current = steps.open(depth++, this::openBefore);
       }
       if (!current.next()) {
         endStep();
-      } else if (current.batch().getRowCount() > 0) {
-        keep(new Block(current.batch().getFieldVectors(), current.batch().getRowCount()));
-        return true;
+      } else if (current.batchRows() > 0) {
+        given.add(Block.copyOf(current, allocator));
+        return given.get(given.size() - 1).hold();
       }
     }
-    return false;
+    return null;
   }
 
-  private void keep(Block rows) {
-    try (RowBuffer copy = new RowBuffer(columns, allocator)) {
-      copy.append(rows, 0, rows.rows());
-      given.add(Batches.of(schema, copy.take().vectors(), rows.rows()));
-    }
+  private Rows openBefore() {
+    Iterator<Block> blocks = before.iterator();
+    return BlockRows.of(columns(), () -> blocks.hasNext() ? blocks.next().hold() : null, allocator);
   }
 
   private void endStep() throws IOException {
@@ -80,12 +70,7 @@ public final class RecursiveRows implements Rows {
   }
 
   @Override
-  public VectorSchemaRoot batch() {
-    return given.get(given.size() - 1);
-  }
-
-  @Override
   public void close() throws IOException {
-    Closing.all(this::endStep, this::endStep);
+    Closing.all(this::release, this::endStep, this::endStep);
   }
 }

@@ -2,25 +2,28 @@ package io.coppice.query.exec;
 
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBuffer;
 import io.coppice.expression.vector.Selection;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
-/** Rows copied one after another into growing vectors. Confined to one thread. */
+/** Rows that are copied one after another, to become a {@link Block}. Confined to one thread. */
 final class RowBuffer implements AutoCloseable {
-  private final List<OutputColumn> columns;
+  private final List<DataType> types;
   private final BufferAllocator allocator;
-  private List<FieldVector> vectors;
+
+  /** Null while it has no rows, as is {@link #reserved}. */
+  private List<ColumnBuffer> buffers;
+
+  private Reserved reserved;
   private int rows;
   private long sizeBytes;
 
   RowBuffer(List<OutputColumn> columns, BufferAllocator allocator) {
-    this.columns = columns;
+    this.types = Batches.types(columns);
     this.allocator = allocator;
   }
 
@@ -28,37 +31,38 @@ final class RowBuffer implements AutoCloseable {
     return rows;
   }
 
-  /** The size of the rows, estimated from the average row of each block that they came from. */
+  /** About the size of the rows without codes; at least one byte for each. */
   long sizeBytes() {
     return sizeBytes;
   }
 
-  private List<FieldVector> vectors() {
-    if (vectors == null) {
-      vectors = Batches.vectors(columns, allocator);
+  private List<ColumnBuffer> buffers() {
+    if (buffers == null) {
+      buffers = types.stream().map(ColumnBuffer::new).toList();
+      reserved = new Reserved(allocator, Block.WHAT);
     }
-    return vectors;
+    return buffers;
   }
 
   /** Copies the rows [from, to) of a block, which is borrowed. */
   void append(Block block, int from, int to) {
-    for (int i = 0; i < columns.size(); i++) {
-      Gather.appendRange(block.vectors().get(i), from, to - from, vectors().get(i), rows);
+    for (int i = 0; from < to && i < types.size(); i++) {
+      buffers().get(i).add(block.column(i), from, to);
     }
-    appended(block, to - from);
+    appended(to - from);
   }
 
-  /** Copies the first {@code count} of some rows of a block, which is borrowed. */
-  void append(Block block, int[] chosen, int count) {
-    append(block, chosen, 0, count);
+  /** Copies the rows [from, to) of columns, which are borrowed. */
+  void append(List<BatchColumn> batch, int from, int to) {
+    for (int i = 0; i < types.size(); i++) {
+      buffers().get(i).add(batch.get(i), from, to);
+    }
+    appended(to - from);
   }
 
-  /** The same for {@code count} of the chosen rows from {@code first} on. */
-  void append(Block block, int[] chosen, int first, int count) {
-    for (int i = 0; i < columns.size(); i++) {
-      Gather.append(block.vectors().get(i), chosen, first, count, vectors().get(i), rows);
-    }
-    appended(block, count);
+  /** Copies all rows of columns, which are borrowed. */
+  void append(List<BatchColumn> batch, int count) {
+    append(batch, 0, count);
   }
 
   /** Copies the first {@code count} of some rows of columns, which are borrowed. */
@@ -71,44 +75,33 @@ final class RowBuffer implements AutoCloseable {
     }
   }
 
-  /** Copies all rows of columns, which are borrowed. */
-  void append(List<BatchColumn> batch, int count) {
-    long bytes = count + BatchColumn.vectorBytes(batch);
-    for (int i = 0; i < columns.size(); i++) {
-      batch.get(i).appendTo(vectors().get(i), rows);
-    }
+  private void appended(int count) {
     rows = Math.addExact(rows, count);
-    sizeBytes += bytes;
-  }
-
-  /** Adds a row of default values. */
-  void appendDefault() {
-    for (int i = 0; i < columns.size(); i++) {
-      Defaults.of(columns.get(i).type()).appendMissing(vectors().get(i), rows, 1);
+    sizeBytes = rows;
+    long heapBytes = 0;
+    for (ColumnBuffer buffer : buffers()) {
+      sizeBytes += buffer.flatBytes();
+      heapBytes += buffer.heapBytes();
     }
-    rows++;
-  }
-
-  private void appended(Block from, int count) {
-    rows = Math.addExact(rows, count);
-    sizeBytes += count * from.rowBytes();
+    reserved.growTo(heapBytes);
   }
 
   /** Hands the rows over, and is empty again. */
   Block take() {
-    vectors().forEach(vector -> Vectors.finish(vector, rows));
-    Block block = new Block(vectors, rows);
-    vectors = null;
-    rows = 0;
-    sizeBytes = 0;
-    return block;
+    Block block = new Block(types, buffers().stream().map(ColumnBuffer::take).toList(), rows);
+    close();
+    return block.countedBy(allocator);
   }
 
+  /** Drops all rows. */
   @Override
   public void close() {
-    if (vectors != null) {
-      Vectors.close(vectors);
-      vectors = null;
+    if (buffers != null) {
+      reserved.close();
     }
+    buffers = null;
+    reserved = null;
+    rows = 0;
+    sizeBytes = 0;
   }
 }

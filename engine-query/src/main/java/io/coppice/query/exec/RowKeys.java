@@ -2,27 +2,49 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.sort.MultiKeySort;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.language.type.DataType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.IntFunction;
-import org.apache.arrow.vector.FieldVector;
+import java.util.function.Function;
 
-/** The keys of ORDER BY over the vectors of one batch, which are borrowed. Immutable. */
+/**
+ * The keys of ORDER BY over a block, or over the columns of a batch while those are valid.
+ * Immutable.
+ */
 final class RowKeys {
   private final KeyColumn[] keys;
 
-  RowKeys(List<OutputColumn> columns, List<SortKey> order, List<FieldVector> vectors) {
-    this(columns, order, vectors::get);
+  RowKeys(Block block, List<SortKey> order) {
+    this(
+        order,
+        key -> KeyColumn.of(block.column(key.column()), block.types().get(key.column()), key));
   }
 
-  /** Asks only for the vectors of the keys, by the numbers of their columns. */
-  RowKeys(List<OutputColumn> columns, List<SortKey> order, IntFunction<FieldVector> vectors) {
+  /** Only the columns of the keys are read. */
+  RowKeys(List<OutputColumn> columns, List<SortKey> order, List<BatchColumn> batch) {
+    this(
+        order, key -> KeyColumn.of(batch.get(key.column()), columns.get(key.column()).type(), key));
+  }
+
+  private RowKeys(List<SortKey> order, Function<SortKey, KeyColumn> column) {
     List<KeyColumn> all = new ArrayList<>();
-    for (SortKey key : order) {
-      KeyColumn.add(vectors.apply(key.column()), columns.get(key.column()).type(), key, all);
-    }
+    order.forEach(key -> column.apply(key).addTo(all));
     this.keys = all.toArray(new KeyColumn[0]);
+  }
+
+  /** The keys of one row of a batch as row 0. They outlive the batch. */
+  static RowKeys copyOf(
+      List<OutputColumn> columns, List<SortKey> order, List<BatchColumn> batch, int row) {
+    return new RowKeys(
+        order,
+        key -> {
+          DataType type = columns.get(key.column()).type();
+          return KeyColumn.of(
+              CompactColumn.copyOf(batch.get(key.column()), type, row, row + 1), type, key);
+        });
   }
 
   RowKeys(KeyColumn key) {
@@ -41,7 +63,9 @@ final class RowKeys {
   /** The numbers of the rows in their order. Equal rows keep theirs. */
   int[] permutation(int rows) {
     Heap.taking((long) MultiKeySort.ROW_BYTES * rows);
-    return MultiKeySort.permutation(keys, rows);
+    KeyColumn[] ranked = new KeyColumn[keys.length];
+    Arrays.setAll(ranked, key -> keys[key].forSort(rows));
+    return MultiKeySort.permutation(ranked, rows);
   }
 
   /** Sorts the row numbers in {@code rows[from, to)}. */
@@ -91,16 +115,5 @@ final class RowKeys {
   /** The first word of a row, or the greatest word if the first key has none. */
   long firstWord(int row) {
     return keys.length > 0 && keys[0].hasWords(0) ? keys[0].word(0, row) : Long.MAX_VALUE;
-  }
-
-  /** Lists the rows in [from, to) that a bound on their {@link #firstWord} leaves. */
-  int atMost(long bound, int from, int to, int[] rows) {
-    if (keys.length > 0) {
-      return keys[0].atMost(bound, from, to, rows);
-    }
-    for (int row = from; row < to; row++) {
-      rows[row - from] = row;
-    }
-    return to - from;
   }
 }

@@ -41,7 +41,7 @@ final class RunMerge implements AutoCloseable {
   /** The rows of a run that are in no slice yet. */
   private final class Cursor implements AutoCloseable {
     final SortedRun run;
-    SharedBlock block;
+    Block block;
     RowKeys keys;
     int row;
     int windowEnd;
@@ -60,9 +60,9 @@ final class RunMerge implements AutoCloseable {
       if (next == null) {
         return false;
       }
-      block = new SharedBlock(next);
+      block = next;
       row = 0;
-      keys = new RowKeys(sorter.columns(), sorter.order(), next.vectors());
+      keys = new RowKeys(next, sorter.order());
       return true;
     }
 

@@ -102,12 +102,7 @@ final class RunStages {
         if (!from.next()) {
           return null;
         }
-        try (RowBuffer copy = new RowBuffer(from.columns(), allocator);
-            BatchMemory memory = new BatchMemory(allocator)) {
-          ColumnBatch batch = from.columnBatch(memory);
-          copy.append(batch.columns(), batch.rows());
-          return Slice.of(copy.take()).asRun(schema, Integer.MAX_VALUE, allocator);
-        }
+        return Slice.of(Block.copyOf(from, allocator)).asRun(schema, Integer.MAX_VALUE, allocator);
       }
 
       @Override

@@ -129,13 +129,13 @@ public final class SemiJoinRows extends ColumnRows {
       }
       joinRound();
     }
-    SpillFile.Batch read = held.read(batchesGiven++);
-    read.vectors().forEach(memory::own);
-    List<BatchColumn> all = BatchColumn.of(read.vectors(), read.rows(), memory);
-    all.add(
-        BatchColumn.of(marks(read.rows()), columns.get(all.size()).type(), read.rows(), memory));
-    rowsGiven += read.rows();
-    return new ColumnBatch(schema, all, read.rows(), results);
+    try (Block read = held.read(batchesGiven++)) {
+      int rows = read.rows();
+      List<BatchColumn> all = read.open(0, rows, memory);
+      all.add(BatchColumn.of(marks(rows), columns.get(all.size()).type(), rows, memory));
+      rowsGiven += rows;
+      return new ColumnBatch(schema, all, rows, results);
+    }
   }
 
   private Values marks(int rows) {
@@ -194,12 +194,9 @@ public final class SemiJoinRows extends ColumnRows {
   }
 
   private void split(ColumnBatch rows, int firstRow, KeyPartitions to) {
-    held.write(
-        columns.stream()
-            .limit(columns.size() - 1)
-            .map(one -> rows.column(one.name()).vector())
-            .toList(),
-        rows.rows());
+    List<OutputColumn> kept = columns.subList(0, columns.size() - 1);
+    List<BatchColumn> all = kept.stream().map(one -> rows.column(one.name())).toList();
+    held.write(Block.copyOf(Batches.types(kept), all, 0, rows.rows()));
     Values values =
         Batches.evaluate(List.of(left), rows, memory).get(0).values(left.type()).full(rows.rows());
     for (int row = 0; values.nulls() != null && row < values.size(); row++) {

@@ -3,6 +3,8 @@ package io.coppice.query.exec;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.parts.expression.ValueSet;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +33,7 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
   @Override
   public void addRows(List<FieldVector> vectors, int count) {
     rows = rows == null ? files.create() : rows;
-    rows.write(vectors, count);
+    rows.write(Block.ofVectors(vectors, count));
   }
 
   @Override
@@ -42,8 +44,9 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
   @Override
   public void readRows(ObjIntConsumer<List<FieldVector>> to) {
     for (int number = 0; number < rows.batchCount(); number++) {
-      try (SpillFile.Batch batch = rows.read(number)) {
-        to.accept(batch.vectors(), batch.rows());
+      try (Block batch = rows.read(number);
+          BatchMemory memory = new BatchMemory(resources.allocator())) {
+        to.accept(BatchColumn.vectors(batch.open(memory)), batch.rows());
       } catch (IOException e) {
         throw unreadable(e);
       }

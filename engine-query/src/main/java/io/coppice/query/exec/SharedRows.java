@@ -6,8 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Rows that are computed once for several readers. The first reader takes them all. They stay in
@@ -48,19 +46,17 @@ public final class SharedRows implements AutoCloseable {
     try (Rows input = from) {
       from = null;
       while (input.next()) {
-        Block batch = new Block(input.batch().getFieldVectors(), input.batch().getRowCount());
-        heldBytes += batch.sizeBytes();
-        // The readers need memory of their own.
-        if (spilled == null && resources.threshold().exceeded(4 * heldBytes, 0)) {
-          files = resources.files().get();
-          spilled = files.create();
-        }
-        if (spilled != null) {
-          spilled.write(batch.vectors(), batch.rows());
-        } else {
-          try (RowBuffer copy = new RowBuffer(columns, resources.allocator())) {
-            copy.append(batch, 0, batch.rows());
-            blocks.add(copy.take());
+        try (Block batch = Block.copyOf(input, resources.allocator())) {
+          heldBytes += batch.heapBytes();
+          // The readers need memory of their own.
+          if (spilled == null && resources.threshold().exceeded(4 * heldBytes)) {
+            files = resources.files().get();
+            spilled = files.create();
+          }
+          if (spilled != null) {
+            spilled.write(batch);
+          } else {
+            blocks.add(batch.hold());
           }
         }
       }
@@ -81,58 +77,30 @@ public final class SharedRows implements AutoCloseable {
     Closing.all(owned);
   }
 
-  private final class Reader implements Rows {
-    private final List<OutputColumn> wanted;
-    private final Schema schema;
+  private final class Reader extends BlockRows {
+    private final List<Integer> places;
     private int number;
-    private SpillFile.Batch loaded;
-    private VectorSchemaRoot batch;
     private boolean closed;
 
     Reader(List<OutputColumn> wanted) {
-      this.wanted = wanted;
-      this.schema = Batches.schema(wanted);
+      super(wanted, resources.allocator());
+      this.places = wanted.stream().map(columns::indexOf).toList();
     }
 
     @Override
-    public List<OutputColumn> columns() {
-      return wanted;
-    }
-
-    @Override
-    public boolean next() throws IOException {
+    Block nextBlock() throws IOException {
       if (from != null) {
         fill();
       }
-      release();
-      Block block;
       if (number < blocks.size()) {
-        block = blocks.get(number);
-      } else if (spilled != null && number - blocks.size() < spilled.batchCount()) {
-        loaded = spilled.read(number - blocks.size());
-        block = new Block(loaded.vectors(), loaded.rows());
-      } else {
-        return false;
+        return blocks.get(number++).only(places);
       }
-      number++;
-      batch =
-          Batches.of(
-              schema,
-              wanted.stream().map(one -> block.vectors().get(columns.indexOf(one))).toList(),
-              block.rows());
-      return true;
-    }
-
-    private void release() {
-      if (loaded != null) {
-        loaded.close();
-        loaded = null;
+      if (spilled == null || number - blocks.size() == spilled.batchCount()) {
+        return null;
       }
-    }
-
-    @Override
-    public VectorSchemaRoot batch() {
-      return batch;
+      try (Block read = spilled.read(number++ - blocks.size())) {
+        return read.only(places).countedBy(resources.allocator());
+      }
     }
 
     @Override

@@ -1,43 +1,45 @@
 package io.coppice.query.exec;
 
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.ColumnRanges;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
- * Ranges of rows of shared blocks. One thread lists them, which copies nothing, and another one
- * reads them. One thread at a time uses it.
+ * Ranges of rows of blocks. One thread lists them, which copies nothing, and another one reads
+ * them. One thread at a time uses it.
  */
 final class Slice implements AutoCloseable {
   private final List<Range> ranges = new ArrayList<>();
   private int rows;
   private long sizeBytes;
 
-  private record Range(SharedBlock of, int from, int to) {}
+  private record Range(Block of, int from, int to) {}
 
   /** All rows of a block, which is taken over. */
   static Slice of(Block block) {
-    try (SharedBlock shared = new SharedBlock(block)) {
-      return of(shared, 0, block.rows());
+    try (block) {
+      return of(block, 0, block.rows());
     }
   }
 
-  static Slice of(SharedBlock block, int from, int to) {
+  static Slice of(Block block, int from, int to) {
     Slice slice = new Slice();
     slice.add(block, from, to);
     return slice;
   }
 
   /** Adds the rows [from, to) of a block, with a hold of its own. */
-  void add(SharedBlock block, int from, int to) {
+  void add(Block block, int from, int to) {
     if (from < to) {
       rows = Math.addExact(rows, to - from);
       sizeBytes += (to - from) * block.rowBytes();
@@ -54,32 +56,35 @@ final class Slice implements AutoCloseable {
     return sizeBytes;
   }
 
+  /** Turns the order of the ranges round. The rows of each range keep theirs. */
+  void reverse() {
+    Collections.reverse(ranges);
+  }
+
   /** Moves the rows into one block, which the caller closes. The threads share the columns. */
   Block join(List<OutputColumn> columns, Workers workers, BufferAllocator allocator)
       throws IOException {
-    Block joined = new Block(Batches.vectors(columns, allocator), rows);
-    try {
+    List<DataType> types = Batches.types(columns);
+    CompactColumn[] joined = new CompactColumn[types.size()];
+    int count = rows;
+    try (Reserved room = Reserved.ofBlock(allocator, Block.WHAT, isOneBlock() ? 0 : sizeBytes)) {
       workers
           .forValues(rows / 8)
-          .each(columns.size(), column -> copy(column, joined.vectors().get(column)));
-      return joined;
-    } catch (IOException | RuntimeException | Error e) {
-      joined.close();
-      throw e;
+          .each(joined.length, i -> joined[i] = column(i).join(types.get(i)));
     } finally {
       close();
     }
+    return new Block(types, List.of(joined), count).countedBy(allocator);
   }
 
-  private void copy(int column, FieldVector to) {
-    Vectors.reserve(to, rows);
-    int at = 0;
-    for (Range range : ranges) {
-      Gather.appendRange(
-          range.of.block().vectors().get(column), range.from, range.to - range.from, to, at);
-      at += range.to - range.from;
-    }
-    Vectors.finish(to, rows);
+  private boolean isOneBlock() {
+    return ranges.size() == 1 && ranges.get(0).of.rows() == rows;
+  }
+
+  private ColumnRanges column(int column) {
+    ColumnRanges all = new ColumnRanges();
+    ranges.forEach(range -> all.add(range.of.column(column), range.from, range.to));
+    return all;
   }
 
   /** Takes a range of rows, which is borrowed. */
@@ -90,7 +95,7 @@ final class Slice implements AutoCloseable {
   /** Gives each range to a sink, and is empty afterwards. */
   void moveTo(RangeSink sink) {
     try {
-      ranges.forEach(range -> sink.add(range.of.block(), range.from, range.to));
+      ranges.forEach(range -> sink.add(range.of, range.from, range.to));
     } finally {
       close();
     }
@@ -102,7 +107,7 @@ final class Slice implements AutoCloseable {
       @Override
       public void giveTo(BatchSink sink) throws IOException {
         for (Range range : ranges) {
-          range.of.block().giveTo(sink, schema, range.from, range.to, batchRows, allocator);
+          range.of.giveTo(sink, schema, range.from, range.to, batchRows, allocator);
         }
       }
 

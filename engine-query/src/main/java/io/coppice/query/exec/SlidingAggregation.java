@@ -1,18 +1,16 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.expression.vector.ResultVectors;
 import io.coppice.expression.vector.Selection;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code count}, {@code sum}, {@code avg}, {@code min} and {@code max} over the frame of each row,
@@ -41,24 +39,23 @@ final class SlidingAggregation {
   }
 
   /**
-   * Fills a vector with the result for the rows [starts[i], ends[i]) of each row i of a piece;
-   * false if it cannot. Neither bound moves back from row to row.
+   * The result for the rows [starts[i], ends[i]) of each row i of a piece; null if it cannot tell.
+   * Neither bound moves back from row to row.
    */
-  boolean compute(WindowInput.Piece piece, int[] starts, int[] ends, FieldVector to) {
+  CompactColumn compute(WindowInput.Piece piece, int[] starts, int[] ends) {
     int rows = starts.length;
     if (function.equals("count") && call.arguments().isEmpty()) {
       int[] counts = Heap.ints(rows);
       Arrays.setAll(counts, row -> Math.max(0, ends[row] - starts[row]));
-      ResultVectors.write(new Values.Longs(NumberBuffer.of(counts), null), call.type(), to, rows);
-      return true;
+      return CompactColumn.ofOwn(new Values.Longs(NumberBuffer.of(counts), null));
     }
     if (call.arguments().size() != 1 || call.type().nullable()) {
-      return false;
+      return null;
     }
     DataType type = input.type(call.arguments().get(0)).withoutLowCardinality();
-    FieldVector vector = piece.block().vectors().get(call.arguments().get(0));
+    CompactColumn column = piece.block().column(call.arguments().get(0));
     if (function.equals("min") || function.equals("max")) {
-      return !input.spilled() && pickExtremes(vector, type, starts, ends, to);
+      return input.spilled() ? null : extremes(column, type, starts, ends);
     }
     boolean runs =
         call.frame().rows()
@@ -66,22 +63,18 @@ final class SlidingAggregation {
             && call.frame().end() == 0;
     Values results =
         (function.equals("sum") || function.equals("avg")) && (runs || !input.spilled())
-            ? sums(vector, type, piece.first(), starts, ends)
+            ? sums(column.values(), type, piece.first(), starts, ends)
             : null;
-    if (results != null) {
-      ResultVectors.write(results, call.type(), to, rows);
-    }
-    return results != null;
+    return results == null ? null : CompactColumn.ofOwn(results);
   }
 
   /** The sums or the averages; null for other types, and where a sum may need more than 64 bits. */
-  private Values sums(FieldVector vector, DataType type, int first, int[] starts, int[] ends) {
+  private Values sums(Values column, DataType type, int first, int[] starts, int[] ends) {
     boolean mean = function.equals("avg");
     int rows = starts.length;
     double[] means;
     if (type == PlainType.FLOAT64 || type == PlainType.FLOAT32) {
-      double[] values =
-          ((Values.Doubles) ArrowValues.readNarrow(vector, type, rows)).buffer().asDoubles();
+      double[] values = ((Values.Doubles) column).buffer().asDoubles();
       means = input.spilled() ? runningSums(values, rows) : floatSums(values, starts, ends);
     } else {
       boolean decimal =
@@ -89,14 +82,15 @@ final class SlidingAggregation {
       if (!decimal && !(type.isNativeInteger() && (!mean || type.widthBytes() < Long.BYTES))) {
         return null;
       }
-      NumberBuffer numbers = ((Values.Longs) ArrowValues.readNarrow(vector, type, rows)).buffer();
+      NumberBuffer numbers = ((Values.Longs) column).buffer();
       if (decimal
           && Math.max(-numbers.bounds().min(), numbers.bounds().max()) > Long.MAX_VALUE / rows) {
         return null;
       }
       long[] sums = integerSums(numbers.asLongs(), first, starts, ends);
       if (!mean) {
-        return new Values.Longs(sums, false, null);
+        Values.Longs all = new Values.Longs(sums);
+        return Types.big(call.type().bare()) ? WideIntegers.of(all, PlainType.INT64) : all;
       }
       means = Heap.doubles(rows);
       Arrays.setAll(means, row -> (double) sums[row]);
@@ -169,35 +163,29 @@ final class SlidingAggregation {
     return sums;
   }
 
-  /** False for NaN and for an empty frame. */
-  private boolean pickExtremes(
-      FieldVector vector, DataType type, int[] starts, int[] ends, FieldVector to) {
+  /** Null for NaN and for an empty frame. */
+  private CompactColumn extremes(CompactColumn column, DataType type, int[] starts, int[] ends) {
     if (type.nullable()
         || !(TypePredicates.heldAsLongs(type)
             || type == PlainType.FLOAT64
             || type == PlainType.FLOAT32)) {
-      return false;
+      return null;
     }
     int rows = starts.length;
-    KeyColumn key =
-        new KeyColumn(
-            vector, TypeOperators.of(type), new SortKey(0, function.equals("max"), false));
+    KeyColumn key = KeyColumn.of(column, type, new SortKey(0, function.equals("max"), false));
     int[] best = Selection.fillWithAll(Heap.ints(rows), rows);
     long[] words = Heap.longs(rows);
     key.words(0, best, 0, rows, words);
     for (long word : words) {
       if (word >= Long.MAX_VALUE - 1 || word == Long.MIN_VALUE) { // NaN, or a saturated word
-        return false;
+        return null;
       }
     }
     boolean found =
         call.frame().start() == WindowCall.Frame.FIRST
             ? findLeastSoFar(words, starts, ends, best)
             : findLeast(words, starts, ends, best);
-    if (found) {
-      Gather.append(vector, best, 0, rows, to, 0);
-    }
-    return found;
+    return found ? column.take(best, rows) : null;
   }
 
   /** As {@link #findLeast}, for frames that begin with their partition. */

@@ -1,9 +1,9 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.parallel.RunReader;
@@ -21,15 +21,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * The rows of another chain in order; rows with equal keys stay in theirs. Chunks of the input are
  * sorted into runs in parallel, and the runs are merged. Once the runs pass the threshold, they all
  * go to temporary files. When only the first rows are wanted, {@link TopRows} drops the others.
  */
-public final class SortRows implements Rows {
+public final class SortRows extends BlockRows {
   private static final int MAX_OPEN_FILES = 256;
 
   /**
@@ -61,14 +59,12 @@ public final class SortRows implements Rows {
     }
   }
 
-  private final List<OutputColumn> columns;
-  private final Schema schema;
   private final List<SortKey> keys;
   private final long limit;
   private final Resources resources;
   private final BufferAllocator allocator;
   private final List<SortedRun> runs = new ArrayList<>();
-  private final RowBuffer output;
+  private final Slice output = new Slice();
   private final BlockSorter sorter;
 
   /** Null once it is read. */
@@ -87,23 +83,21 @@ public final class SortRows implements Rows {
   private int mergedRow;
   private long rowsTaken;
   private long rowsGiven;
-  private Block given;
-  private VectorSchemaRoot batch;
+
   private boolean closed;
 
   /**
    * @param limit how many rows are wanted
    */
   public SortRows(Rows from, List<SortKey> keys, long limit, Resources resources) {
+    super(from.columns(), resources.allocator());
     this.from = from;
-    this.columns = from.columns();
-    this.schema = Batches.schema(columns);
     this.keys = List.copyOf(keys);
     this.limit = limit;
     this.resources = resources;
     this.allocator = resources.allocator().newChildAllocator("ORDER BY", 0, Long.MAX_VALUE);
-    this.output = new RowBuffer(columns, allocator);
-    this.sorter = new BlockSorter(columns, this.keys, limit, allocator);
+
+    this.sorter = new BlockSorter(columns(), this.keys, limit, allocator);
   }
 
   /** A sort of all rows of a chain that has given its runs. */
@@ -119,9 +113,7 @@ public final class SortRows implements Rows {
     if (sortedKeys > 0) {
       return new PresortedRows(from, keys, sortedKeys, limit, resources);
     }
-    return limit == Long.MAX_VALUE && NarrowSortRows.mayPay(from.columns(), keys)
-        ? new NarrowSortRows(from, keys, resources)
-        : new SortRows(from, keys, limit, resources.get());
+    return new SortRows(from, keys, limit, resources.get());
   }
 
   /**
@@ -139,29 +131,16 @@ public final class SortRows implements Rows {
 
   /** The size at which a batch ends although it has few rows. */
   static long maxBatchBytes(BufferAllocator allocator) {
-    return Math.max(1 << 20, Math.min(1 << 30, allocator.getHeadroom() / 8));
+    return Math.max(
+        1 << 20, Math.min(1 << 30, Math.min(allocator.getHeadroom(), Heap.budgetBytes()) / 8));
   }
 
   @Override
-  public List<OutputColumn> columns() {
-    return columns;
-  }
-
-  @Override
-  public boolean next() throws IOException {
+  Block nextBlock() throws IOException {
     if (from != null) {
       sortInput();
     }
-    if (given != null) {
-      given.close();
-      given = null;
-    }
-    given = merge != null ? nextMerged() : runs.isEmpty() ? null : runs.get(0).next();
-    if (given == null) {
-      return false;
-    }
-    batch = Batches.of(schema, given.vectors(), given.rows());
-    return true;
+    return merge != null ? nextMerged() : runs.isEmpty() ? null : runs.get(0).next();
   }
 
   @Override
@@ -178,11 +157,10 @@ public final class SortRows implements Rows {
   }
 
   private void sortInput() throws IOException {
-    try (TopRows chunk = new TopRows(columns, keys, limit, allocator);
+    try (TopRows chunk = new TopRows(columns(), keys, limit, allocator);
         OrderedTasks<SortedRun> jobs =
             new OrderedTasks<>(resources.workers(), resources.workers().threads())) {
-      try (Rows input = from;
-          BatchMemory memory = new BatchMemory(allocator)) {
+      try (Rows input = from) {
         from = null;
         Optional<RunSource> source =
             divided != null
@@ -239,9 +217,9 @@ public final class SortRows implements Rows {
           runs.addAll(run.sorted);
           run.sorted.clear();
           if (run.chunk.rows() > 0) {
-            try (Block top = run.chunk.take();
-                BatchMemory memory = new BatchMemory(allocator)) {
-              add(BatchColumn.of(top.vectors(), top.rows(), memory), top.rows(), chunk, jobs);
+            try (Block top = run.chunk.take()) {
+              add(top.open(memory), top.rows(), chunk, jobs);
+              memory.release();
             }
             bound.set(chunk.bound());
           }
@@ -255,7 +233,7 @@ public final class SortRows implements Rows {
 
   /** Sorts the rows of one run of the input, or leaves its first ones in a chunk. */
   private final class RunSorter extends RunSink {
-    final TopRows chunk = new TopRows(columns, keys, limit, allocator);
+    final TopRows chunk = new TopRows(columns(), keys, limit, allocator);
     final List<SortedRun> sorted = new ArrayList<>();
     long rowCount;
 
@@ -266,7 +244,7 @@ public final class SortRows implements Rows {
     @Override
     public void addColumns(ColumnBatch piece) throws IOException {
       rowCount += piece.rows();
-      chunk.add(piece.columns(), piece.rows(), 0, piece.rows());
+      chunk.add(piece.columns(), 0, piece.rows());
       if (limit > MAX_TOP_ROWS && isFull(chunk)) {
         finish();
       }
@@ -297,7 +275,7 @@ public final class SortRows implements Rows {
   }
 
   private boolean isOverThreshold() {
-    return resources.threshold().exceeded(allocator.getAllocatedMemory(), 0);
+    return resources.threshold().exceeded(allocator.getAllocatedMemory());
   }
 
   private void add(
@@ -310,7 +288,7 @@ public final class SortRows implements Rows {
               sizes().chunkRows() - chunk.rows(),
               (sizes.chunkBytes() - chunk.sizeBytes()) / rowBytes + 1);
       end = row + (int) Math.min(rows - row, room);
-      chunk.add(borrowed, rows, row, end);
+      chunk.add(borrowed, row, end);
       if (isFull(chunk)) {
         resources.cancellation().check();
         if (!jobs.hasRoom() || jobs.count() >= sizes.maxJobs()) {
@@ -407,7 +385,7 @@ public final class SortRows implements Rows {
         break;
       }
       int end = (int) Math.min(merged.rows(), mergedRow + mostRows - output.rows());
-      output.append(merged, mergedRow, end);
+      output.add(merged, mergedRow, end);
       mergedRow = end;
       if (end == merged.rows()) {
         merged.close();
@@ -415,12 +393,7 @@ public final class SortRows implements Rows {
       }
     }
     rowsGiven += output.rows();
-    return output.rows() == 0 ? null : output.take();
-  }
-
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
+    return output.rows() == 0 ? null : output.join(columns(), Workers.NONE, allocator);
   }
 
   @Override
@@ -434,8 +407,9 @@ public final class SortRows implements Rows {
       return;
     }
     closed = true;
+    release();
     List<AutoCloseable> owned = new ArrayList<>(runs);
-    Stream.<AutoCloseable>of(from, given, merged, merge, output, resources.files(), allocator)
+    Stream.<AutoCloseable>of(from, merged, merge, output, resources.files(), allocator)
         .filter(Objects::nonNull)
         .forEach(owned::add);
     Closing.all(owned);

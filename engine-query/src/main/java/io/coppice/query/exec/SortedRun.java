@@ -16,39 +16,26 @@ final class SortedRun implements AutoCloseable {
   private long largestBlockBytes;
 
   /** Null unless the blocks come from elsewhere. */
-  private final Source source;
-
-  /** Gives sorted rows. */
-  interface Source extends AutoCloseable {
-    /** The next rows, which the caller closes; null at the end. */
-    Block next() throws IOException;
-
-    @Override
-    default void close() throws IOException {}
-  }
+  private final Block.Source source;
 
   SortedRun() {
     this(null);
   }
 
   /** The source is taken over. */
-  SortedRun(Source source) {
+  SortedRun(Block.Source source) {
     this.source = source;
   }
 
   /** The rows of a chain, which is taken over. */
   static SortedRun of(Rows chain, BufferAllocator allocator) {
     return new SortedRun(
-        new Source() {
+        new Block.Source() {
           @Override
           public Block next() throws IOException {
             while (chain.next()) {
-              try (RowBuffer copy = new RowBuffer(chain.columns(), allocator)) {
-                int rows = chain.batch().getRowCount();
-                if (rows > 0) {
-                  copy.append(new Block(chain.batch().getFieldVectors(), rows), 0, rows);
-                  return copy.take();
-                }
+              if (chain.batchRows() > 0) {
+                return Block.copyOf(chain, allocator);
               }
             }
             return null;
@@ -78,7 +65,7 @@ final class SortedRun implements AutoCloseable {
     }
     while (!blocks.isEmpty()) {
       try (Block block = blocks.remove()) {
-        file.write(block.vectors(), block.rows());
+        file.write(block);
       }
     }
   }
@@ -101,8 +88,7 @@ final class SortedRun implements AutoCloseable {
     if (file == null || blocksRead == file.batchCount()) {
       return blocks.poll();
     }
-    SpillFile.Batch batch = file.read(blocksRead++);
-    return new Block(batch.vectors(), batch.rows());
+    return file.read(blocksRead++);
   }
 
   @Override

@@ -11,24 +11,24 @@ final class SortedSlices implements AutoCloseable {
   private static final int MAX_ROWS = 49_152;
 
   private final Feed feed;
-  private final List<OutputColumn> columns;
+
   private final List<SortKey> keys;
   private final BufferAllocator allocator;
 
   /** The present block, its keys, and its first row that is in no slice. */
-  private SharedBlock block;
+  private Block block;
 
   private RowKeys blockKeys;
   private int row;
   private boolean ended;
 
-  /** A row with the keys of which not all rows are in slices yet; null if there is none. */
-  private Block sample;
+  /** The keys of which not all rows are in slices yet, as one row; null if there are none. */
+  private RowKeys sample;
 
   /** The rows are taken over. */
   SortedSlices(Rows sorted, List<SortKey> keys, GroupResources resources) {
     this.feed = Feed.of(sorted, resources);
-    this.columns = sorted.columns();
+
     this.keys = keys;
     this.allocator = resources.allocator();
   }
@@ -53,7 +53,7 @@ final class SortedSlices implements AutoCloseable {
         } else if (slice.rows() > 0) {
           break;
         } else {
-          sample = Block.take(block.block().vectors(), new int[] {row}, 0, 1, allocator);
+          sample = new RowKeys(block.take(new int[] {row}, 0, 1), keys);
           while (addEqualRows(slice)) {
             if (tooLarge.test(slice)) {
               return slice;
@@ -79,12 +79,9 @@ final class SortedSlices implements AutoCloseable {
   /** Adds some of the rows that are missing from an unfinished slice; false if none is left. */
   boolean addEqualRows(Slice to) throws IOException {
     int end =
-        sample != null && load()
-            ? blockKeys.firstAtLeast(
-                1, row, block.rows(), new RowKeys(columns, keys, sample.vectors()), 0)
-            : row;
+        sample != null && load() ? blockKeys.firstAtLeast(1, row, block.rows(), sample, 0) : row;
     if (end == row) {
-      dropSample();
+      sample = null;
       return false;
     }
     give(to, end);
@@ -99,11 +96,11 @@ final class SortedSlices implements AutoCloseable {
   private boolean load() throws IOException {
     while (!ended && (block == null || row == block.rows())) {
       dropBlock();
-      Block next = feed.take(columns, allocator);
+      Block next = feed.take(allocator);
       ended = next == null;
       if (!ended) {
-        block = new SharedBlock(next);
-        blockKeys = new RowKeys(columns, keys, next.vectors());
+        block = next;
+        blockKeys = new RowKeys(next, keys);
         row = 0;
       }
     }
@@ -117,17 +114,9 @@ final class SortedSlices implements AutoCloseable {
     }
   }
 
-  private void dropSample() {
-    if (sample != null) {
-      sample.close();
-      sample = null;
-    }
-  }
-
   @Override
   public void close() throws IOException {
     dropBlock();
-    dropSample();
     feed.close();
   }
 }

@@ -1,11 +1,12 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.Selection;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * The states of groups over rows that are sorted by some of the keys. The rows are cut into slices
@@ -17,9 +18,12 @@ final class SortedStates implements GroupRows.States {
   private final Grouping grouping;
   private final GroupResources resources;
 
-  /** The rows of the present batch that begin the next slice; null if there are none. */
-  private int[] rest;
+  private final BatchMemory inputMemory;
 
+  /** The rows of the present batch that begin the next slice; null if there are none. */
+  private Selection rest;
+
+  private ColumnBatch input;
   private boolean ended;
   private ChainStates slice;
 
@@ -29,6 +33,7 @@ final class SortedStates implements GroupRows.States {
     this.order = List.copyOf(order);
     this.grouping = grouping;
     this.resources = resources;
+    this.inputMemory = new BatchMemory(resources.allocator());
   }
 
   @Override
@@ -51,26 +56,18 @@ final class SortedStates implements GroupRows.States {
 
   /** The first row of the present batch that is equal to its last in the order. */
   private int lastRun() {
-    RowKeys keys = new RowKeys(rows.columns(), order, rows.batch().getFieldVectors());
-    int last = rows.batch().getRowCount() - 1;
-    int low = 0;
-    int high = last;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (keys.compare(0, middle, keys, last) == 0) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    return low;
+    RowKeys keys = new RowKeys(rows.columns(), order, input.columns());
+    int last = Math.max(0, input.rows() - 1);
+    return keys.firstAtLeast(0, 0, last, keys, last);
   }
 
   /** Rows up to the last change of the order's keys in the next batch that has one. */
-  private final class Slice implements Rows {
-    private Block copy;
-    private VectorSchemaRoot batch;
+  private final class Slice extends ColumnRows {
     private boolean complete;
+
+    Slice() {
+      super(resources.allocator());
+    }
 
     @Override
     public List<OutputColumn> columns() {
@@ -78,53 +75,39 @@ final class SortedStates implements GroupRows.States {
     }
 
     @Override
-    public boolean next() throws IOException {
-      close();
+    ColumnBatch nextBatch() throws IOException {
       if (complete) {
-        return false;
+        return null;
       }
       if (rest != null) {
-        give(rest);
+        Selection given = rest;
         rest = null;
-        return true;
+        return input.pick(given, memory);
       }
+      inputMemory.release();
       ended = !rows.next();
       complete = ended;
       if (ended) {
-        return false;
+        return null;
       }
-      batch = rows.batch();
+      input = rows.columnBatch(inputMemory);
       int cut = lastRun();
-      if (cut > 0) {
-        complete = true;
-        rest = IntStream.range(cut, batch.getRowCount()).toArray();
-        give(IntStream.range(0, cut).toArray());
+      if (cut == 0) {
+        return input;
       }
-      return true;
-    }
-
-    private void give(int[] chosen) {
-      VectorSchemaRoot whole = rows.batch();
-      copy = Block.take(whole.getFieldVectors(), chosen, 0, chosen.length, resources.allocator());
-      batch = Batches.of(whole.getSchema(), copy.vectors(), chosen.length);
-    }
-
-    @Override
-    public VectorSchemaRoot batch() {
-      return batch;
+      complete = true;
+      rest = Selection.range(cut, input.rows());
+      return input.pick(Selection.range(0, cut), memory);
     }
 
     @Override
     public void close() {
-      if (copy != null) {
-        copy.close();
-        copy = null;
-      }
+      memory.close();
     }
   }
 
   @Override
   public void close() throws IOException {
-    Closing.all(slice == null ? List.of(rows) : List.of(slice, rows));
+    Closing.all(slice == null ? List.of(inputMemory, rows) : List.of(slice, inputMemory, rows));
   }
 }

@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.ReadableFile;
@@ -8,46 +7,36 @@ import io.coppice.base.disk.WritableFile;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.ColumnBytes;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.compress.Compressor;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.compress.DirectBytes;
 import io.coppice.parts.compress.FrameHeader;
+import io.coppice.parts.stream.Sink;
+import io.coppice.parts.stream.Source;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.LongBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.ipc.message.ArrowFieldNode;
 
 /**
- * A temporary file of batches, all with the same columns. It is written once, then its batches are
- * read in any order. Reading takes the memory of one batch, so writers keep batches small.
+ * A temporary file of blocks, all with the same columns. It is written once, then its blocks are
+ * read in any order. Reading takes the memory of one block, so writers keep blocks small.
  *
- * <p>A batch is a sequence of LZ4 frames ({@link FrameHeader}), each with its checksum. The first
- * frame holds 64-bit numbers: the version, the row count, and for each vector, parents before their
- * children, its value count, its null count, its buffer count and the size of each buffer. The
- * Arrow buffers follow in that order, cut into frames of 256 KiB. The columns and the offsets of
- * the batches stay in memory, because no other process reads the file.
+ * <p>A block is a sequence of LZ4 frames ({@link FrameHeader}) of up to 256 KiB, each with its
+ * checksum. They hold the version, the row count, and each column as {@link ColumnBytes}. The types
+ * and the offsets of the blocks stay in memory, because no other process reads the file.
  *
  * <p>One thread at a time writes. After {@link #finish}, any number of threads may read.
  */
 public final class SpillFile implements AutoCloseable {
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
   private static final int FRAME_BYTES = 256 << 10;
-
-  /** The vectors of a batch that was read back. The caller closes it. */
-  public record Batch(List<FieldVector> vectors, int rows) implements AutoCloseable {
-    @Override
-    public void close() {
-      Vectors.close(vectors);
-    }
-  }
 
   private final SpillFiles owner;
   private final Disk disk;
@@ -55,8 +44,7 @@ public final class SpillFile implements AutoCloseable {
   private final BufferAllocator allocator;
   private final List<Long> ends = new ArrayList<>();
 
-  /** An empty vector of each column; they hold no memory. */
-  private final List<FieldVector> patterns = new ArrayList<>();
+  private List<DataType> types;
 
   private WritableFile output;
   private ReadableFile input;
@@ -73,41 +61,32 @@ public final class SpillFile implements AutoCloseable {
   }
 
   /**
-   * Appends a batch. No memory is held between calls.
+   * Appends a block, which is borrowed. No memory is held between calls.
    *
-   * @param vectors borrowed; finished, with {@code rows} values each
-   * @return the number of the batch, from 0
+   * @return the number of the block, from 0
    * @throws EngineException NOT_ENOUGH_SPACE, CANNOT_WRITE_TO_FILE_DESCRIPTOR,
    *     TOO_MANY_ROWS_OR_BYTES, or the error of a cancelled statement
    */
-  public int write(List<FieldVector> vectors, int rows) {
+  int write(Block block) {
     Check.invariant(output != null, "a finished temporary file is written");
     owner.checkCancelled();
-    if (ends.isEmpty()) {
-      vectors.forEach(vector -> patterns.add(Vectors.emptyLike(vector, allocator)));
-    }
-    List<Long> head = new ArrayList<>(List.of((long) VERSION, (long) rows));
-    List<ArrowBuf> buffers = new ArrayList<>();
-    vectors.forEach(vector -> describe(vector, head, buffers));
+    types = block.types();
     try (Compressor compressor = new Compressor(allocator);
-        DirectBytes numbers = new DirectBytes(allocator);
-        DirectBytes frames = new DirectBytes(allocator)) {
-      long address = numbers.reserve(head.size() * 8L);
-      for (int i = 0; i < head.size(); i++) {
-        Memory.putLong(address + i * 8L, head.get(i));
+        DirectBytes frames = new DirectBytes(allocator);
+        Sink sink =
+            new Sink(FRAME_BYTES) {
+              @Override
+              protected void drain(ByteBuffer bytes, long address, int size) throws IOException {
+                compressor.compress(CodecChain.LZ4, address, size, frames);
+                store(frames);
+              }
+            }) {
+      sink.putVarUInt(VERSION);
+      sink.putVarUInt(block.rows());
+      for (int column = 0; column < types.size(); column++) {
+        ColumnBytes.write(block.column(column), sink);
       }
-      compressor.compress(CodecChain.LZ4, address, head.size() * 8, frames);
-      for (ArrowBuf buffer : buffers) {
-        long size = size(buffer);
-        for (long at = 0; at < size; at += FRAME_BYTES) {
-          int piece = (int) Math.min(FRAME_BYTES, size - at);
-          compressor.compress(CodecChain.LZ4, buffer.memoryAddress() + at, piece, frames);
-          if (frames.sizeBytes() >= FRAME_BYTES / 2) {
-            flush(frames);
-          }
-        }
-      }
-      flush(frames);
+      sink.flush();
     } catch (IOException e) {
       throw SpillFiles.failed(e, disk.describe(path));
     }
@@ -115,32 +94,15 @@ public final class SpillFile implements AutoCloseable {
     return ends.size() - 1;
   }
 
-  private static void describe(FieldVector vector, List<Long> head, List<ArrowBuf> buffers) {
-    List<ArrowBuf> own = vector.getFieldBuffers();
-    head.add((long) vector.getValueCount());
-    head.add((long) vector.getNullCount());
-    head.add((long) own.size());
-    own.forEach(buffer -> head.add(size(buffer)));
-    buffers.addAll(own);
-    vector.getChildrenFromFields().forEach(child -> describe(child, head, buffers));
-  }
-
-  private static long size(ArrowBuf buffer) {
-    return Math.min(buffer.writerIndex(), buffer.capacity());
-  }
-
-  private void flush(DirectBytes frames) throws IOException {
-    if (frames.sizeBytes() > 0) {
-      sizeBytes += frames.sizeBytes();
-      owner.writing(frames.sizeBytes(), disk);
-      output.write(frames.view());
-      frames.clear();
-    }
+  private void store(DirectBytes frames) throws IOException {
+    sizeBytes += frames.sizeBytes();
+    owner.writing(frames.sizeBytes(), disk);
+    output.write(frames.view());
+    frames.clear();
   }
 
   /**
-   * Appends bytes as they are, to a file that gets no batches. The caller guards them by a
-   * checksum.
+   * Appends bytes as they are, to a file that gets no blocks. The caller guards them by a checksum.
    *
    * @return their offset
    */
@@ -177,7 +139,7 @@ public final class SpillFile implements AutoCloseable {
     }
   }
 
-  /** How many batches were written. */
+  /** How many blocks were written. */
   public int batchCount() {
     return ends.size();
   }
@@ -197,101 +159,70 @@ public final class SpillFile implements AutoCloseable {
   }
 
   /**
-   * Reads a batch back.
+   * Reads a block back. The caller closes it.
    *
    * @throws EngineException CHECKSUM_DOESNT_MATCH or CANNOT_READ_ALL_DATA if the file was damaged,
    *     or the error of a cancelled statement
    */
-  public Batch read(int number) throws IOException {
+  Block read(int number) throws IOException {
     owner.checkCancelled();
     long start = number == 0 ? 0 : ends.get(number - 1);
     int size = Math.toIntExact(ends.get(number) - start);
-    List<FieldVector> vectors = new ArrayList<>();
-    boolean done = false;
+    List<CompactColumn> columns = new ArrayList<>();
+    int rows;
     try (ArrowBuf bytes = allocator.buffer(size);
-        Decompressor decompressor = new Decompressor(allocator)) {
-      int read = input().read(start, bytes.nioBuffer(0, size));
-      Frames frames = new Frames(decompressor, bytes.memoryAddress(), read, start);
-      try (ArrowBuf numbers = frames.take(frames.peek().uncompressedSizeBytes())) {
-        LongBuffer head =
-            numbers
-                .nioBuffer(0, (int) numbers.capacity())
-                .order(ByteOrder.LITTLE_ENDIAN)
-                .asLongBuffer();
-        long version = head.get();
-        Check.invariant(version == VERSION, "a temporary file has version %d", version);
-        int rows = (int) head.get();
-        for (FieldVector pattern : patterns) {
-          vectors.add(Vectors.emptyLike(pattern, allocator));
-          load(vectors.get(vectors.size() - 1), head, frames);
-        }
-        done = true;
-        return new Batch(vectors, rows);
-      }
-    } finally {
-      if (!done) {
-        Vectors.close(vectors);
+        Frames frames =
+            new Frames(
+                bytes.memoryAddress(), input().read(start, bytes.nioBuffer(0, size)), start)) {
+      long version = frames.readVarUInt();
+      Check.invariant(version == VERSION, "a temporary file has version %d", version);
+      rows = frames.readCount(Integer.MAX_VALUE, "rows");
+      while (columns.size() < types.size()) {
+        columns.add(ColumnBytes.read(frames));
       }
     }
+    return new Block(types, columns, rows).countedBy(allocator);
   }
 
-  private static void load(FieldVector vector, LongBuffer head, Frames frames) {
-    ArrowFieldNode node = new ArrowFieldNode(head.get(), head.get());
-    List<ArrowBuf> buffers = new ArrayList<>();
-    try {
-      for (long left = head.get(); left > 0; left--) {
-        buffers.add(frames.take(head.get()));
-      }
-      vector.loadFieldBuffers(node, buffers);
-    } finally {
-      buffers.forEach(ArrowBuf::close);
-    }
-    vector.getChildrenFromFields().forEach(child -> load(child, head, frames));
-  }
-
-  /** The frames of one batch, in memory. */
-  private final class Frames {
-    private final Decompressor decompressor;
+  /** The frames of one block, in memory. Each is verified before any of its bytes is given. */
+  private final class Frames extends Source {
+    private final Decompressor decompressor = new Decompressor(allocator);
+    private final DirectBytes frame = new DirectBytes(allocator);
     private final long address;
     private final int size;
     private final long start;
     private final String name = disk.describe(path);
     private int at;
 
-    Frames(Decompressor decompressor, long address, int size, long start) {
-      this.decompressor = decompressor;
+    Frames(long address, int size, long start) {
       this.address = address;
       this.size = size;
       this.start = start;
     }
 
-    /** The head of the next frame, whose checksum holds. */
-    FrameHeader peek() {
+    @Override
+    protected boolean refill() {
+      if (at == size) {
+        return false;
+      }
       FrameHeader header = FrameHeader.read(address + at, size - at, name, start + at);
       decompressor.verify(header, address + at, name, start + at);
-      return header;
+      position = frame.reserve(header.uncompressedSizeBytes());
+      limit = position + header.uncompressedSizeBytes();
+      decompressor.decompress(header, address + at, position, name, start + at);
+      at += header.frameSizeBytes();
+      return true;
     }
 
-    /** The next bytes, in a buffer that the caller closes. */
-    ArrowBuf take(long sizeBytes) {
-      ArrowBuf buffer = allocator.buffer(sizeBytes);
-      try {
-        for (long filled = 0; filled < sizeBytes; ) {
-          FrameHeader header = peek();
-          if (header.uncompressedSizeBytes() > sizeBytes - filled) {
-            throw EngineException.of(
-                ErrorCode.CORRUPTED_DATA, "%s: the frame at %d is too long", name, start + at);
-          }
-          decompressor.decompress(
-              header, address + at, buffer.memoryAddress() + filled, name, start + at);
-          filled += header.uncompressedSizeBytes();
-          at += header.frameSizeBytes();
-        }
-        return buffer;
-      } catch (RuntimeException | Error e) {
-        buffer.close();
-        throw e;
-      }
+    @Override
+    public String place() {
+      return name + " at " + (start + at);
+    }
+
+    @Override
+    public void close() {
+      frame.close();
+      decompressor.close();
     }
   }
 
@@ -303,7 +234,7 @@ public final class SpillFile implements AutoCloseable {
     }
     closed = true;
     owner.deleted(this, sizeBytes);
-    Vectors.close(patterns);
+
     List<AutoCloseable> steps = new ArrayList<>();
     if (output != null) {
       steps.add(output);

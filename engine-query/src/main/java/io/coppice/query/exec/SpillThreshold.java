@@ -62,6 +62,11 @@ public final class SpillThreshold {
         || beyondShare(heapBytes, freeHeapBytes());
   }
 
+  /** The same for an operator that holds everything on the heap. */
+  boolean exceeded(long heapBytes) {
+    return exceeded(heapBytes, heapBytes);
+  }
+
   private boolean beyondShare(long held, long free) {
     return ratio > 0 && held >= MIN_BYTES && held > ratio * ((double) held + free);
   }

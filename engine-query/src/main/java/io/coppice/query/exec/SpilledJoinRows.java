@@ -1,18 +1,14 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.statement.Join;
 import io.coppice.parts.expression.TypedExpression;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BiFunction;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * A grace hash join, for a {@link JoinTable} that has spilled. The left side is split as the right
@@ -54,8 +50,8 @@ final class SpilledJoinRows implements AutoCloseable {
     this.spec = table.spec();
   }
 
-  /** The next batch, which is valid until the next call; empty at the end. */
-  Optional<VectorSchemaRoot> next() throws IOException {
+  /** The next batch, which is valid until the next call; null at the end. */
+  ColumnBatch next(BatchMemory memory) throws IOException {
     if (left == null) {
       splitLeft();
     }
@@ -63,25 +59,26 @@ final class SpilledJoinRows implements AutoCloseable {
       closePart();
       check.run();
       if (!openPart()) {
-        return Optional.empty();
+        return null;
       }
     }
-    return Optional.of(part.batch());
+    return part.columnBatch(memory);
   }
 
   private void splitLeft() throws IOException {
     left = table.partitionsOf(from.columns());
     while (from.next()) {
       check.run();
-      VectorSchemaRoot batch = from.batch();
       try (BatchMemory memory = new BatchMemory(allocator)) {
-        List<FieldVector> keys =
-            vectors(spec.keys().stream().map(key -> key.left()).toList(), batch, memory);
-        List<FieldVector> others =
-            vectors(spec.closest().stream().map(by -> by.left()).toList(), batch, memory);
+        ColumnBatch batch = from.columnBatch(memory);
+        TypedExpression.Batch values = new TypedExpression.Batch(batch, memory);
+        JoinKeys keys =
+            JoinKeys.ofLeft(
+                spec,
+                spec.keys().stream().map(key -> key.left().column(values)).toList(),
+                spec.closest().map(by -> by.left().column(values)).orElse(null));
         left.add(
-            new Block(batch.getFieldVectors(), batch.getRowCount()),
-            new JoinKeys(keys, spec.nullSafe(), others));
+            Block.copyOf(Batches.types(from.columns()), batch.columns(), 0, batch.rows()), keys);
       }
     }
     left.finish();
@@ -119,12 +116,6 @@ final class SpilledJoinRows implements AutoCloseable {
       part = null;
       Closing.all(owned);
     }
-  }
-
-  private static List<FieldVector> vectors(
-      List<TypedExpression> expressions, VectorSchemaRoot batch, BatchMemory memory) {
-    return BatchColumn.vectors(
-        Batches.evaluate(expressions, ColumnBatch.of(batch, memory), memory));
   }
 
   @Override

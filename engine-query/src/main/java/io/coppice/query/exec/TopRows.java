@@ -17,7 +17,6 @@ final class TopRows implements AutoCloseable {
 
   private static final int STEP_ROWS = 65_536;
 
-  private final List<OutputColumn> columns;
   private final List<SortKey> order;
   private final long limit;
   private final BufferAllocator allocator;
@@ -29,9 +28,7 @@ final class TopRows implements AutoCloseable {
   private int[] tied = chosen;
   private long[] words = new long[0];
 
-  /** One row, and its keys; null until there are {@code limit} rows. */
-  private Block last;
-
+  /** The keys of one row; null until there are {@code limit} rows. */
   private RowKeys threshold;
 
   private long outerBound = Long.MAX_VALUE;
@@ -40,7 +37,7 @@ final class TopRows implements AutoCloseable {
    * @param limit {@link Long#MAX_VALUE} keeps all rows
    */
   TopRows(List<OutputColumn> columns, List<SortKey> order, long limit, BufferAllocator allocator) {
-    this.columns = columns;
+
     this.order = order;
     this.limit = limit;
     this.allocator = allocator;
@@ -69,17 +66,17 @@ final class TopRows implements AutoCloseable {
 
   /** Offers all rows of a block, which is borrowed. */
   void add(Block block) {
-    add(BatchColumn.of(block.vectors(), block.rows(), memory), block.rows(), 0, block.rows());
+    try (BatchMemory lender = new BatchMemory(allocator)) {
+      add(block.open(lender), 0, block.rows());
+    }
   }
 
-  /** Offers the rows [from, to) of columns with so many rows, which are borrowed. */
-  void add(List<BatchColumn> batch, int rows, int from, int to) {
+  /** Offers the rows [from, to) of columns, which are borrowed. */
+  void add(List<BatchColumn> batch, int from, int to) {
     if (limit < Integer.MAX_VALUE) {
       add(batch, from, to, true);
-    } else if (to - from == rows) {
-      held.append(batch, rows);
     } else {
-      held.append(new Block(BatchColumn.vectors(batch), rows), from, to);
+      held.append(batch, from, to);
     }
   }
 
@@ -124,7 +121,7 @@ final class TopRows implements AutoCloseable {
       KeyColumn column = threshold.get(key);
       if (!column.hasWords(level)) {
         for (int i = 0; i < open; i++) {
-          if (keys.vectors().compare(key, tied[i], threshold, 0) < 0) {
+          if (precedesThreshold(key, tied[i])) {
             chosen[count++] = tied[i];
           }
         }
@@ -149,6 +146,14 @@ final class TopRows implements AutoCloseable {
     return count;
   }
 
+  private boolean precedesThreshold(int firstKey, int row) {
+    int compared = 0;
+    for (int key = firstKey; compared == 0 && key < threshold.count(); key++) {
+      compared = keys.get(key).compare(row, threshold.get(key), 0);
+    }
+    return compared < 0;
+  }
+
   /**
    * Drops chosen rows that {@code limit} other chosen rows precede. Without this, input in the
    * reverse order would be copied whole. The rows are dealt into {@code limit} piles, and no row is
@@ -168,15 +173,9 @@ final class TopRows implements AutoCloseable {
 
   /** Keeps the first {@code limit} rows, and makes the last of them the threshold. */
   private void compact() {
-    try (Block all = held.take()) {
-      int[] sorted = new RowKeys(columns, order, all.vectors()).permutation(all.rows());
-      held.append(all, sorted, (int) limit);
-      Block next = Block.take(all.vectors(), sorted, (int) limit - 1, (int) limit, allocator);
-      if (last != null) {
-        last.close();
-      }
-      last = next;
-      threshold = new RowKeys(columns, order, last.vectors());
+    try (Block best = takeSorted()) {
+      held.append(best, 0, best.rows());
+      threshold = new RowKeys(best.take(new int[] {best.rows() - 1}, 0, 1), order);
     }
   }
 
@@ -188,8 +187,8 @@ final class TopRows implements AutoCloseable {
   /** Hands over the wanted rows, in order. */
   Block takeSorted() {
     try (Block all = held.take()) {
-      int[] sorted = new RowKeys(columns, order, all.vectors()).permutation(all.rows());
-      return Block.take(all.vectors(), sorted, 0, (int) Math.min(limit, all.rows()), allocator);
+      int[] sorted = new RowKeys(all, order).permutation(all.rows());
+      return all.take(sorted, 0, (int) Math.min(limit, all.rows())).countedBy(allocator);
     }
   }
 
@@ -197,9 +196,5 @@ final class TopRows implements AutoCloseable {
   public void close() {
     held.close();
     memory.close();
-    if (last != null) {
-      last.close();
-      last = null;
-    }
   }
 }

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.PlainType;
@@ -28,9 +29,6 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BigIntVector;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * The first rows of a table in an order, with late materialization. Equal rows stay in the order of
@@ -44,9 +42,9 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *   <li>The other columns are read for the winners, from the same parts.
  * </ol>
  */
-public final class TopScanRows implements Rows {
+public final class TopScanRows extends BlockRows {
   private final ScanTasks tasks;
-  private final List<OutputColumn> columns;
+
   private final List<TypedExpression> expressions;
   private final Optional<String> probed;
   private final long limit;
@@ -63,9 +61,8 @@ public final class TopScanRows implements Rows {
   private final AtomicLong rowsOffered = new AtomicLong();
   private final AtomicLong rowsUnreported = new AtomicLong();
   private final AtomicLong bytesUnreported = new AtomicLong();
-  private final List<Block> owned = new ArrayList<>();
+
   private Thread statementThread;
-  private VectorSchemaRoot batch;
 
   /**
    * @param tasks taken over; they have the wanted columns and those of the keys
@@ -83,8 +80,8 @@ public final class TopScanRows implements Rows {
       Workers workers,
       ReadProgress progress,
       BufferAllocator allocator) {
+    super(columns, allocator);
     this.tasks = tasks;
-    this.columns = List.copyOf(columns);
     this.expressions = List.copyOf(expressions);
     this.probed = probed;
     this.limit = limit;
@@ -103,31 +100,27 @@ public final class TopScanRows implements Rows {
   }
 
   @Override
-  public List<OutputColumn> columns() {
-    return columns;
-  }
-
-  @Override
-  public boolean next() throws IOException {
+  Block nextBlock() throws IOException {
     if (statementThread != null) {
-      return false;
+      return null;
     }
     statementThread = Thread.currentThread();
-    Block winners = winners();
-    owned.add(winners);
-    if (winners.rows() == 0) {
-      return false;
-    }
-    List<OutputColumn> late = columns.stream().filter(column -> keyOf(column) < 0).toList();
-    Iterator<FieldVector> fetched =
-        late.isEmpty() ? Collections.emptyIterator() : fetch(late, winners).iterator();
-    List<FieldVector> vectors = new ArrayList<>();
-    for (OutputColumn column : columns) {
-      vectors.add(keyOf(column) < 0 ? fetched.next() : winners.vectors().get(keyOf(column)));
+    List<CompactColumn> all = new ArrayList<>();
+    int rows;
+    try (Block winners = winners()) {
+      rows = winners.rows();
+      if (rows == 0) {
+        return null;
+      }
+      List<OutputColumn> late = columns().stream().filter(column -> keyOf(column) < 0).toList();
+      Iterator<CompactColumn> fetched =
+          late.isEmpty() ? Collections.emptyIterator() : fetch(late, winners).columns().iterator();
+      for (OutputColumn column : columns()) {
+        all.add(keyOf(column) < 0 ? fetched.next() : winners.column(keyOf(column)));
+      }
     }
     report();
-    batch = Batches.of(Batches.schema(columns), vectors, winners.rows());
-    return true;
+    return new Block(Batches.types(columns()), all, rows).countedBy(allocator);
   }
 
   /** The key that is this column, or -1. */
@@ -258,10 +251,10 @@ public final class TopScanRows implements Rows {
     }
   }
 
-  /** Some columns of the winners, in their order. */
-  private List<FieldVector> fetch(List<OutputColumn> late, Block winners) throws IOException {
-    BigIntVector vector = (BigIntVector) winners.vectors().get(expressions.size());
-    long[] positions = IntStream.range(0, winners.rows()).mapToLong(vector::get).sorted().toArray();
+  /** Some columns of the winners, in their order. They are not counted. */
+  private Block fetch(List<OutputColumn> late, Block winners) throws IOException {
+    NumberBuffer placed = ((Values.Longs) winners.column(expressions.size()).values()).buffer();
+    long[] positions = IntStream.range(0, winners.rows()).mapToLong(placed::get).sorted().toArray();
     int[] starts =
         IntStream.rangeClosed(0, positions.length)
             .filter(i -> i % positions.length == 0 || positions[i] >> 32 != positions[i - 1] >> 32)
@@ -269,7 +262,7 @@ public final class TopScanRows implements Rows {
     List<String> names = late.stream().map(OutputColumn::name).toList();
     Queue<ScanTasks.Reader> readers = new ConcurrentLinkedQueue<>();
     Block[] pieces = new Block[starts.length - 1];
-    try (RowBuffer all = new RowBuffer(late, allocator)) {
+    try (Slice all = new Slice()) {
       workers.each(
           pieces.length,
           piece -> {
@@ -280,16 +273,15 @@ public final class TopScanRows implements Rows {
                     reader, late, Arrays.copyOfRange(positions, starts[piece], starts[piece + 1]));
             readers.add(reader);
           });
-      for (Block piece : pieces) {
-        all.append(piece, 0, piece.rows());
-        piece.close();
+      for (int i = 0; i < pieces.length; i++) {
+        all.add(pieces[i], 0, pieces[i].rows());
+        pieces[i].close();
+        pieces[i] = null;
       }
       int[] rows = new int[positions.length];
-      Arrays.setAll(rows, row -> Arrays.binarySearch(positions, vector.get(row)));
-      try (Block inScanOrder = all.take()) {
-        Block fetched = Block.take(inScanOrder.vectors(), rows, 0, rows.length, allocator);
-        owned.add(fetched);
-        return fetched.vectors();
+      Arrays.setAll(rows, row -> Arrays.binarySearch(positions, placed.get(row)));
+      try (Block inScanOrder = all.join(late, Workers.NONE, allocator)) {
+        return inScanOrder.take(rows, 0, rows.length);
       }
     } finally {
       Stream.of(pieces).filter(Objects::nonNull).forEach(Block::close);
@@ -323,19 +315,13 @@ public final class TopScanRows implements Rows {
   }
 
   @Override
-  public VectorSchemaRoot batch() {
-    return batch;
-  }
-
-  @Override
   public OptionalLong rowsBeforeLimit() {
     return OptionalLong.of(rowsOffered.get());
   }
 
   @Override
   public void close() throws IOException {
-    owned.forEach(Block::close);
-    owned.clear();
+    release();
     tasks.close();
   }
 }

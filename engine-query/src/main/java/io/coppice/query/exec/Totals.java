@@ -2,16 +2,18 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The row of WITH TOTALS. It merges the states of an aggregation's groups as they go by. */
@@ -91,15 +93,12 @@ public final class Totals implements AutoCloseable {
     while (!ended) {
       advance(); // a LIMIT may have left groups unread
     }
-    try (RowBuffer keys = new RowBuffer(named.columns().subList(0, keyCount), allocator)) {
-      keys.appendDefault();
-      try (Block defaults = keys.take();
-          RowBuffer row = new RowBuffer(named.columns(), allocator)) {
-        List<FieldVector> vectors = new ArrayList<>(defaults.vectors());
-        vectors.addAll(all.finish());
-        row.append(new Block(vectors, 1), 0, 1);
-        return new FixedRows(named.columns(), row.take().vectors(), 1);
-      }
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      List<DataType> types = Batches.types(named.columns());
+      List<BatchColumn> row = Block.defaults(types.subList(0, keyCount)).open(memory);
+      row.addAll(BatchColumn.of(all.finish(), 1, memory));
+      Deque<Block> one = new ArrayDeque<>(List.of(Block.copyOf(types, row, 0, 1)));
+      return BlockRows.of(named.columns(), one::poll, allocator);
     }
   }
 

@@ -1,12 +1,11 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.Float4Vector;
-import org.apache.arrow.vector.FloatingPointVector;
 
 /**
  * The partitions, peers and frames of the rows of a {@link WindowInput}, one piece after the other.
@@ -15,11 +14,14 @@ import org.apache.arrow.vector.FloatingPointVector;
  * piece, and hold the numbers of rows in the input.
  */
 final class WindowFrames {
-  private final List<OutputColumn> columns;
+
   private final WindowInput input;
   private final List<SortKey> partition;
   private final List<SortKey> order;
   private final boolean findsPeers;
+
+  /** The type of the order's first key, without Nullable. */
+  private final DataType measured;
 
   /** For each bound of RANGE, where it stood for the last row of the piece before. */
   private final Map<Bound, Integer> reached = new HashMap<>();
@@ -41,16 +43,13 @@ final class WindowFrames {
   private record Bound(boolean rows, long offset, int behind) {}
 
   WindowFrames(
-      List<OutputColumn> columns,
-      WindowInput input,
-      List<SortKey> partition,
-      List<SortKey> order,
-      List<WindowCall> calls) {
+      WindowInput input, List<SortKey> partition, List<SortKey> order, List<WindowCall> calls) {
     this.findsPeers = calls.stream().anyMatch(WindowFrames::needsPeers);
-    this.columns = columns;
+
     this.input = input;
     this.partition = partition;
     this.order = order;
+    this.measured = order.isEmpty() ? PlainType.NOTHING : input.type(order.get(0).column()).bare();
   }
 
   private static boolean needsPeers(WindowCall call) {
@@ -72,7 +71,7 @@ final class WindowFrames {
     count = next.block().rows();
     bounds.clear();
     boolean[] changes = new boolean[count];
-    new RowKeys(columns, partition, next.block().vectors()).markChanges(changes);
+    new RowKeys(next.block(), partition).markChanges(changes);
     partitionStarts = starts(changes, 0, 0);
     partitionEnds = ends(partitionStarts, input.rowCount());
     if (findsPeers) {
@@ -166,25 +165,18 @@ final class WindowFrames {
         : compare(other, at, current, bound.offset()) < bound.behind();
   }
 
-  /** The first key of the order, over which RANGE measures. */
-  private FieldVector key(WindowInput.Piece of) {
-    return of.block().vectors().get(order.get(0).column());
-  }
-
-  /** NULL and NaN have no distance to any value. */
-  private boolean unmeasured(WindowInput.Piece of, int row) {
-    FieldVector key = key(of);
-    return key.isNull(row)
-        || key instanceof FloatingPointVector floats && Double.isNaN(floats.getValueAsDouble(row));
+  /** NULL and NaN have no distance to any value. RANGE measures over the one key of the order. */
+  private static boolean unmeasured(WindowInput.Piece of, int row) {
+    return of.ordered().count() == 0 || of.ordered().get(0).isUnmeasured(row);
   }
 
   /** Compares the key of a row with that of the current row, moved along the order by an offset. */
   private int compare(WindowInput.Piece other, int row, int current, long offset) {
-    if (key(piece) instanceof FloatingPointVector floats) {
+    if (measured.isFloat()) {
       double sign = order.get(0).descending() ? -1 : 1;
-      double value = sign * ((FloatingPointVector) key(other)).getValueAsDouble(row);
-      double moved = sign * floats.getValueAsDouble(current) + (double) offset;
-      moved = floats instanceof Float4Vector ? (float) moved : moved;
+      double value = sign * other.ordered().get(0).floatOf(row);
+      double moved = sign * piece.ordered().get(0).floatOf(current) + (double) offset;
+      moved = measured == PlainType.FLOAT32 ? (float) moved : moved;
       return value < moved ? -1 : value > moved ? 1 : 0;
     }
     long word = piece.ordered().get(0).word(0, current);

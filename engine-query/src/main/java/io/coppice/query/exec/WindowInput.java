@@ -3,24 +3,18 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.expression.Values;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The sorted rows over which window functions are computed, by their numbers. They are some whole
@@ -47,7 +41,7 @@ final class WindowInput implements AutoCloseable {
   private final List<Integer> firsts = new ArrayList<>();
 
   private final Map<Integer, Piece> cached = new LinkedHashMap<>(16, 0.75f, true);
-  private final Map<Integer, Values> numbers = new HashMap<>();
+
   private Piece last;
   private int rowCount;
   private int mostRows = MAX_PIECE_ROWS;
@@ -94,15 +88,11 @@ final class WindowInput implements AutoCloseable {
     }
     int step = (int) Math.max(1, Math.min(MAX_PIECE_ROWS, pieceBytes / (rows.rowBytes() + 8)));
     mostRows = Math.min(mostRows, step);
-    try (RowBuffer buffer = new RowBuffer(columns, allocator)) {
-      for (int at = from; at < to; at += step) {
-        buffer.append(rows, at, Math.min(to, at + step));
-        try (Block piece = buffer.take()) {
-          file.write(piece.vectors(), piece.rows());
-          firsts.add(rowCount);
-          rowCount += piece.rows();
-        }
-      }
+    for (int at = from; at < to; at += step) {
+      int count = Math.min(step, to - at);
+      file.write(rows.take(Selection.range(at, at + count).rows(), 0, count));
+      firsts.add(rowCount);
+      rowCount += count;
     }
   }
 
@@ -129,7 +119,7 @@ final class WindowInput implements AutoCloseable {
   }
 
   private Piece piece(int first, Block rows) {
-    return new Piece(first, rows, new RowKeys(columns, order, rows.vectors()));
+    return new Piece(first, rows, new RowKeys(rows, order));
   }
 
   /** The piece of a row. It stays valid while two others are asked for, or until it is released. */
@@ -155,8 +145,7 @@ final class WindowInput implements AutoCloseable {
 
   private Piece read(int number) {
     try {
-      SpillFile.Batch batch = file.read(number);
-      return piece(firsts.get(number), new Block(batch.vectors(), batch.rows()));
+      return piece(firsts.get(number), file.read(number));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -178,33 +167,16 @@ final class WindowInput implements AutoCloseable {
   /** Some columns of the first {@code count} of some rows; valid until the memory is released. */
   List<BatchColumn> pick(List<Integer> wanted, int[] rows, int count, BatchMemory memory) {
     if (spilled()) {
-      List<FieldVector> taken = take(wanted, rows, count).vectors();
-      taken.forEach(memory::own);
-      return BatchColumn.of(taken, count, memory);
+      return take(wanted, rows, count).open(memory);
     }
     Selection selection = Selection.of(rows, count);
-    return wanted.stream().map(column -> whole(column, memory).pick(selection)).toList();
+    return wanted.stream()
+        .map(column -> at(0).block().open(column, memory).pick(selection))
+        .toList();
   }
 
-  /** A column of rows in memory. Frames overlap, so numbers are brought to the heap once. */
-  private BatchColumn whole(int column, BatchMemory memory) {
-    FieldVector vector = at(0).block().vectors().get(column);
-    DataType type = columns.get(column).type();
-    if (!TypePredicates.heldAsLongs(type) && !type.bare().isFloat()) {
-      return BatchColumn.of(vector, rowCount, memory);
-    }
-    Values values =
-        numbers.computeIfAbsent(
-            column,
-            any -> ScratchArrays.unlent(() -> ArrowValues.readNarrow(vector, type, rowCount)));
-    return BatchColumn.of(values, type, rowCount, memory);
-  }
-
-  /** As {@link #pick}, as a block that the caller closes. */
+  /** As {@link #pick} for a partition on disk, as a block that is not counted. */
   Block take(List<Integer> wanted, int[] rows, int count) {
-    if (!spilled()) {
-      return Block.take(of(at(0), wanted).vectors(), rows, 0, count, allocator);
-    }
     int[] within = Heap.ints(count);
     try (RowBuffer taken = new RowBuffer(wanted.stream().map(columns::get).toList(), allocator)) {
       for (int from = 0, to = 0; from < count; from = to) {
@@ -212,16 +184,12 @@ final class WindowInput implements AutoCloseable {
         for (; to < count && rows[to] >= piece.first() && rows[to] < piece.end(); to++) {
           within[to] = rows[to] - piece.first();
         }
-        taken.append(of(piece, wanted), within, from, to - from);
+        taken.append(piece.block().only(wanted).take(within, from, to), 0, to - from);
       }
-      return taken.take();
+      try (Block all = taken.take()) {
+        return all;
+      }
     }
-  }
-
-  /** Some columns of a piece, which stay with it. */
-  static Block of(Piece piece, List<Integer> wanted) {
-    return new Block(
-        wanted.stream().map(piece.block().vectors()::get).toList(), piece.block().rows());
   }
 
   @Override

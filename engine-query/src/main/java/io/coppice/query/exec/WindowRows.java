@@ -2,9 +2,9 @@ package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Scan;
@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -51,7 +50,7 @@ public final class WindowRows extends ColumnRows {
   private Computation own;
 
   /** Their present piece, and its first row that has not been given. */
-  private SharedBlock computed;
+  private Block computed;
 
   private int row;
 
@@ -96,8 +95,7 @@ public final class WindowRows extends ColumnRows {
     }
     int count = Math.min(computed.rows() - row, batchRows);
     row += count;
-    return new ColumnBatch(
-        schema, computed.block().columns(row - count, count, memory), count, results);
+    return new ColumnBatch(schema, computed.open(row - count, row, memory), count, results);
   }
 
   @Override
@@ -162,10 +160,9 @@ public final class WindowRows extends ColumnRows {
     return 2 * slice.sizeBytes() + heapBytes(slice.rows());
   }
 
-  /** The strings of a vector must stay below 2 GiB. */
+  /** The strings of a column must stay below 2 GiB. */
   private boolean isTooLarge(Slice slice) {
-    return resources.threshold().exceeded(neededBytes(slice), heapBytes(slice.rows()))
-        || slice.sizeBytes() > 1L << 30;
+    return resources.threshold().exceeded(neededBytes(slice)) || slice.sizeBytes() > 1L << 30;
   }
 
   /**
@@ -182,7 +179,7 @@ public final class WindowRows extends ColumnRows {
       dropOwn();
       return false;
     }
-    computed = new SharedBlock(next);
+    computed = next;
     row = 0;
     return true;
   }
@@ -224,10 +221,7 @@ public final class WindowRows extends ColumnRows {
       this.input = input;
       this.values =
           new WindowValues(
-              input,
-              new WindowFrames(inputColumns, input, partition, order, calls),
-              check,
-              allocator);
+              input, new WindowFrames(input, partition, order, calls), check, allocator);
     }
 
     /** The next piece with its results, which the caller closes; null at the end. */
@@ -235,7 +229,7 @@ public final class WindowRows extends ColumnRows {
       if (first == input.rowCount()) {
         return null;
       }
-      List<FieldVector> vectors = new ArrayList<>();
+
       WindowInput.Piece piece = null;
       try {
         piece = input.hold(first);
@@ -243,18 +237,14 @@ public final class WindowRows extends ColumnRows {
         int rows = piece.block().rows();
         reserved.growTo(heapBytes(rows));
         values.moveTo(piece);
-        int keptCount = columns.size() - calls.size();
-        for (WindowCall call : calls) {
-          vectors.add(values.compute(call, columns.get(keptCount + vectors.size()).type()));
-        }
-        vectors.addAll(0, Block.moved(piece.block().vectors().subList(0, keptCount), allocator));
-        Block result = new Block(List.copyOf(vectors), rows);
-        vectors.clear();
-        return result;
+        List<CompactColumn> all =
+            new ArrayList<>(piece.block().columns().subList(0, columns.size() - calls.size()));
+        calls.forEach(call -> all.add(values.compute(call)));
+        return new Block(Batches.types(columns), all, rows).countedBy(allocator);
       } catch (UncheckedIOException e) {
         throw e.getCause();
       } finally {
-        Vectors.close(vectors);
+
         Optional.ofNullable(piece).ifPresent(input::release);
       }
     }

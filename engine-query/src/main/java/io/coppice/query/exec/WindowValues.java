@@ -1,23 +1,18 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.ColumnRanges;
+import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.expression.vector.ResultVectors;
-import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.parts.expression.Values;
-import io.coppice.parts.table.ArrowMapping;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /** Computes window functions over a {@link WindowInput}, one piece after the other. */
 final class WindowValues implements AutoCloseable {
@@ -52,39 +47,35 @@ final class WindowValues implements AutoCloseable {
     frames.moveTo(next);
   }
 
-  /** The value for each row of the piece, in a vector that the caller closes. */
-  FieldVector compute(WindowCall call, DataType type) {
+  /** The value for each row of the piece. */
+  CompactColumn compute(WindowCall call) {
     check.run();
-    List<FieldVector> arguments = WindowInput.of(piece, call.arguments()).vectors();
-    int rows = piece.block().rows();
-    FieldVector to = ArrowMapping.field("value", type).createVector(allocator);
-    try {
-      Vectors.reserve(to, rows);
-      switch (call.kind()) {
-        case AGGREGATE -> aggregate(call, to);
-        case LAG, LEAD, NTH_VALUE -> pick(call, arguments, to);
-        case PERCENT_RANK, CUME_DIST -> ResultVectors.write(shares(call.kind()), type, to, rows);
-        default -> ResultVectors.write(ranks(call.kind(), arguments), type, to, rows);
-      }
-      Vectors.finish(to, rows);
-    } catch (RuntimeException | Error e) {
-      to.close();
-      throw e;
-    }
+    Block arguments = piece.block().only(call.arguments());
+    CompactColumn values =
+        ScratchArrays.unlent(
+            () ->
+                switch (call.kind()) {
+                  case AGGREGATE -> aggregate(call);
+                  case LAG, LEAD, NTH_VALUE -> pick(call, arguments);
+                  case PERCENT_RANK, CUME_DIST -> CompactColumn.ofOwn(shares(call.kind()));
+                  default -> CompactColumn.ofOwn(ranks(call.kind(), arguments));
+                });
     if (piece.end() == input.rowCount()) {
       close();
     }
-    return to;
+    return values;
   }
 
-  private void aggregate(WindowCall call, FieldVector to) {
+  private CompactColumn aggregate(WindowCall call) {
     int[] starts = frames.starts(call.frame());
     int[] ends = frames.ends(call.frame());
-    if (!sliding
-        .computeIfAbsent(call, any -> new SlidingAggregation(call, input))
-        .compute(piece, starts, ends, to)) {
-      aggregations.computeIfAbsent(call, this::aggregation).compute(starts, ends, to);
-    }
+    CompactColumn slid =
+        sliding
+            .computeIfAbsent(call, any -> new SlidingAggregation(call, input))
+            .compute(piece, starts, ends);
+    return slid != null
+        ? slid
+        : aggregations.computeIfAbsent(call, this::aggregation).compute(starts, ends);
   }
 
   private FrameAggregation aggregation(WindowCall call) {
@@ -92,7 +83,8 @@ final class WindowValues implements AutoCloseable {
         call.aggregate().orElseThrow(), input, call.arguments(), check, allocator);
   }
 
-  private Values ranks(WindowCall.Kind kind, List<FieldVector> arguments) {
+  private Values ranks(WindowCall.Kind kind, Block arguments) {
+    NumberBuffer buckets = arguments.types().isEmpty() ? null : integers(arguments.column(0));
     int[] ranks = Heap.ints(piece.block().rows());
     int dense = denseBefore;
     for (int at = 0; at < ranks.length; at++) {
@@ -111,7 +103,7 @@ final class WindowValues implements AutoCloseable {
                     bucket(
                         row - start,
                         frames.partitionEnds[at] - start,
-                        number(kind, Vectors.data(arguments.get(0)), at, 1));
+                        number(kind, buckets, at, 1));
           };
     }
     denseLast = kind == WindowCall.Kind.DENSE_RANK ? dense : denseLast;
@@ -138,11 +130,12 @@ final class WindowValues implements AutoCloseable {
     return 1 + (place < inLarge ? place / (small + 1) : size % buckets + (place - inLarge) / small);
   }
 
-  /**
-   * @param numbers the address of an Int64 for each row
-   */
-  private static long number(WindowCall.Kind kind, long numbers, int row, int least) {
-    long number = Memory.getLong(numbers + (long) row * Long.BYTES);
+  private static NumberBuffer integers(CompactColumn column) {
+    return ((Values.Longs) column.values()).buffer();
+  }
+
+  private static long number(WindowCall.Kind kind, NumberBuffer numbers, int row, int least) {
+    long number = numbers.get(row);
     if (number < least) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
@@ -155,17 +148,17 @@ final class WindowValues implements AutoCloseable {
   }
 
   /** The value of another row of the frame, or the default. */
-  private void pick(WindowCall call, List<FieldVector> arguments, FieldVector to) {
+  private CompactColumn pick(WindowCall call, Block arguments) {
     int count = piece.block().rows();
     int[] starts = frames.starts(call.frame());
     int[] ends = frames.ends(call.frame());
-    boolean ownDefaults = arguments.size() > 2;
+    boolean ownDefaults = arguments.types().size() > 2;
     int defaults = ownDefaults ? count : 1;
     // Places among the piece's values, then the defaults, then the values of other pieces.
     int[] picked = Heap.ints(count);
     long[] outside = Heap.longs(input.spilled() ? count : 0);
     int outsideCount = 0;
-    long distances = Vectors.data(arguments.get(1));
+    NumberBuffer distances = integers(arguments.column(1));
     boolean nth = call.kind() == WindowCall.Kind.NTH_VALUE;
     int sign = call.kind() == WindowCall.Kind.LAG ? -1 : 1;
     for (int at = 0; at < count; at++) {
@@ -185,23 +178,16 @@ final class WindowValues implements AutoCloseable {
       others[i] = (int) (outside[i] >>> 32);
       picked[(int) outside[i]] = count + defaults + i;
     }
-    try (RowBuffer all =
-        new RowBuffer(List.of(new OutputColumn("value", call.type())), allocator)) {
-      all.append(new Block(arguments.subList(0, 1), count), 0, count);
-      if (ownDefaults) {
-        all.append(new Block(arguments.subList(2, 3), count), 0, count);
-      } else {
-        all.appendDefault();
-      }
-      if (outsideCount > 0) {
-        try (Block read = input.take(call.arguments().subList(0, 1), others, outsideCount)) {
-          all.append(read, 0, outsideCount);
-        }
-      }
-      try (Block values = all.take()) {
-        Gather.append(values.vectors().get(0), picked, 0, count, to, 0);
-      }
+    ColumnRanges all = new ColumnRanges();
+    all.add(arguments.column(0), 0, count);
+    all.add(ownDefaults ? arguments.column(2) : CompactColumn.defaultOf(call.type()), 0, defaults);
+    if (outsideCount > 0) {
+      all.add(
+          input.take(call.arguments().subList(0, 1), others, outsideCount).column(0),
+          0,
+          outsideCount);
     }
+    return all.join(call.type()).take(picked, count);
   }
 
   /** Frees the states of aggregate functions. */

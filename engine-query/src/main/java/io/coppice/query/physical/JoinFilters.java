@@ -1,5 +1,7 @@
 package io.coppice.query.physical;
 
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CompactColumn;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -7,10 +9,9 @@ import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Gather;
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.context.Context;
-import io.coppice.query.context.QueryConstants;
 import io.coppice.query.context.SetOperand;
 import io.coppice.query.context.SetSubject;
 import io.coppice.query.exec.JoinSpec;
@@ -27,8 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Lets the keys of the side of a join that is held in memory choose what the other side reads. Such
@@ -129,9 +128,9 @@ final class JoinFilters {
     if (served.isEmpty()) {
       return;
     }
-    FieldVector keys = table.vector(column);
+    CompactColumn keys = table.column(column);
     OutputColumn stored = table.spec().stored().get(column);
-    if (table.rows() <= MAX_MEMBERS && keys.getBufferSize() <= MAX_MEMBER_BYTES) {
+    if (table.rows() <= MAX_MEMBERS && keys.flatBytes() <= MAX_MEMBER_BYTES) {
       Optional<Expression> members = members(stored, keys, table.rows());
       for (ProbedRead read : served) {
         Expression test =
@@ -140,14 +139,18 @@ final class JoinFilters {
                 .orElse(Literal.IntegerLiteral.of(0));
         add(read, test, members.isEmpty() || selective && read.testsRows());
       }
-    } else if (keys.getNullCount() == 0) {
-      Expression low = QueryConstants.typed(keys, table.extreme(column, false), stored.type());
-      Expression high = QueryConstants.typed(keys, table.extreme(column, true), stored.type());
+    } else if (keys.values().nulls() == null) {
+      Expression low = constant(keys, table.extreme(column, false), stored.type());
+      Expression high = constant(keys, table.extreme(column, true), stored.type());
       for (ProbedRead read : served) {
         add(read, FunctionCall.of("greaterOrEquals", read.key(), low), false);
         add(read, FunctionCall.of("lessOrEquals", read.key(), high), false);
       }
     }
+  }
+
+  private static Expression constant(CompactColumn keys, int row, DataType type) {
+    return ConstantExpressions.typed(keys.take(new int[] {row}, 1).values(), 0, type);
   }
 
   private void add(ProbedRead to, Expression condition, boolean forRows) {
@@ -156,14 +159,13 @@ final class JoinFilters {
         .add(forRows ? condition : FunctionCall.of("indexHint", condition));
   }
 
-  /** The right side of IN for the first keys of a vector; empty if all are NULL. */
-  private Optional<Expression> members(OutputColumn column, FieldVector keys, int rows) {
+  /** The right side of IN for the first keys of a column; empty if all are NULL. */
+  private Optional<Expression> members(OutputColumn column, CompactColumn keys, int rows) {
     ValueSet set = new ValueSet("_join" + ++setCount, List.of(column.type()), bytes -> {});
     SetOperand operand =
         new SetOperand(set, List.of(column), SetOperand.FEW_CONSTANTS, SetSubject.OF_SAME_TYPE);
-    int[] all = IntStream.range(0, rows).toArray();
-    try (FieldVector exact = Gather.take(keys, all, rows, context.allocator())) {
-      operand.add(List.of(exact), rows);
+    try (BatchMemory memory = new BatchMemory(context.allocator())) {
+      operand.add(List.of(keys.open(0, rows, column.type(), memory).vector()), rows);
     }
     return Optional.of(operand.finish()).filter(any -> set.size() > 0);
   }

@@ -205,7 +205,11 @@ final class Pipeline implements Source {
           Feed.of(
               runs.unstaged(() -> new Feed.Collected(scanned, context.allocator()), feedBatches()),
               context.read());
-      Rows rows = over(feed.asRows(scanned), context.workers(), context.read()::refuseIfCancelled);
+      Rows rows =
+          over(
+              feed.asRows(scanned, context.allocator()),
+              context.workers(),
+              context.read()::refuseIfCancelled);
       return Optional.of(
           new Runs.Serial() {
             @Override

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
+import io.coppice.expression.keys.RowEquality;
+import io.coppice.expression.keys.RowHashes;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -15,6 +17,7 @@ import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Compactor;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.ResultVectors;
 import io.coppice.expression.vector.RowCodes;
@@ -23,6 +26,7 @@ import io.coppice.fixtures.Sweep;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
+import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.text.BatchWriter;
@@ -37,8 +41,11 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -99,7 +106,7 @@ class ColumnFormsTest {
   }
 
   @Test
-  void keysHaveTheWordsOfTheirVectors() throws IOException {
+  void keysHaveTheWordsOfFlatRows() throws IOException {
     Random random = new Random(Seeds.seed());
     forEachForm(
         random,
@@ -113,7 +120,8 @@ class ColumnFormsTest {
   private static void compareWords(
       OutputColumn declared, BatchColumn column, SortKey key, BatchMemory memory, Random random) {
     int rows = column.rows();
-    RowKeys expected = new RowKeys(List.of(declared), List.of(key), List.of(column.vector()));
+    RowKeys expected =
+        new RowKeys(List.of(declared), List.of(key), List.of(plain(declared, column, memory)));
     KeyWords keys = new KeyWords(List.of(declared), List.of(key));
     keys.moveTo(List.of(column), memory);
     String what = declared + " " + key;
@@ -135,12 +143,111 @@ class ColumnFormsTest {
     long[] bounds = random.ints(6, 0, rows).mapToLong(expected::firstWord).sorted().toArray();
     for (int i = bounds.length - 1; i >= 0; i--) {
       int from = random.nextInt(2) * random.nextInt(rows);
-      int[] wanted = new int[rows];
+      long bound = bounds[i];
       int[] found = new int[rows];
-      assertThat(Arrays.copyOf(found, keys.atMost(bounds[i], from, rows, found)))
+      assertThat(Arrays.copyOf(found, keys.atMost(bound, from, rows, found)))
           .as(what)
-          .isEqualTo(Arrays.copyOf(wanted, expected.atMost(bounds[i], from, rows, wanted)));
+          .isEqualTo(
+              IntStream.range(from, rows)
+                  .filter(row -> expected.firstWord(row) <= bound)
+                  .toArray());
     }
+  }
+
+  /** The order of Arrow vectors is that of parts, and has code of its own. */
+  @Test
+  void rowsAreSortedAsTheirVectorsCompare() throws IOException {
+    Random random = new Random(Seeds.seed());
+    forEachForm(
+        random,
+        (declared, column, memory) -> {
+          SortKey key = new SortKey(0, random.nextBoolean(), random.nextBoolean());
+          FieldVector vector = plain(declared, column, memory).vector();
+          TypeOperators operators = TypeOperators.of(declared.type());
+          int missing = key.nullsFirst() == key.descending() ? 1 : -1;
+          Comparator<Integer> order =
+              (a, b) -> operators.compare(vector, a, vector, b, missing, missing);
+          RowKeys keys = new RowKeys(List.of(declared), List.of(key), List.of(column));
+          assertThat(keys.permutation(column.rows()))
+              .as("%s %s", declared, key)
+              .isEqualTo(
+                  IntStream.range(0, column.rows())
+                      .boxed()
+                      .sorted(key.descending() ? order.reversed() : order)
+                      .mapToInt(row -> row)
+                      .toArray());
+          boolean[] changes = new boolean[column.rows()];
+          keys.markChanges(changes);
+          for (int row = 1; row < changes.length; row++) {
+            assertThat(changes[row])
+                .as("%s, row %d", declared, row)
+                .isEqualTo(order.compare(row - 1, row) != 0);
+          }
+        });
+  }
+
+  /** Each form is held in pieces behind the one before it, so that dictionaries and widths mix. */
+  @Test
+  void heldRowsKeepTheirValuesAndHashes() throws IOException {
+    Random random = new Random(Seeds.seed());
+    Map<OutputColumn, Block> earlier = new HashMap<>();
+    forEachForm(
+        random,
+        (declared, column, memory) -> {
+          List<OutputColumn> columns = List.of(declared);
+          List<String> expected = new ArrayList<>();
+          List<String> all = texts(declared, plain(declared, column, memory), memory);
+          try (RowBuffer buffer = new RowBuffer(columns, memory.allocator())) {
+            Block before = earlier.get(declared);
+            if (before != null && random.nextBoolean()) {
+              int count = Math.min(before.rows(), 1 + random.nextInt(400));
+              buffer.append(before, 0, count);
+              expected.addAll(texts(declared, before.open(0, count, memory).get(0), memory));
+            }
+            for (int pieces = random.nextInt(3) == 0 ? 70 : 3; pieces > 0; pieces--) {
+              int from = random.nextInt(2) * random.nextInt(all.size());
+              int to = pieces > 3 ? from + 1 : all.size();
+              buffer.append(List.of(column), from, to);
+              expected.addAll(all.subList(from, to));
+            }
+            try (Block held = buffer.take()) {
+              earlier.put(declared, held);
+              assertHolds(declared, held, expected, memory);
+              int[] some = random.ints(1 + random.nextInt(held.rows()), 0, held.rows()).toArray();
+              assertHolds(
+                  declared,
+                  held.take(some, 0, some.length),
+                  IntStream.of(some).mapToObj(expected::get).toList(),
+                  memory);
+            }
+          }
+        });
+  }
+
+  private static void assertHolds(
+      OutputColumn declared, Block block, List<String> expected, BatchMemory memory) {
+    BatchColumn column = block.open(0, memory);
+    assertThat(texts(declared, column, memory)).as(declared.toString()).isEqualTo(expected);
+    int rows = Math.min(block.rows(), RowHashes.BLOCK);
+    IndexedValues held = column.indexedValues(declared.type());
+    Values flat = Values.of(plain(declared, column, memory).vector(), declared.type());
+    assertThat(new RowHashes().of(List.of(held), 0, rows))
+        .as(declared.toString())
+        .isEqualTo(new RowHashes().of(List.of(new IndexedValues(flat, null)), 0, rows));
+    for (int row = 0; row < rows; row++) {
+      assertThat(RowEquality.equal(held.values(), held.place(row), flat, row))
+          .as(declared.toString())
+          .isTrue();
+    }
+  }
+
+  private static List<String> texts(OutputColumn declared, BatchColumn column, BatchMemory memory) {
+    Schema schema = Batches.schema(List.of(declared));
+    ColumnBatch batch =
+        new ColumnBatch(schema, List.of(column), column.rows(), new DictionaryResults());
+    byte[] text = bytes(DataFormat.TSV, schema, memory, writer -> writer.writeColumns(batch));
+    return Arrays.asList(new String(text, StandardCharsets.ISO_8859_1).split("\n", -1))
+        .subList(0, column.rows());
   }
 
   /** A copy of a column as a plain vector. The column itself gets no other form by it. */
@@ -288,8 +395,8 @@ class ColumnFormsTest {
             engine,
             name,
             "SELECT C, u, count() FROM t GROUP BY GROUPING SETS ((C), (id % 5 AS u))",
-            "SELECT C, 0, count() FROM t GROUP BY C UNION ALL"
-                + " SELECT defaultValueOfArgumentType(any(C)), id % 5 AS u, count() FROM t GROUP BY u");
+            "SELECT C, 0, count() FROM t GROUP BY C UNION ALL SELECT"
+                + " defaultValueOfArgumentType(any(C)), id % 5 AS u, count() FROM t GROUP BY u");
       }
       assertSameRows(
           engine,

@@ -4,16 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.seed.Seeds;
-import io.coppice.parts.aggregate.KeyHashes;
+import io.coppice.expression.keys.RowHashes;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.memory.RootAllocator;
-import org.apache.arrow.vector.BigIntVector;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class JoinIndexTest {
@@ -22,32 +26,36 @@ class JoinIndexTest {
 
   @Test
   void unequalKeysWithOneHashHaveTheirOwnChains() throws IOException {
-    try (BufferAllocator allocator = new RootAllocator();
-        BigIntVector a = new BigIntVector("a", allocator);
-        BigIntVector b = new BigIntVector("b", allocator)) {
+    try (BatchMemory memory = BatchMemory.ofVectors()) {
       Random random = new Random(Seeds.seed());
-      for (int row = 0; row < ROWS; row++) {
-        a.setSafe(row, random.nextInt(row < BUILD_ROWS ? 40 : 60));
-      }
-      a.setValueCount(ROWS);
+      long[] a = new long[ROWS];
+      Arrays.setAll(a, row -> random.nextInt(row < BUILD_ROWS ? 40 : 60));
       // The second key cancels the hash of the first.
-      long[] hashes = new KeyHashes().of(List.of(a), 0, ROWS);
-      for (int row = 0; row < ROWS; row++) {
-        b.setSafe(row, hashes[row]);
-      }
-      b.setValueCount(ROWS);
-      assertThat(Arrays.stream(new KeyHashes().of(List.of(a, b), 0, ROWS), 0, ROWS).distinct())
-          .hasSize(1);
+      long[] b = Arrays.copyOf(hashes(a), ROWS);
+      assertThat(Arrays.stream(hashes(a, b), 0, ROWS).distinct()).hasSize(1);
 
-      JoinKeys keys = new JoinKeys(List.of(a, b), List.of(false, false), List.of());
+      List<DataType> types = List.of(PlainType.INT64, PlainType.INT64);
+      List<BatchColumn> columns =
+          Stream.of(a, b)
+              .map(key -> BatchColumn.of(new Values.Longs(key), PlainType.INT64, ROWS, memory))
+              .toList();
+      JoinKeys keys = new JoinKeys(columns, types, List.of(false, false), null, null);
       JoinIndex index = new JoinIndex(keys, BUILD_ROWS, Workers.NONE, Cancellation.current());
       int[] first = new int[ROWS];
       index.find(keys, ROWS, first, Workers.NONE);
       for (int row = 0; row < ROWS; row++) {
-        long key = a.get(row);
+        long key = a[row];
         assertThat(IntStream.iterate(first[row], at -> at != JoinIndex.NONE, index::next).toArray())
-            .isEqualTo(IntStream.range(0, BUILD_ROWS).filter(at -> a.get(at) == key).toArray());
+            .isEqualTo(IntStream.range(0, BUILD_ROWS).filter(at -> a[at] == key).toArray());
       }
     }
+  }
+
+  private static long[] hashes(long[]... keys) {
+    return new RowHashes()
+        .of(
+            Stream.of(keys).map(key -> new IndexedValues(new Values.Longs(key), null)).toList(),
+            0,
+            ROWS);
   }
 }

@@ -9,7 +9,11 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
@@ -41,7 +45,11 @@ class SpillFilesTest {
     List<String> written = new ArrayList<>();
     try (QueryResult result = new Session(engine).execute(sql)) {
       while (result.next()) {
-        file.write(result.batch().getFieldVectors(), result.batch().getRowCount());
+        try (BatchMemory memory = new BatchMemory(engine.allocator())) {
+          ColumnBatch batch = ColumnBatch.of(result.batch(), memory);
+          List<DataType> types = Batches.types(BorrowedRows.columns(batch.schema()));
+          file.write(Block.copyOf(types, batch.columns(), 0, batch.rows()));
+        }
         written.add(text(result.batch().getFieldVectors(), result.batch().getRowCount()));
       }
     }
@@ -57,6 +65,13 @@ class SpillFilesTest {
       }
     }
     return text.toString();
+  }
+
+  private static String text(Engine engine, SpillFile file, int number) throws IOException {
+    try (Block block = file.read(number);
+        BatchMemory memory = new BatchMemory(engine.allocator())) {
+      return text(BatchColumn.vectors(block.open(memory)), block.rows());
+    }
   }
 
   private List<Path> temporaryFiles() throws IOException {
@@ -84,9 +99,7 @@ class SpillFilesTest {
         List<String> written = write(engine, sql, file);
         assertThat(file.batchCount()).isEqualTo(3);
         for (int number : new int[] {2, 0, 1, 0}) {
-          try (SpillFile.Batch batch = file.read(number)) {
-            assertThat(text(batch.vectors(), batch.rows())).isEqualTo(written.get(number));
-          }
+          assertThat(text(engine, file, number)).isEqualTo(written.get(number));
         }
         assertThat(temporaryFiles()).isNotEmpty();
       }
@@ -152,9 +165,7 @@ class SpillFilesTest {
         SpillFiles files = files(engine, Map.of())) {
       SpillFile file = files.create();
       List<String> written = write(engine, "SELECT 7", file);
-      try (SpillFile.Batch batch = file.read(0)) {
-        assertThat(List.of(text(batch.vectors(), batch.rows()))).isEqualTo(written);
-      }
+      assertThat(List.of(text(engine, file, 0))).isEqualTo(written);
       assertThat(directory.resolve("tmp")).doesNotExist();
     }
   }
