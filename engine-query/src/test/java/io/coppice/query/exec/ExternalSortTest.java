@@ -57,7 +57,7 @@ class ExternalSortTest {
       strings = {
         "max_memory_usage = 12000000",
         "max_bytes_before_external_sort = 1",
-        "max_memory_usage = 100000000, max_bytes_ratio_before_external_sort = 0.1"
+        "max_memory_usage = 100000000, max_bytes_ratio_before_external_sort = 0.05"
       })
   void rowsComeInOrderAndInBatchesOfTheBlockSize(String settings) throws IOException {
     try (Engine engine = open(disk)) {
