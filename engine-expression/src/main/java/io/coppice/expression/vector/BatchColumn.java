@@ -47,7 +47,7 @@ public final class BatchColumn {
 
   private Selection selection;
 
-  /** Null unless the values are those of a flat column that may be kept. */
+  /** Null unless the values are those of a flat compact column. */
   private CompactColumn kept;
 
   private BatchColumn(DataType type, int rows, BatchMemory memory) {
@@ -131,7 +131,7 @@ public final class BatchColumn {
     return this;
   }
 
-  /** The rows as a flat column that may be kept, if that spares a copy; and else null. */
+  /** The rows as a flat compact column, if that spares a copy; and else null. */
   CompactColumn kept() {
     if (kept == null && source != null && values == null && vector == null) {
       shorten();

@@ -36,8 +36,21 @@ public final class ColumnBuffer {
 
   private long valueCount;
 
+  /** Lends the arrays of pieces, which are narrowed when they are joined; null for one piece. */
+  private final ScratchArrays lender;
+
   public ColumnBuffer(DataType type) {
+    this(type, new ScratchArrays());
+  }
+
+  private ColumnBuffer(DataType type, ScratchArrays lender) {
     this.type = type;
+    this.lender = lender;
+  }
+
+  /** A buffer that copies each piece to its final form, so that a single one is copied once. */
+  static ColumnBuffer ofOnePiece(DataType type) {
+    return new ColumnBuffer(type, null);
   }
 
   /** About the size of the rows without codes. */
@@ -80,14 +93,18 @@ public final class ColumnBuffer {
       }
     }
     List<Concatenation.Range> range = List.of(new Concatenation.Range(values, from, to));
-    addPiece(new CompactColumn(ScratchArrays.unlent(() -> Concatenation.narrow(range)), null));
+    addPiece(
+        lender == null
+            ? new CompactColumn(ScratchArrays.unlent(() -> Concatenation.narrow(range)), null)
+            : new CompactColumn(
+                lender.lendingTo(() -> Concatenation.of(range, false)), null, true));
   }
 
   /** Adds the rows [from, to) of a column. All rows of a flat one are shared instead of copied. */
   public void add(CompactColumn column, int from, int to) {
     if (column.dictionary() instanceof Values.Strings strings && takes(strings, to - from)) {
       addCodes(strings, column.codes(), from, to);
-    } else if (column.dictionary() == null && to - from == column.rows()) {
+    } else if (column.dictionary() == null && to - from == column.rows() && !column.isLent()) {
       addPiece(column);
     } else {
       Concatenation.Range range = column.flatRange(from, to);
@@ -148,6 +165,9 @@ public final class ColumnBuffer {
   public CompactColumn take() {
     CompactColumn all = join(pieces);
     pieces.clear();
+    if (lender != null) {
+      lender.takeBack();
+    }
     settled = 0;
     rows = 0;
     flatBytes = 0;

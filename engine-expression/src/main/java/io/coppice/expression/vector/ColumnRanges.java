@@ -32,7 +32,12 @@ public final class ColumnRanges {
 
   /** All rows in arrays that may be kept. */
   public CompactColumn join(DataType type) {
-    return ScratchArrays.unlent(() -> joined(type));
+    return ScratchArrays.unlent(() -> joined(type, false));
+  }
+
+  /** All rows; valid until the memory is released. */
+  public CompactColumn join(DataType type, BatchMemory memory) {
+    return memory.lendingTo(() -> joined(type, true));
   }
 
   /** All rows as a column of one batch; valid until the memory is released. */
@@ -40,28 +45,27 @@ public final class ColumnRanges {
     if (ranges.size() == 1) {
       return ranges.get(0).of.open(ranges.get(0).from, ranges.get(0).to, type, memory);
     }
-    CompactColumn all = memory.lendingTo(() -> joined(type));
-    return all.dictionary() != null
-        ? all.open(0, all.rows(), type, memory)
-        : BatchColumn.of(all.values(), type, all.rows(), memory);
+    return join(type, memory).open(0, (int) rows, type, memory);
   }
 
-  private CompactColumn joined(DataType type) {
+  private CompactColumn joined(DataType type, boolean lent) {
     if (rows == 0) {
       return new CompactColumn(DefaultValues.empty(type), null);
     }
-    if (ranges.size() == 1 && rows == ranges.get(0).of.rows()) {
+    if (ranges.size() == 1
+        && rows == ranges.get(0).of.rows()
+        && (lent || !ranges.get(0).of.isLent())) {
       return ranges.get(0).of;
     }
     CodedValues coded = withCodes();
     if (coded != null) {
-      return new CompactColumn(null, coded);
+      return new CompactColumn(null, coded, lent);
     }
     List<Concatenation.Range> flat = new ArrayList<>(ranges.size());
     for (Range range : ranges) {
       flat.add(range.of.flatRange(range.from, range.to));
     }
-    return new CompactColumn(Concatenation.narrow(flat), null);
+    return new CompactColumn(Concatenation.narrow(flat), null, lent);
   }
 
   /** Null if codes do not pay. */

@@ -18,9 +18,21 @@ public final class CompactColumn {
 
   private final CodedValues coded;
 
+  /** Whether its arrays are valid only until a lender takes them back. Holders copy it then. */
+  private final boolean lent;
+
   CompactColumn(Values flat, CodedValues coded) {
+    this(flat, coded, false);
+  }
+
+  CompactColumn(Values flat, CodedValues coded, boolean lent) {
     this.flat = flat;
     this.coded = coded;
+    this.lent = lent;
+  }
+
+  boolean isLent() {
+    return lent;
   }
 
   /** Values that are no constant, and whose arrays are neither lent nor changed later. */
@@ -30,14 +42,14 @@ public final class CompactColumn {
 
   /** A copy of the rows [from, to) of a column, which is borrowed. */
   public static CompactColumn copyOf(BatchColumn column, DataType type, int from, int to) {
-    ColumnBuffer buffer = new ColumnBuffer(type);
+    ColumnBuffer buffer = ColumnBuffer.ofOnePiece(type);
     buffer.add(column, from, to);
     return buffer.take();
   }
 
   /** One row with the default value of a type. */
   public static CompactColumn defaultOf(DataType type) {
-    ColumnBuffer buffer = new ColumnBuffer(type);
+    ColumnBuffer buffer = ColumnBuffer.ofOnePiece(type);
     buffer.add(DefaultValues.of(type), 0, 1);
     return buffer.take();
   }

@@ -51,7 +51,8 @@ public final class Concatenation {
     return of(ranges, true);
   }
 
-  private static Values of(List<Range> ranges, boolean narrows) {
+  /** The rows of ranges, one at least. */
+  static Values of(List<Range> ranges, boolean narrows) {
     long rows = 0;
     Values sample = ranges.get(0).of;
     for (Range range : ranges) {

@@ -25,7 +25,7 @@ public final class ScratchArrays {
   private static final long MAX_LENT_BYTES = 8 << 20;
 
   /** The most free arrays of one kind that a thread keeps. */
-  private static final int MAX_FREE = 24;
+  private static final int MAX_FREE = 64;
 
   private static final Kind<byte[]> BYTES = new Kind<>(0, byte[].class, 1, byte[]::new);
   private static final Kind<short[]> SHORTS = new Kind<>(1, short[].class, 2, short[]::new);

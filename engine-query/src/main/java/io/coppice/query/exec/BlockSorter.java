@@ -8,7 +8,6 @@ import io.coppice.expression.vector.Selection;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -57,7 +56,8 @@ record BlockSorter(
       @Override
       public void giveTo(BatchSink sink) throws IOException {
         DictionaryResults results = new DictionaryResults();
-        try (Block rows = slice.join(columns, Workers.NONE, allocator);
+        try (BatchMemory ofRows = new BatchMemory(allocator);
+            Block rows = slice.join(columns, ofRows);
             Reserved heap = new Reserved(allocator, "ORDER BY");
             BatchMemory memory = new BatchMemory(allocator)) {
           int[] sorted = permutation(rows, heap);

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
@@ -67,10 +68,17 @@ public final class Feed implements AutoCloseable {
 
   /** The rows of one run. */
   public static final class Collected implements BatchSink {
+    /** A piece with so many rows is a block by itself, so that it is copied once. */
+    private static final int MIN_BLOCK_ROWS = 4096;
+
+    private final List<DataType> types;
+    private final BufferAllocator allocator;
     private final Deque<Block> blocks = new ArrayDeque<>();
     private final RowBuffer open;
 
     public Collected(List<OutputColumn> columns, BufferAllocator allocator) {
+      this.types = Batches.types(columns);
+      this.allocator = allocator;
       this.open = new RowBuffer(columns, allocator);
     }
 
@@ -89,9 +97,13 @@ public final class Feed implements AutoCloseable {
 
     @Override
     public void addColumns(ColumnBatch piece) {
+      if (piece.rows() >= MIN_BLOCK_ROWS) {
+        endBatch();
+        blocks.add(Block.copyOf(types, piece.columns(), 0, piece.rows()).countedBy(allocator));
+        return;
+      }
       open.append(piece.columns(), piece.rows());
-      if (open.rows()
-          >= 2 * Scan.DEFAULT_BATCH_ROWS) { // a join may make any number of rows of a batch
+      if (open.rows() >= Scan.DEFAULT_BATCH_ROWS) { // a join may make any number of rows of a batch
         endBatch();
       }
     }

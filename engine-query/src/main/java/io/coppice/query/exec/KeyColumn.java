@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.sort.MultiKeySort;
 import io.coppice.base.sort.StringWords;
+import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.CompactColumn;
@@ -400,10 +401,12 @@ final class KeyColumn implements MultiKeySort.Key {
     for (int first = 0; first < changes.length - 1; first += CHUNK_ROWS) {
       int count = Math.min(chunk.length, changes.length - first);
       (exact ? numbers : codes).read(first, chunk, count);
-      for (int i = 1; i < count; i++) {
-        if (chunk[i] != chunk[i - 1]) {
-          changes[first + i] |= exact || compareAt((int) chunk[i - 1], this, (int) chunk[i]) != 0;
-        }
+      for (int i = 1; exact && i < count; i++) {
+        changes[first + i] |= (int) Bits.nonZero(chunk[i] ^ chunk[i - 1]) != 0; // needs no branch
+      }
+      for (int i = 1; !exact && i < count; i++) {
+        changes[first + i] |=
+            chunk[i] != chunk[i - 1] && compareAt((int) chunk[i - 1], this, (int) chunk[i]) != 0;
       }
     }
   }

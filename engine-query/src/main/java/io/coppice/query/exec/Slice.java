@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnRanges;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.language.type.DataType;
@@ -75,6 +76,19 @@ final class Slice implements AutoCloseable {
       close();
     }
     return new Block(types, List.of(joined), count).countedBy(allocator);
+  }
+
+  /** As {@link #join}, on this thread. The rows are valid until the memory is released. */
+  Block join(List<OutputColumn> columns, BatchMemory memory) {
+    List<DataType> types = Batches.types(columns);
+    List<CompactColumn> joined = new ArrayList<>();
+    int count = rows;
+    try {
+      types.forEach(type -> joined.add(column(joined.size()).join(type, memory)));
+    } finally {
+      close();
+    }
+    return new Block(types, joined, count).countedBy(memory.allocator());
   }
 
   private boolean isOneBlock() {

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.DictionaryResults;
@@ -8,7 +9,6 @@ import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Scan;
-import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -137,8 +137,9 @@ public final class WindowRows extends ColumnRows {
     return new RunSource.Run() {
       @Override
       public void giveTo(BatchSink sink) throws IOException {
-        try (Computation all =
-                inMemory(slice, Workers.NONE, resources.read().cancellation()::check);
+        try (BatchMemory lender = new BatchMemory(allocator);
+            Computation all =
+                inMemory(slice.join(inputColumns, lender), resources.read().cancellation()::check);
             Block rows = all.next()) {
           rows.giveTo(sink, schema, 0, rows.rows(), batchRows, allocator);
         }
@@ -188,7 +189,7 @@ public final class WindowRows extends ColumnRows {
     try (slice) {
       Runnable check = resources.read()::refuseIfCancelled;
       if (!slices.isUnfinished()) {
-        own = inMemory(slice, resources.workers(), check);
+        own = inMemory(slice.join(inputColumns, resources.workers(), allocator), check);
         return;
       }
       WindowInput input =
@@ -202,11 +203,8 @@ public final class WindowRows extends ColumnRows {
     }
   }
 
-  private Computation inMemory(Slice slice, Workers workers, Runnable check) throws IOException {
-    return new Computation(
-        new WindowInput(
-            inputColumns, order, slice.join(inputColumns, workers, allocator), allocator),
-        check);
+  private Computation inMemory(Block rows, Runnable check) {
+    return new Computation(new WindowInput(inputColumns, order, rows, allocator), check);
   }
 
   /** The results for some partitions. One thread at a time uses it. */

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnRanges;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.NumberBuffer;
@@ -187,7 +188,9 @@ final class WindowValues implements AutoCloseable {
           0,
           outsideCount);
     }
-    return all.join(call.type()).take(picked, count);
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      return all.join(call.type(), memory).take(picked, count);
+    }
   }
 
   /** Frees the states of aggregate functions. */
