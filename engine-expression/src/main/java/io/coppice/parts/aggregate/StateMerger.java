@@ -4,12 +4,15 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -49,10 +52,7 @@ public final class StateMerger implements AutoCloseable {
     long offsets = Vectors.offsets(vector) + from * 4L;
     int begin = Memory.getInt(offsets);
     int length = Memory.getInt(offsets + count * 4L) - begin;
-    if (bytes.length - size < length) {
-      long wanted = Math.min(Vectors.MOST_BYTES, Math.max(size + (long) length, 2L * bytes.length));
-      bytes = Heap.copyOf(bytes, Math.toIntExact(wanted));
-    }
+    reserve(length);
     long at = Vectors.data(vector) + begin;
     if (length > FEW_BYTES) {
       Memory.copy(at, bytes, size, length);
@@ -66,6 +66,22 @@ public final class StateMerger implements AutoCloseable {
       }
     }
     size += length;
+  }
+
+  /** As {@link #take(FieldVector, int, int)}, for states on the heap. */
+  @Internal
+  public void take(Values.Strings given, int from, int count) {
+    int length = given.offsets[from + count] - given.offsets[from];
+    reserve(length);
+    System.arraycopy(given.bytes, given.offsets[from], bytes, size, length);
+    size += length;
+  }
+
+  private void reserve(int length) {
+    if (bytes.length - size < length) {
+      long wanted = Math.min(Vectors.MOST_BYTES, Math.max(size + (long) length, 2L * bytes.length));
+      bytes = Heap.copyOf(bytes, Math.toIntExact(wanted));
+    }
   }
 
   /**
@@ -95,20 +111,20 @@ public final class StateMerger implements AutoCloseable {
 
   /** Appends the states of groups to a vector that has {@code at} rows. */
   public void write(int[] groups, int count, FieldVector to, int at) {
+    BatchColumn.of(saved(groups, count), type, count, BatchMemory.ofVectors()).appendTo(to, at);
+  }
+
+  /** The states of groups; valid until others are asked for. */
+  @Internal
+  public Values.Strings saved(int[] groups, int count) {
     states.arrange(groupCount);
     written.clear();
-    Vectors.reserve(to, at + count);
-    long offsets = Vectors.offsets(to) + at * 4L;
-    int begin = at == 0 ? 0 : Memory.getInt(offsets);
-    Memory.putInt(offsets, begin);
+    int[] offsets = Heap.ints(count + 1);
     for (int i = 0; i < count; i++) {
       states.save(groups[i], written);
-      Memory.putInt(offsets + (i + 1) * 4L, begin + written.size());
+      offsets[i + 1] = written.size();
     }
-    Vectors.reserveBytes((BaseVariableWidthVector) to, begin + (long) written.size(), to.getName());
-    if (written.size() > 0) {
-      Memory.copy(written.array(), 0, Vectors.data(to) + begin, written.size());
-    }
+    return new Values.Strings(written.array(), offsets, false, null);
   }
 
   /** Forgets the first groups; the one after them, if any, is the first now. */

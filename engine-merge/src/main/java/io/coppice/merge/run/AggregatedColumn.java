@@ -1,12 +1,15 @@
 package io.coppice.merge.run;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
-import io.coppice.parts.column.Gather;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
@@ -36,7 +39,7 @@ final class AggregatedColumn implements FoldedColumn {
   static FoldedColumn of(
       int column, String name, SimpleAggregateType type, BufferAllocator allocator) {
     if (type.function().equals("sum") || type.function().equals("sumWithOverflow")) {
-      return new SummedColumn(column, Sums.of(type), false, allocator);
+      return new SummedColumn(column, type, false, allocator);
     }
     return new AggregatedColumn(column, name, AggregateFunctions.ofValues(type), allocator);
   }
@@ -52,8 +55,8 @@ final class AggregatedColumn implements FoldedColumn {
     if (rows.rows() == 0) {
       return;
     }
-    try (FieldVector values = rows.values(column, allocator)) {
-      states.add(List.of(values), rows.groups(), rows.rows(), groups);
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      states.addColumns(List.of(rows.values(column, memory)), rows.groups(), rows.rows(), groups);
     }
   }
 
@@ -63,10 +66,10 @@ final class AggregatedColumn implements FoldedColumn {
   }
 
   @Override
-  public void write(int[] groups, int count, List<FieldVector> to, int at) {
-    try (FieldVector results = states.finish(name, groupCount, allocator)) {
-      Gather.append(results, groups, 0, count, to.get(0), at);
-    }
+  public List<BatchColumn> results(int[] groups, IntPredicate wanted, BatchMemory memory) {
+    FieldVector all = memory.own(states.finish(name, groupCount, allocator));
+    return List.of(
+        BatchColumn.of(all, groupCount, memory).pick(Selection.ascending(groups, groups.length)));
   }
 
   @Override

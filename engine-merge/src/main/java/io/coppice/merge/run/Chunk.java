@@ -1,19 +1,16 @@
 package io.coppice.merge.run;
 
 import io.coppice.parts.column.SharedDictionaries;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.write.KeyLongs;
-import io.coppice.parts.write.TableKeys;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
- * Rows of one granule of a source: columns, and the sorting key's elements with a long for each
- * row. Whoever keeps it holds it; the vectors go with the last hold. Confined to one thread.
+ * Rows of one granule or batch of a source: columns, and the sorting key's elements with a long for
+ * each row. Whoever keeps it holds it; its memory goes with the last hold. Confined to one thread.
  */
 final class Chunk {
-  private final List<FieldVector> columns;
-  private final TableKeys.Evaluated key;
+  private final List<ChunkColumn> columns;
+  private final List<ChunkColumn> key;
   private final long[][] longs;
   private final boolean[] exact;
   private final long[] first;
@@ -21,27 +18,29 @@ final class Chunk {
   private final boolean toldByTwo;
   private final int rows;
   private final List<SharedDictionaries> shared;
-  private final boolean lent;
+  private final Runnable closing;
   private int holds = 1;
+  private int start;
+  private int end;
   private int place;
 
   /**
-   * Takes the vectors; the caller has the first hold.
+   * The caller has the first hold.
    *
-   * @param longs of the key's elements
+   * @param longs of the key's elements, in the key's directions
    * @param leading the same, or with narrow neighbours joined into one
    * @param shared dictionaries of each column
-   * @param lent whether the columns stay the caller's, who closes them behind the last hold
+   * @param closing frees its memory
    */
   Chunk(
-      List<FieldVector> columns,
-      TableKeys.Evaluated key,
+      List<ChunkColumn> columns,
+      List<ChunkColumn> key,
       KeyLongs[] longs,
       List<KeyLongs> leading,
       int rows,
       List<SharedDictionaries> shared,
-      boolean lent) {
-    this.lent = lent;
+      Runnable closing) {
+    this.closing = closing;
     this.columns = columns;
     this.key = key;
     this.longs = new long[longs.length][];
@@ -54,11 +53,12 @@ final class Chunk {
     this.second = leading.size() > 1 && leading.get(0).exact() ? leading.get(1).values() : first;
     this.toldByTwo = leading.size() <= 2 && leading.stream().allMatch(KeyLongs::exact);
     this.rows = rows;
+    this.end = rows;
     this.shared = shared;
   }
 
   private Chunk(Chunk other) {
-    this.lent = other.lent;
+    this.closing = other.closing;
     this.columns = other.columns;
     this.key = other.key;
     this.longs = other.longs;
@@ -67,6 +67,8 @@ final class Chunk {
     this.second = other.second;
     this.toldByTwo = other.toldByTwo;
     this.rows = other.rows;
+    this.start = other.start;
+    this.end = other.end;
     this.shared = other.shared;
   }
 
@@ -78,12 +80,16 @@ final class Chunk {
     return new Chunk(this);
   }
 
-  List<FieldVector> columns() {
+  List<ChunkColumn> columns() {
     return columns;
   }
 
-  List<FieldVector> key() {
-    return key.vectors();
+  ChunkColumn column(int index) {
+    return columns.get(index);
+  }
+
+  ChunkColumn key(int element) {
+    return key.get(element);
   }
 
   /** A long a row for each element of the key. */
@@ -115,6 +121,22 @@ final class Chunk {
     return rows;
   }
 
+  /** The first row that is merged. */
+  int start() {
+    return start;
+  }
+
+  /** The row before which those end that are merged. */
+  int end() {
+    return end;
+  }
+
+  /** Leaves all rows but [from, to) out of the merge. */
+  void trim(int from, int to) {
+    start = from;
+    end = to;
+  }
+
   List<SharedDictionaries> shared() {
     return shared;
   }
@@ -135,10 +157,7 @@ final class Chunk {
   void release() {
     holds--;
     if (holds == 0) {
-      key.close();
-      if (!lent) {
-        Vectors.close(columns);
-      }
+      closing.run();
     }
   }
 }

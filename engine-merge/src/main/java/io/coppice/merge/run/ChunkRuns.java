@@ -1,20 +1,31 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnRanges;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.column.RowRuns;
 import io.coppice.parts.column.Vectors;
 import java.util.Arrays;
-import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * Runs of neighbouring rows of chunks, one behind the other, to be copied column by column. Holds
+ * Runs of neighbouring rows of chunks, one behind the other, to be gathered column by column. Holds
  * the chunks until it is cleared; confined to one thread.
  */
 final class ChunkRuns {
   private final RowRuns runs = new RowRuns();
   private Chunk[] chunks = new Chunk[16];
   private int chunkCount;
-  private FieldVector[] vectors = new FieldVector[16];
+
+  /** Of each chunk, the first row that a run has, and the row behind the last. */
+  private int[] lows;
+
+  private int[] highs;
+
+  /** Where the rows are if those ranges follow each other; null until it is asked for. */
+  private Selection inRanges;
 
   /** Adds {@code count} rows of a chunk from {@code start} on. */
   void add(Chunk chunk, int start, int count) {
@@ -22,7 +33,6 @@ final class ChunkRuns {
     if (place >= chunkCount || chunks[place] != chunk) {
       if (chunkCount == chunks.length) {
         chunks = Arrays.copyOf(chunks, chunkCount * 2);
-        vectors = new FieldVector[chunks.length];
       }
       place = chunkCount++;
       chunk.hold();
@@ -55,30 +65,61 @@ final class ChunkRuns {
   }
 
   /**
-   * Puts the values of a column at the rows of {@code to}, which is being filled, from a row on.
+   * The values of a column, of at least one row, in the form that the chunks have. They outlive the
+   * chunks, and are valid until the memory is released.
    */
-  void copy(int column, FieldVector to, int at) {
-    for (int i = 0; i < chunkCount; i++) {
-      vectors[i] = chunks[i].columns().get(column);
-    }
-    runs.copy(vectors, to, at);
-    Arrays.fill(vectors, 0, chunkCount, null);
+  BatchColumn values(int column, BatchMemory memory) {
+    return chunks[0].column(column) instanceof ChunkColumn.OfVector
+        ? copied(column, memory)
+        : selected(column, memory);
   }
 
-  /** The values of a column, of at least one row, in a vector that the caller closes. */
-  FieldVector copy(int column, BufferAllocator allocator) {
-    FieldVector to = Vectors.emptyLike(chunks[0].columns().get(column), allocator);
-    boolean done = false;
-    try {
-      copy(column, to, 0);
-      Vectors.finish(to, runs.rows());
-      done = true;
-      return to;
-    } finally {
-      if (!done) {
-        to.close();
+  private BatchColumn copied(int column, BatchMemory memory) {
+    FieldVector[] vectors = new FieldVector[chunkCount];
+    Arrays.setAll(vectors, i -> ((ChunkColumn.OfVector) chunks[i].column(column)).vector);
+    FieldVector to = memory.own(Vectors.emptyLike(vectors[0], memory.allocator()));
+    runs.copy(vectors, to, 0);
+    Vectors.finish(to, runs.rows());
+    return BatchColumn.of(to, runs.rows(), memory);
+  }
+
+  /** A selection of the joined ranges, so that codes stay and rows are picked only on demand. */
+  private BatchColumn selected(int column, BatchMemory memory) {
+    if (inRanges == null || inRanges.count() != runs.rows()) {
+      findRanges();
+    }
+    ColumnRanges ranges = new ColumnRanges();
+    for (int i = 0; i < chunkCount; i++) {
+      ranges.add(((ChunkColumn.OfHeap) chunks[i].column(column)).held, lows[i], highs[i]);
+    }
+    BatchColumn joined = ranges.open(chunks[0].column(column).type, memory);
+    return runs.size() == chunkCount ? joined : joined.pick(inRanges, memory);
+  }
+
+  private void findRanges() {
+    lows = new int[chunkCount];
+    highs = new int[chunkCount];
+    Arrays.fill(lows, Integer.MAX_VALUE);
+    for (int run = 0; run < runs.size(); run++) {
+      int chunk = runs.source(run);
+      lows[chunk] = Math.min(lows[chunk], runs.start(run));
+      highs[chunk] = Math.max(highs[chunk], runs.start(run) + runs.count(run));
+    }
+    int[] shifts = new int[chunkCount];
+    for (int i = 0, at = 0; i < chunkCount; i++) {
+      shifts[i] = at - lows[i];
+      at += highs[i] - lows[i];
+    }
+    int[] places = Heap.ints(runs.rows() + 1);
+    for (int run = 0, row = 0; run < runs.size(); row += runs.count(run++)) {
+      int first = runs.start(run) + shifts[runs.source(run)];
+      places[row] = first; // two without asking: the next run overwrites what is too much
+      places[row + 1] = first + 1;
+      for (int i = 2; i < runs.count(run); i++) {
+        places[row + i] = first + i;
       }
     }
+    inRanges = Selection.of(places, runs.rows());
   }
 
   /** How many columns the chunks have, of which there is one at least. */
@@ -92,6 +133,7 @@ final class ChunkRuns {
     }
     Arrays.fill(chunks, 0, chunkCount, null);
     chunkCount = 0;
+    inRanges = null;
     runs.clear();
   }
 }

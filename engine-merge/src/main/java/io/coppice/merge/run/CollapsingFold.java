@@ -7,7 +7,6 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
-import org.apache.arrow.vector.TinyIntVector;
 
 /**
  * CollapsingMergeTree: of rows that begin (sign 1) and end (sign -1) a state, the first end and the
@@ -72,7 +71,7 @@ final class CollapsingFold implements RowFold {
 
   @Override
   public void add(Chunk chunk, int row, Keeping to) {
-    int value = ((TinyIntVector) chunk.columns().get(sign)).get(row);
+    int value = (int) chunk.column(sign).integer(row);
     if (value == 1) {
       begins++;
       lastBegin.set(chunk, row, count);

@@ -120,19 +120,15 @@ final class DeduplicatedRows implements AutoCloseable {
   /** A row of a block by itself, with its key. */
   private Chunk edge(MergedBlock block, int row) {
     List<FieldVector> copy = new ArrayList<>();
-    boolean done = false;
     try {
       for (FieldVector vector : block.columns()) {
         copy.add(Gather.take(vector, new int[] {row}, 1, allocator));
       }
-      Chunk chunk = order.chunk(copy, 1, List.of(), allocator);
-      done = true;
-      return chunk;
-    } finally {
-      if (!done) {
-        Vectors.close(copy);
-      }
+    } catch (RuntimeException | Error e) {
+      Vectors.close(copy);
+      throw e;
     }
+    return order.chunk(columns, copy, List.of(), allocator).orElseThrow();
   }
 
   @Override

@@ -1,11 +1,14 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
@@ -22,7 +25,8 @@ import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.TableKeys;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -52,7 +56,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
  *
  * <p>A condition may leave out rows before they are merged if it holds for all rows of a key or for
  * none, else the row that remains of a key may be another. In memory are a batch of each part and
- * the rows of the next one. Confined to one thread. The caller closes it.
+ * the rows of the next one. They are heap columns for a query, and Arrow vectors for a caller of
+ * {@link #next}. Confined to one thread. The caller closes it.
  */
 public final class FinalRead implements BatchStream {
   private static final int BLOCK_ROWS = 1 << 14;
@@ -65,14 +70,15 @@ public final class FinalRead implements BatchStream {
   private final List<ColumnDefinition> columns;
   private final KeyOrder order;
 
-  /** Parts that are merged with each other. */
-  private final Iterator<List<Batches>> groups;
+  /** The numbers of parts that are merged with each other. */
+  private final Iterator<List<Integer>> groups;
 
   private final int[] places;
   private final Schema schema;
   private Optional<KeyTrimmer> trimmer = Optional.empty();
   private Optional<SortedMerge> merge = Optional.empty();
   private Optional<MergedBlock> block = Optional.empty();
+  private final DictionaryResults results = new DictionaryResults();
   private VectorSchemaRoot batch;
   private long rowsReturned;
 
@@ -99,14 +105,10 @@ public final class FinalRead implements BatchStream {
     this.places = wanted.stream().mapToInt(name -> columns.indexOf(known.get(name))).toArray();
     this.schema =
         new Schema(wanted.stream().map(n -> ArrowMapping.field(n, known.get(n).type())).toList());
-    Map<String, List<Batches>> merged = new LinkedHashMap<>();
+    Map<String, List<Integer>> merged = new LinkedHashMap<>();
     for (int i = 0; i < parts.parts().size(); i++) {
       String partition = together ? "" : PartName.parse(parts.parts().get(i).name()).partition();
-      merged
-          .computeIfAbsent(partition, p -> new ArrayList<>())
-          .add(
-              new Batches(
-                  parts.streams().get(i), CollapsingFold.keepsApart(table, parts.parts().get(i))));
+      merged.computeIfAbsent(partition, p -> new ArrayList<>()).add(i);
     }
     this.groups = merged.values().iterator();
   }
@@ -121,7 +123,7 @@ public final class FinalRead implements BatchStream {
   public FinalRead within(KeyBounds bounds) throws IOException {
     if (bounds.length() > 0) {
       try {
-        trimmer = Optional.of(new KeyTrimmer(bounds, table, allocator));
+        trimmer = Optional.of(new KeyTrimmer(bounds, table, order, allocator));
       } finally {
         if (trimmer.isEmpty()) {
           close();
@@ -131,15 +133,18 @@ public final class FinalRead implements BatchStream {
     return this;
   }
 
-  private SortedMerge merge(List<Batches> streams) {
+  private SortedMerge merge(List<Integer> group, boolean onHeap) {
+    BitSet wanted = new BitSet();
+    Arrays.stream(places).forEach(wanted::set);
     return new SortedMerge(
-        streams.stream().map(rows -> trimmer.map(to -> to.trim(rows)).orElse(rows)).toList(),
+        group.stream().map(part -> new PartRows(part, onHeap)).toList(),
         columns,
         order,
-        BLOCK_ROWS,
-        false,
+        onHeap
+            ? new BlockForm(BLOCK_ROWS, BlockForm.Cuts.ANYWHERE, wanted::get)
+            : BlockForm.of(BLOCK_ROWS, BlockForm.Cuts.FULL),
         RowFold.toRead(table, columns, options),
-        Folding.of(table, columns, order, options, surroundings, allocator),
+        Folding.of(table, columns, options, surroundings, allocator),
         List.of(),
         allocator);
   }
@@ -250,7 +255,10 @@ public final class FinalRead implements BatchStream {
     needed.addAll(TableDependencies.of(table).named(table.sortingKey()));
     table.engineArguments().forEach(argument -> argument.collectNames(needed));
     // Whether a row remains is told by all that is summed, and by the whole path, time and version.
-    boolean all = table.kind() == MergingKind.SUMMING || table.kind() == MergingKind.GRAPHITE;
+    if (table.kind() == MergingKind.SUMMING) {
+      needed.addAll(SummedColumns.deciding(table));
+    }
+    boolean all = table.kind() == MergingKind.GRAPHITE;
     List<String> columns = new ArrayList<>();
     for (ColumnDefinition column : table.storedColumns()) {
       if (all || needed.contains(column.name())) {
@@ -258,7 +266,7 @@ public final class FinalRead implements BatchStream {
       }
     }
     wanted.stream().filter(name -> !columns.contains(name)).distinct().forEach(columns::add);
-    return columns;
+    return columns.isEmpty() ? List.of(table.storedColumns().get(0).name()) : columns;
   }
 
   private static Map<String, ColumnDefinition> known(TableDefinition table) {
@@ -285,11 +293,56 @@ public final class FinalRead implements BatchStream {
     return !asked.isEmpty() && keys.containsAll(asked);
   }
 
-  /** The batches of a part, whose vectors go over to who asks. */
-  private record Batches(BatchStream stream, boolean apart) implements SortedRows {
+  /** The batches of a part as chunks, trimmed to the range. */
+  private final class PartRows implements SortedRows {
+    private final BatchStream stream;
+    private final boolean apart;
+    private final boolean onHeap;
+    private boolean ended;
+
+    PartRows(int part, boolean onHeap) {
+      this.stream = parts.streams().get(part);
+      this.apart = CollapsingFold.keepsApart(table, parts.parts().get(part));
+      this.onHeap = onHeap;
+    }
+
     @Override
-    public Optional<List<FieldVector>> next(List<ColumnDefinition> columns) throws IOException {
-      if (!stream.next()) {
+    public boolean apart() {
+      return apart;
+    }
+
+    @Override
+    public Optional<Chunk> next() throws IOException {
+      while (!ended) {
+        Optional<Chunk> chunk = onHeap ? readColumns() : readVectors();
+        boolean kept = false;
+        try {
+          kept = chunk.isPresent() && (trimmer.isEmpty() || trimmer.get().trim(chunk.get()));
+        } finally {
+          if (!kept) {
+            chunk.ifPresent(Chunk::release);
+          }
+        }
+        if (kept) {
+          return chunk;
+        }
+      }
+      return Optional.empty();
+    }
+
+    private Optional<Chunk> readColumns() throws IOException {
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        ColumnBatch rows = stream.nextColumns(memory);
+        ended = rows == null;
+        return ended || rows.rows() == 0
+            ? Optional.empty()
+            : Optional.of(order.chunk(columns, rows, memory, allocator));
+      }
+    }
+
+    private Optional<Chunk> readVectors() throws IOException {
+      ended = !stream.next();
+      if (ended) {
         return Optional.empty();
       }
       List<FieldVector> taken = new ArrayList<>();
@@ -298,12 +351,7 @@ public final class FinalRead implements BatchStream {
         vector.makeTransferPair(to).transfer();
         taken.add(to);
       }
-      return Optional.of(taken);
-    }
-
-    @Override
-    public List<SharedDictionaries> shared(List<ColumnDefinition> columns) {
-      return Collections.nCopies(columns.size(), SharedDictionaries.NONE);
+      return order.chunk(columns, taken, List.of(), allocator);
     }
   }
 
@@ -314,13 +362,33 @@ public final class FinalRead implements BatchStream {
 
   @Override
   public boolean next() throws IOException {
+    if (!advance(false)) {
+      return false;
+    }
+    batch = wantedColumns().toArrow();
+    return true;
+  }
+
+  @Internal
+  @Override
+  public ColumnBatch nextColumns(BatchMemory memory) throws IOException {
+    return advance(true) ? wantedColumns() : null;
+  }
+
+  private ColumnBatch wantedColumns() {
+    MergedBlock rows = block.orElseThrow();
+    return new ColumnBatch(
+        schema, Arrays.stream(places).mapToObj(rows::column).toList(), rows.rows(), results);
+  }
+
+  private boolean advance(boolean onHeap) throws IOException {
     while (true) {
       release();
       if (merge.isEmpty()) {
         if (!groups.hasNext()) {
           return false;
         }
-        merge = Optional.of(merge(groups.next()));
+        merge = Optional.of(merge(groups.next(), onHeap));
       }
       block = merge.get().next();
       if (block.isEmpty()) {
@@ -330,11 +398,6 @@ public final class FinalRead implements BatchStream {
       }
       int rows = block.get().rows();
       if (rows > 0) {
-        List<FieldVector> vectors = new ArrayList<>();
-        for (int place : places) {
-          vectors.add(block.get().columns().get(place));
-        }
-        batch = new VectorSchemaRoot(schema, vectors, rows);
         rowsReturned += rows;
         return true;
       }

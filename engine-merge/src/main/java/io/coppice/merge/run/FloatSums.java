@@ -1,15 +1,16 @@
 package io.coppice.merge.run;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
-import org.apache.arrow.vector.FieldVector;
 
 /** Sums of floats, rounded with each value that is added. */
 final class FloatSums implements Sums {
   private final PlainType type;
   private final PlainType rounding;
+  private final double[] block = new double[512];
   private double[] sums = new double[64];
 
   /**
@@ -29,36 +30,26 @@ final class FloatSums implements Sums {
   }
 
   @Override
-  public void add(FieldVector values, int start, int count, int[] groups, int n) {
-    long from = Vectors.data(values) + (long) start * type.widthBytes();
-    switch (type) {
-      case FLOAT64 -> {
-        for (int i = 0; i < count; i++) {
-          int group = groups[n + i];
-          sums[group] = plus(sums[group], Double.longBitsToDouble(Memory.getLong(from + i * 8L)));
-        }
-      }
-      case FLOAT32 -> {
-        for (int i = 0; i < count; i++) {
-          add(groups[n + i], Float.intBitsToFloat(Memory.getInt(from + i * 4L)));
-        }
-      }
-      default -> {
-        for (int i = 0; i < count; i++) {
-          add(groups[n + i], Float.intBitsToFloat(Memory.getShort(from + i * 2L) << 16));
-        }
+  public void add(Values values, int start, int count, int[] groups, int n) {
+    NumberBuffer numbers = ((Values.Doubles) values).buffer();
+    for (int done = 0; done < count; done += block.length) {
+      int some = Math.min(block.length, count - done);
+      numbers.read(start + done, block, some);
+      for (int i = 0; i < some; i++) {
+        int group = groups[n + done + i];
+        sums[group] = rounded(plus(sums[group], block[i]), rounding);
       }
     }
   }
 
-  private void add(int group, float value) {
-    double sum = plus(sums[group], value);
-    sums[group] =
-        switch (rounding) {
-          case FLOAT64 -> sum;
-          case FLOAT32 -> (float) sum;
-          default -> Float.intBitsToFloat(shortened((float) sum) << 16);
-        };
+  private static double rounded(double sum, PlainType as) {
+    if (as == PlainType.FLOAT64) {
+      return sum;
+    }
+    // A BFloat16 is the upper half of a float.
+    return as == PlainType.FLOAT32
+        ? (float) sum
+        : Float.intBitsToFloat(Float.floatToRawIntBits((float) sum) & 0xFFFF0000);
   }
 
   /**
@@ -69,27 +60,18 @@ final class FloatSums implements Sums {
     return (Double.isNaN(value) ? value : sum) + value;
   }
 
-  /** The upper half of a float: a BFloat16. */
-  private static int shortened(float value) {
-    return Float.floatToRawIntBits(value) >>> 16;
-  }
-
   @Override
   public boolean isZero(int group) {
     return sums[group] == 0;
   }
 
   @Override
-  public void write(int[] groups, int count, FieldVector to, int at) {
-    long first = Vectors.data(to) + (long) at * type.widthBytes();
-    for (int i = 0; i < count; i++) {
-      double sum = sums[groups[i]];
-      switch (type) {
-        case FLOAT64 -> Memory.putLong(first + i * 8L, Double.doubleToRawLongBits(sum));
-        case FLOAT32 -> Memory.putInt(first + i * 4L, Float.floatToRawIntBits((float) sum));
-        default -> Memory.putShort(first + i * 2L, (short) shortened((float) sum));
-      }
+  public Values results(int[] groups) {
+    double[] results = Heap.doubles(groups.length);
+    for (int i = 0; i < results.length; i++) {
+      results[i] = rounded(sums[groups[i]], type);
     }
+    return new Values.Doubles(results, false, null);
   }
 
   @Override

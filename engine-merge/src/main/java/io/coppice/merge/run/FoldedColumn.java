@@ -1,8 +1,10 @@
 package io.coppice.merge.run;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import java.util.BitSet;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
+import java.util.function.IntPredicate;
 
 /**
  * What becomes of a column, or of several that belong together, when each group of rows is folded
@@ -27,13 +29,13 @@ interface FoldedColumn extends AutoCloseable {
   void mark(BitSet worth, int groupCount);
 
   /**
-   * Appends what some groups have become.
+   * What some groups have become, for each of {@link #columns}. The result is valid until the
+   * memory is released, or this is called again.
    *
-   * @param groups ascending numbers of groups, of which the first {@code count} count
-   * @param to vectors that are being filled, for each of {@link #columns}
-   * @param at rows that they have
+   * @param groups ascending numbers of groups, one at least; not to be changed
+   * @param wanted whether the column with a number is needed; another may be null
    */
-  void write(int[] groups, int count, List<FieldVector> to, int at);
+  List<BatchColumn> results(int[] groups, IntPredicate wanted, BatchMemory memory);
 
   /** Forgets the first {@code groupCount} groups; the one behind them, if any, is the first now. */
   void forget(int groupCount);

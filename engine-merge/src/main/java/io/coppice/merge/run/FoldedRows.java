@@ -1,17 +1,21 @@
 package io.coppice.merge.run;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
- * One row of the rows of each group, made column by column, in blocks that end when they have as
- * many rows as there may be. Confined to one thread; the owner closes it.
+ * One row of the rows of each group, made column by column, in blocks. Confined to one thread; the
+ * owner closes it.
  *
  * <p>Rows wait, with their chunks held, until there are enough of them for a block; then each
  * column goes over all of them.
@@ -22,10 +26,20 @@ final class FoldedRows implements AutoCloseable {
 
   private final List<ColumnDefinition> definitions;
   private final Folding folding;
+  private final BlockForm form;
   private final int maxRows;
+  private final boolean endsAnywhere;
   private final BufferAllocator allocator;
   private final GroupedRows waiting = new GroupedRows();
+
+  /** The columns of the last settling, which are a block if blocks may end anywhere. */
+  private List<BatchColumn> made = List.of();
+
+  private BatchMemory memory;
+
+  /** The vectors of a block that must be full. */
   private final List<FieldVector> block = new ArrayList<>();
+
   private int blockRows;
 
   /** Groups that were not written yet; the last may get more rows unless it has ended. */
@@ -41,26 +55,33 @@ final class FoldedRows implements AutoCloseable {
   /**
    * @param definitions of the columns of chunks
    * @param folding which is taken
-   * @param maxRows of a block
    */
   FoldedRows(
-      List<ColumnDefinition> definitions, Folding folding, int maxRows, BufferAllocator allocator) {
+      List<ColumnDefinition> definitions,
+      Folding folding,
+      BlockForm form,
+      BufferAllocator allocator) {
     this.definitions = List.copyOf(definitions);
     this.folding = folding;
-    this.maxRows = maxRows;
+    this.form = form;
+    this.maxRows = form.maxRows();
+    this.endsAnywhere = form.cuts() == BlockForm.Cuts.ANYWHERE;
+    this.memory = new BatchMemory(allocator);
     this.allocator = allocator;
   }
 
   /**
    * Adds the row that comes next in order, and says whether there was room for it. {@link #settle}
    * makes room.
+   *
+   * @param sameKey whether it has the key of the row before it
    */
-  boolean add(Chunk chunk, int row) {
+  boolean add(Chunk chunk, int row, boolean sameKey) {
     if (waiting.rows() >= MAX_WAITING) {
       return false;
     }
-    if (ended || folding.grouping().differ(last, lastRow, chunk, row)) {
-      ended = groupCount == maxRows - blockRows;
+    if (ended || folding.grouping().differ(last, lastRow, chunk, row, sameKey)) {
+      ended = groupCount == maxRows - blockRows || (endsAnywhere && waiting.rows() >= maxRows);
       if (ended) {
         return false;
       }
@@ -94,37 +115,68 @@ final class FoldedRows implements AutoCloseable {
 
   /** Makes rows of all groups that are whole. */
   void settle() {
-    if (block.isEmpty()) {
-      for (ColumnDefinition column : definitions) {
-        block.add(ArrowMapping.field(column.name(), column.type()).createVector(allocator));
-      }
-    }
     int whole = ended ? groupCount : groupCount - 1;
+    int[] kept = addWaiting(whole);
+    List<BatchColumn> results = Arrays.asList(new BatchColumn[definitions.size()]);
     for (FoldedColumn column : folding.columns()) {
-      column.add(waiting, groupCount);
-    }
-    waiting.clear();
-    int[] kept = kept(whole);
-    for (FoldedColumn column : folding.columns()) {
-      column.write(
-          kept, kept.length, column.columns().stream().map(block::get).toList(), blockRows);
+      if (kept.length > 0 && isWanted(column)) {
+        List<BatchColumn> own = column.results(kept, form.wanted(), memory);
+        for (int i = 0; i < own.size(); i++) {
+          results.set(column.columns().get(i), own.get(i));
+        }
+        if (!endsAnywhere) {
+          append(column.columns(), own);
+        }
+      }
       column.forget(whole);
     }
+    made = results;
     blockRows += kept.length;
     groupCount -= whole;
   }
 
-  private int[] kept(int whole) {
-    if (!folding.zerosGo()) {
-      int[] all = new int[whole];
-      for (int group = 0; group < whole; group++) {
-        all[group] = group;
-      }
-      return all;
-    }
+  private boolean isWanted(FoldedColumn column) {
+    return column.columns().stream().anyMatch(form.wanted()::test);
+  }
+
+  /** Adds the waiting rows to the columns, and returns those of the whole groups that stay. */
+  private int[] addWaiting(int whole) {
     BitSet worth = new BitSet(whole);
-    folding.columns().forEach(column -> column.mark(worth, whole));
-    return worth.stream().toArray();
+    worth.set(0, folding.zerosGo() ? 0 : whole);
+    List<FoldedColumn> unwantedSums = new ArrayList<>();
+    for (FoldedColumn column : folding.columns()) {
+      if (column instanceof SummedColumn && !isWanted(column)) {
+        unwantedSums.add(column);
+      } else {
+        column.add(waiting, groupCount);
+        column.mark(worth, whole);
+      }
+    }
+    // Such a sum only tells whether a row stays, so it needs only the groups that are in doubt.
+    int dropped = 0;
+    for (FoldedColumn column : unwantedSums) {
+      if (worth.cardinality() > dropped) {
+        dropped = worth.cardinality();
+        waiting.drop(worth);
+      }
+      column.add(waiting, groupCount);
+      column.mark(worth, whole);
+    }
+    waiting.clear();
+    return worth.cardinality() == whole
+        ? Selection.fillWithAll(new int[whole], whole)
+        : worth.stream().toArray();
+  }
+
+  private void append(List<Integer> columns, List<BatchColumn> values) {
+    for (int i = block.size(); i < definitions.size(); i++) {
+      ColumnDefinition column = definitions.get(i);
+      block.add(ArrowMapping.field(column.name(), column.type()).createVector(allocator));
+    }
+    for (int i = 0; i < columns.size(); i++) {
+      values.get(i).appendTo(block.get(columns.get(i)), blockRows);
+    }
+    memory.release();
   }
 
   int rows() {
@@ -132,16 +184,21 @@ final class FoldedRows implements AutoCloseable {
   }
 
   boolean full() {
-    return blockRows >= maxRows;
+    return blockRows >= (endsAnywhere ? 1 : maxRows);
   }
 
   /** The rows that were made, as a block. */
   MergedBlock take() {
     int rows = blockRows;
+    blockRows = 0;
+    if (endsAnywhere) {
+      MergedBlock taken = new MergedBlock(made, rows, memory);
+      memory = new BatchMemory(allocator);
+      return taken;
+    }
     block.forEach(vector -> Vectors.finish(vector, rows));
     MergedBlock taken = new MergedBlock(List.copyOf(block), rows);
     block.clear();
-    blockRows = 0;
     return taken;
   }
 
@@ -149,6 +206,7 @@ final class FoldedRows implements AutoCloseable {
   public void close() {
     waiting.clear();
     forgetLast();
+    memory.close();
     Vectors.close(block);
     block.clear();
     folding.columns().forEach(FoldedColumn::close);

@@ -20,8 +20,10 @@ record Folding(Grouping grouping, List<FoldedColumn> columns, boolean zerosGo) {
   interface Grouping {
     /**
      * Whether row {@code y} of {@code b} is of another group than the one that row {@code x} began.
+     *
+     * @param sameKey whether it has the key of the row before it
      */
-    boolean differ(Chunk a, int x, Chunk b, int y);
+    boolean differ(Chunk a, int x, Chunk b, int y, boolean sameKey);
   }
 
   /**
@@ -34,13 +36,12 @@ record Folding(Grouping grouping, List<FoldedColumn> columns, boolean zerosGo) {
   static Optional<Folding> of(
       TableDefinition table,
       List<ColumnDefinition> columns,
-      KeyOrder order,
       MergeOptions options,
       Surroundings surroundings,
       BufferAllocator allocator) {
     // Without a sorting key each row is a group of its own.
     boolean apart = table.sortingKey().isEmpty();
-    Grouping equalKeys = (a, x, b, y) -> apart || order.compare(a, x, b, y) != 0;
+    Grouping equalKeys = (a, x, b, y, sameKey) -> apart || !sameKey;
     return switch (table.kind()) {
       case SUMMING ->
           Optional.of(new Folding(equalKeys, SummedColumns.of(table, columns, allocator), true));

@@ -1,10 +1,10 @@
 package io.coppice.merge.run;
 
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Rows of chunks in the order in which they are to stand in the next block; they are copied when it
@@ -14,6 +14,7 @@ import org.apache.arrow.vector.FieldVector;
  * it has as many rows as the chunks that its rows are of have on average.
  */
 final class GatheredRows implements AutoCloseable {
+  private final BlockForm form;
   private final int maxRows;
   private final boolean averaging;
   private final BufferAllocator allocator;
@@ -21,12 +22,10 @@ final class GatheredRows implements AutoCloseable {
   private final ChunkRuns runs = new ChunkRuns();
   private long chunkRowsSum;
 
-  /**
-   * @param averaging whether blocks become granules
-   */
-  GatheredRows(int maxRows, boolean averaging, BufferAllocator allocator) {
-    this.maxRows = maxRows;
-    this.averaging = averaging;
+  GatheredRows(BlockForm form, BufferAllocator allocator) {
+    this.form = form;
+    this.maxRows = form.maxRows();
+    this.averaging = form.cuts() == BlockForm.Cuts.GRANULES;
     this.allocator = allocator;
   }
 
@@ -63,21 +62,18 @@ final class GatheredRows implements AutoCloseable {
 
   /** The rows as a block; there is at least one. */
   MergedBlock take() {
-    int rows = runs.rows();
-    List<FieldVector> columns = new ArrayList<>();
-    boolean done = false;
+    BatchMemory memory = new BatchMemory(allocator);
     try {
+      List<BatchColumn> columns = new ArrayList<>();
       for (int column = 0; column < runs.columnCount(); column++) {
-        columns.add(runs.copy(column, allocator));
+        columns.add(form.wanted().test(column) ? runs.values(column, memory) : null);
       }
-      MergedBlock block = new MergedBlock(columns, rows);
+      MergedBlock block = new MergedBlock(columns, runs.rows(), memory);
       clear();
-      done = true;
       return block;
-    } finally {
-      if (!done) {
-        Vectors.close(columns);
-      }
+    } catch (RuntimeException | Error e) {
+      memory.close();
+      throw e;
     }
   }
 

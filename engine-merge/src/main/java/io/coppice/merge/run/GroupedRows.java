@@ -1,8 +1,9 @@
 package io.coppice.merge.run;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import java.util.Arrays;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
+import java.util.BitSet;
 
 /**
  * Rows in their order, as runs of neighbours in chunks, each with the number of the group that it
@@ -12,7 +13,7 @@ import org.apache.arrow.vector.FieldVector;
  * <p>{@code groups()[n]} is the group of the n-th row, counted over all runs.
  */
 final class GroupedRows {
-  private final ChunkRuns runs = new ChunkRuns();
+  private ChunkRuns runs = new ChunkRuns();
   private int[] groups = new int[1024];
 
   /** Adds a row behind the others, which is of the last group or the first of the next. */
@@ -46,9 +47,25 @@ final class GroupedRows {
     return runs.count(run);
   }
 
-  /** The values of a column of all rows, one at least, in a vector that the caller closes. */
-  FieldVector values(int column, BufferAllocator allocator) {
-    return runs.copy(column, allocator);
+  /** The values of a column of all rows, one at least; valid until the memory is released. */
+  BatchColumn values(int column, BatchMemory memory) {
+    return runs.values(column, memory);
+  }
+
+  /** Forgets the rows of some groups. */
+  void drop(BitSet gone) {
+    ChunkRuns all = runs;
+    runs = new ChunkRuns();
+    int firstKept = gone.nextClearBit(0);
+    for (int run = 0, n = 0; run < all.runCount(); n += all.count(run++)) {
+      int count = all.count(run);
+      for (int i = 0; groups[n + count - 1] >= firstKept && i < count; i++) {
+        if (!gone.get(groups[n + i])) {
+          add(all.chunk(run), all.start(run) + i, groups[n + i]);
+        }
+      }
+    }
+    all.clear();
   }
 
   int[] groups() {

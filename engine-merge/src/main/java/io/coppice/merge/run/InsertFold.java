@@ -3,7 +3,6 @@ package io.coppice.merge.run;
 import io.coppice.base.check.Internal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
@@ -19,7 +18,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -82,9 +80,7 @@ public final class InsertFold implements BlockFold {
       throws IOException {
     // One row more than there are: nothing is to end before the last.
     MergeOptions all = options.withMaxBlockRows(rows + 1);
-    Chunk chunk =
-        order.lent(
-            given, rows, Collections.nCopies(given.size(), SharedDictionaries.NONE), allocator);
+    Chunk chunk = order.lent(columns, given, rows, allocator);
     try {
       Optional<RowFold> fold = RowFold.of(table, columns, all);
       return fold.isPresent()
@@ -97,7 +93,8 @@ public final class InsertFold implements BlockFold {
 
   private Folded kept(RowFold fold, Chunk chunk, BufferAllocator allocator) {
     try (fold;
-        GatheredRows gathered = new GatheredRows(chunk.rows() + 1, false, allocator)) {
+        GatheredRows gathered =
+            new GatheredRows(BlockForm.of(chunk.rows() + 1, BlockForm.Cuts.FULL), allocator)) {
       RowFold.Keeping keeping = (from, row, place) -> gathered.add(from, row, 1);
       for (int row = 0; row < chunk.rows(); row++) {
         if (row > 0 && order.compare(chunk, row - 1, chunk, row) != 0) {
@@ -152,10 +149,12 @@ public final class InsertFold implements BlockFold {
   }
 
   private Folded made(Chunk chunk, int from, int to, MergeOptions all, BufferAllocator allocator) {
-    Folding folding = Folding.of(table, columns, order, all, surroundings, allocator).orElseThrow();
-    try (FoldedRows rows = new FoldedRows(columns, folding, to - from + 1, allocator)) {
+    Folding folding = Folding.of(table, columns, all, surroundings, allocator).orElseThrow();
+    try (FoldedRows rows =
+        new FoldedRows(
+            columns, folding, BlockForm.of(to - from + 1, BlockForm.Cuts.FULL), allocator)) {
       for (int row = from; row < to; ) {
-        if (rows.add(chunk, row)) {
+        if (rows.add(chunk, row, row > from && order.compare(chunk, row - 1, chunk, row) == 0)) {
           row++;
         } else {
           rows.settle();

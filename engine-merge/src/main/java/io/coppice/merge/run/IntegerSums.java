@@ -1,36 +1,34 @@
 package io.coppice.merge.run;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.bytes.Heap;
+import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
-import org.apache.arrow.vector.FieldVector;
 
 /** Sums of whole numbers of up to eight bytes, of decimals as well. */
 final class IntegerSums implements Sums {
   /** How many of the upper bits of sums are of no account. */
   private final int above;
 
-  /** Bits of a value that count as it is widened. */
-  private final long mask;
+  /** How many of the upper bits the type lacks. */
+  private final int unused;
 
-  /** Bytes of a value in its vector. */
-  private final int stride;
-
+  private final boolean unsigned;
   private final boolean bits;
+  private final long[] block = new long[512];
   private long[] sums = new long[64];
 
   /**
    * @param wide whether a sum is 0 only if it is in 64 bits, though it is written in fewer
    */
   IntegerSums(DataType type, boolean wide) {
-    int unused = 64 - 8 * type.widthBytes();
-    boolean unsigned = type.isIntegerOrBool() && !type.isSignedInteger();
+    this.unused = 64 - 8 * type.widthBytes();
+    this.unsigned = type.isIntegerOrBool() && !type.isSignedInteger();
     this.bits = type == PlainType.BOOL;
     this.above = wide && !type.isDecimal() ? 0 : unused;
-    this.mask = unsigned ? -1L >>> unused : -1L;
-    this.stride = type.isDecimal() ? 16 : type.widthBytes();
   }
 
   @Override
@@ -41,41 +39,13 @@ final class IntegerSums implements Sums {
   }
 
   @Override
-  public void add(FieldVector values, int start, int count, int[] groups, int n) {
-    long data = Vectors.data(values);
-    if (bits) {
-      for (int i = 0; i < count; i++) {
-        int row = start + i;
-        sums[groups[n + i]] += Memory.getByte(data + (row >>> 3)) >>> (row & 7) & 1;
-      }
-      return;
-    }
-    long from = data + (long) start * stride;
-    switch (stride) {
-      case 1 -> {
-        for (int i = 0; i < count; i++) {
-          sums[groups[n + i]] += Memory.getByte(from + i) & mask;
-        }
-      }
-      case 2 -> {
-        for (int i = 0; i < count; i++) {
-          sums[groups[n + i]] += Memory.getShort(from + i * 2L) & mask;
-        }
-      }
-      case 4 -> {
-        for (int i = 0; i < count; i++) {
-          sums[groups[n + i]] += Memory.getInt(from + i * 4L) & mask;
-        }
-      }
-      case 8 -> {
-        for (int i = 0; i < count; i++) {
-          sums[groups[n + i]] += Memory.getLong(from + i * 8L);
-        }
-      }
-      default -> {
-        for (int i = 0; i < count; i++) {
-          sums[groups[n + i]] += Memory.getLong(from + i * 16L);
-        }
+  public void add(Values values, int start, int count, int[] groups, int n) {
+    NumberBuffer numbers = ((Values.Longs) values).buffer();
+    for (int done = 0; done < count; done += block.length) {
+      int some = Math.min(block.length, count - done);
+      numbers.read(start + done, block, some);
+      for (int i = 0; i < some; i++) {
+        sums[groups[n + done + i]] += block[i];
       }
     }
   }
@@ -86,33 +56,20 @@ final class IntegerSums implements Sums {
   }
 
   @Override
-  public void write(int[] groups, int count, FieldVector to, int at) {
-    long data = Vectors.data(to);
+  public Values results(int[] groups) {
     if (bits) {
-      for (int i = 0; i < count; i++) {
-        int row = at + i;
-        long place = data + (row >>> 3);
-        int bit = 1 << (row & 7);
-        int others = Memory.getByte(place) & ~bit;
-        Memory.putByte(place, (byte) (isZero(groups[i]) ? others : others | bit));
+      boolean[] flags = new boolean[groups.length];
+      for (int i = 0; i < flags.length; i++) {
+        flags[i] = !isZero(groups[i]);
       }
-      return;
+      return NullFlags.column(flags, false);
     }
-    long first = data + (long) at * stride;
-    for (int i = 0; i < count; i++) {
-      long sum = sums[groups[i]];
-      switch (stride) {
-        case 1 -> Memory.putByte(first + i, (byte) sum);
-        case 2 -> Memory.putShort(first + i * 2L, (short) sum);
-        case 4 -> Memory.putInt(first + i * 4L, (int) sum);
-        case 8 -> Memory.putLong(first + i * 8L, sum);
-        default -> {
-          long value = sum << above >> above;
-          Memory.putLong(first + i * 16L, value);
-          Memory.putLong(first + i * 16L + 8, value >> 63);
-        }
-      }
+    long[] results = Heap.longs(groups.length);
+    for (int i = 0; i < results.length; i++) {
+      long high = sums[groups[i]] << unused;
+      results[i] = unsigned ? high >>> unused : high >> unused;
     }
+    return new Values.Longs(results);
   }
 
   @Override

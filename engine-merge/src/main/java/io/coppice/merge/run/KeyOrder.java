@@ -1,17 +1,24 @@
 package io.coppice.merge.run;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.TypeOperators.Representation;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.KeyLongs;
 import io.coppice.parts.write.TableKeys;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BaseFixedWidthVector;
 import org.apache.arrow.vector.FieldVector;
 
 /** Compares rows of chunks by the sorting key of a table. Immutable. */
@@ -32,47 +39,155 @@ final class KeyOrder {
     }
   }
 
-  /** A chunk of columns, which it takes. */
-  Chunk chunk(
-      List<FieldVector> columns,
-      int rows,
+  /** A chunk of vectors, which it takes in any case; empty if they have no rows. */
+  Optional<Chunk> chunk(
+      List<ColumnDefinition> columns,
+      List<FieldVector> vectors,
       List<SharedDictionaries> shared,
       BufferAllocator allocator) {
-    return chunk(columns, rows, shared, false, allocator);
+    int rows = vectors.get(0).getValueCount();
+    Optional<Chunk> chunk = Optional.empty();
+    try {
+      if (rows > 0) {
+        chunk = Optional.of(ofVectors(columns, vectors, rows, shared, vectors, allocator));
+      }
+      return chunk;
+    } finally {
+      if (chunk.isEmpty()) {
+        Vectors.close(vectors);
+      }
+    }
   }
 
-  /** A chunk of columns that stay the caller's. */
+  /** A chunk of vectors that stay the caller's. */
   Chunk lent(
-      List<FieldVector> columns,
+      List<ColumnDefinition> columns,
+      List<FieldVector> vectors,
+      int rows,
+      BufferAllocator allocator) {
+    return ofVectors(columns, vectors, rows, List.of(), List.of(), allocator);
+  }
+
+  private Chunk ofVectors(
+      List<ColumnDefinition> definitions,
+      List<FieldVector> vectors,
       int rows,
       List<SharedDictionaries> shared,
+      List<FieldVector> owned,
       BufferAllocator allocator) {
-    return chunk(columns, rows, shared, true, allocator);
+    List<ChunkColumn> columns = new ArrayList<>();
+    for (FieldVector vector : vectors) {
+      columns.add(new ChunkColumn.OfVector(vector, definitions.get(columns.size()).type(), rows));
+    }
+    TableKeys.Evaluated evaluated = keys.evaluate(keys.sorting(), vectors, rows, allocator);
+    try {
+      List<ChunkColumn> key = new ArrayList<>();
+      for (FieldVector vector : evaluated.vectors()) {
+        key.add(new ChunkColumn.OfVector(vector, types[key.size()], rows));
+      }
+      return chunk(
+          columns,
+          key,
+          rows,
+          shared,
+          () -> {
+            evaluated.close();
+            Vectors.close(owned);
+          });
+    } catch (RuntimeException | Error e) {
+      evaluated.close();
+      throw e;
+    }
+  }
+
+  /**
+   * A chunk of heap columns, which counts against the allocator.
+   *
+   * @param batch borrowed, with rows
+   * @param scratch for computed keys; the caller releases it
+   */
+  Chunk chunk(
+      List<ColumnDefinition> definitions,
+      ColumnBatch batch,
+      BatchMemory scratch,
+      BufferAllocator allocator) {
+    BatchMemory memory = new BatchMemory(allocator);
+    long sizeBytes = (types.length + 1L) * Long.BYTES * batch.rows();
+    List<ChunkColumn> columns = new ArrayList<>();
+    for (BatchColumn given : batch.columns()) {
+      ChunkColumn.OfHeap column =
+          new ChunkColumn.OfHeap(given, definitions.get(columns.size()).type(), memory);
+      columns.add(column);
+      sizeBytes += column.held.heapBytes();
+    }
+    List<ChunkColumn> key = new ArrayList<>();
+    for (TableKeys.Key element : keys.sorting()) {
+      BatchColumn values = element.expression().column(new TypedExpression.Batch(batch, scratch));
+      if (element.column().isPresent() && batch.columns().contains(values)) {
+        key.add(columns.get(batch.columns().indexOf(values)));
+      } else {
+        ChunkColumn.OfHeap computed = new ChunkColumn.OfHeap(values, types[key.size()], memory);
+        key.add(computed);
+        sizeBytes += computed.held.heapBytes();
+      }
+    }
+    Reserved reserved = Reserved.ofBlock(allocator, "the rows that FINAL merges", sizeBytes);
+    try {
+      return chunk(
+          columns,
+          key,
+          batch.rows(),
+          List.of(),
+          () -> {
+            memory.close();
+            reserved.close();
+          });
+    } catch (RuntimeException | Error e) {
+      reserved.close();
+      throw e;
+    }
   }
 
   private Chunk chunk(
-      List<FieldVector> columns,
+      List<ChunkColumn> columns,
+      List<ChunkColumn> key,
       int rows,
       List<SharedDictionaries> shared,
-      boolean lent,
-      BufferAllocator allocator) {
-    TableKeys.Evaluated key = keys.evaluate(keys.sorting(), columns, rows, allocator);
+      Runnable closing) {
     KeyLongs[] longs = new KeyLongs[types.length];
     for (int i = 0; i < types.length; i++) {
-      longs[i] = KeyLongs.of(key.vectors().get(i), types[i], rows, descending[i]);
+      longs[i] = descending[i] ? reversed(key.get(i).longs()) : key.get(i).longs();
     }
-    return new Chunk(columns, key, longs, joined(longs, key.vectors()), rows, shared, lent);
+    return new Chunk(columns, key, longs, joined(longs), rows, shared, closing);
+  }
+
+  private static KeyLongs reversed(KeyLongs ascending) {
+    long[] values = ascending.values().clone();
+    for (int row = 0; row < values.length; row++) {
+      values[row] = ~values[row];
+    }
+    return new KeyLongs(values, ascending.exact());
+  }
+
+  /** How many elements the key has. */
+  int size() {
+    return types.length;
+  }
+
+  /** Compares two values of one element of the key, in its direction. */
+  int compare(int element, ChunkColumn a, int x, ChunkColumn b, int y) {
+    return descending[element] ? b.compare(y, a, x) : a.compare(x, b, y);
   }
 
   /** Joins narrow integers into one long, so that two longs decide more of a long key. */
-  private List<KeyLongs> joined(KeyLongs[] longs, List<FieldVector> key) {
+  private List<KeyLongs> joined(KeyLongs[] longs) {
     if (longs.length <= 2) {
       return List.of(longs);
     }
     List<KeyLongs> joined = new ArrayList<>();
     int used = Long.SIZE;
     for (int i = 0; i < longs.length; i++) {
-      int bits = bits(i, key.get(i));
+      int bits = bits(i);
       if (joined.size() <= 2 && used + bits < Long.SIZE) {
         long[] high = joined.remove(joined.size() - 1).values();
         joined.add(new KeyLongs(join(high, longs[i].values(), bits), true));
@@ -86,12 +201,12 @@ final class KeyOrder {
   }
 
   /** The longs of an element span at most 2 to this power. */
-  private int bits(int element, FieldVector vector) {
+  private int bits(int element) {
     Representation representation = operators[element].representation();
     boolean integer =
         representation == Representation.SIGNED || representation == Representation.UNSIGNED;
-    return integer && !operators[element].nullable()
-        ? Byte.SIZE * ((BaseFixedWidthVector) vector).getTypeWidth()
+    return integer && !operators[element].nullable() && !types[element].bare().isDecimal()
+        ? Byte.SIZE * operators[element].widthBytes()
         : Long.SIZE;
   }
 
@@ -129,7 +244,7 @@ final class KeyOrder {
         return v < w ? -1 : 1;
       }
       if (!a.exact()[i]) {
-        int c = operators[i].compare(a.key().get(i), x, b.key().get(i), y);
+        int c = a.key(i).compareValues(x, b.key(i), y);
         if (c != 0) {
           return descending[i] ? -c : c;
         }

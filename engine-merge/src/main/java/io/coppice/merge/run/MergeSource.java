@@ -75,17 +75,12 @@ final class MergeSource implements AutoCloseable {
     return part.granuleCount();
   }
 
-  /** Its rows from the first, a granule at a time. */
-  SortedRows rows() {
-    return rows(row -> {});
-  }
-
   /**
-   * As {@link #rows()}.
+   * Its rows from the first, a granule at a time.
    *
    * @param deleted takes the number of each row that is left out, before its granule is given
    */
-  SortedRows rows(LongConsumer deleted) {
+  SortedRows rows(List<ColumnDefinition> columns, KeyOrder order, LongConsumer deleted) {
     return new SortedRows() {
       private int nextGranule;
       private long nextRow;
@@ -96,15 +91,19 @@ final class MergeSource implements AutoCloseable {
       }
 
       @Override
-      public Optional<List<FieldVector>> next(List<ColumnDefinition> columns) throws IOException {
-        if (nextGranule == granuleCount()) {
-          return Optional.empty();
+      public Optional<Chunk> next() throws IOException {
+        while (nextGranule < granuleCount()) {
+          int granule = nextGranule++;
+          Optional<int[]> kept = kept(granule);
+          kept.ifPresent(rows -> tellDeleted(rows, part.rowsIn(granule)));
+          nextRow += part.rowsIn(granule);
+          Optional<Chunk> chunk =
+              order.chunk(columns, read(columns, granule, kept), shared(columns), allocator);
+          if (chunk.isPresent()) {
+            return chunk;
+          }
         }
-        int granule = nextGranule++;
-        Optional<int[]> kept = kept(granule);
-        kept.ifPresent(rows -> tellDeleted(rows, part.rowsIn(granule)));
-        nextRow += part.rowsIn(granule);
-        return Optional.of(read(columns, granule, kept));
+        return Optional.empty();
       }
 
       private void tellDeleted(int[] kept, int rowCount) {
@@ -116,11 +115,6 @@ final class MergeSource implements AutoCloseable {
             deleted.accept(nextRow + row);
           }
         }
-      }
-
-      @Override
-      public List<SharedDictionaries> shared(List<ColumnDefinition> columns) {
-        return MergeSource.this.shared(columns);
       }
     };
   }

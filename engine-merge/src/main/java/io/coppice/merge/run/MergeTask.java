@@ -325,14 +325,15 @@ public final class MergeTask implements AutoCloseable {
         Optional.of(
             new SortedMerge(
                 IntStream.range(0, sources.size())
-                    .mapToObj(i -> sources.get(i).rows(texts.deletedIn(i)))
+                    .mapToObj(i -> sources.get(i).rows(first, order, texts.deletedIn(i)))
                     .toList(),
                 first,
                 order,
-                options.maxBlockRows(),
-                plan.vertical(),
+                BlockForm.of(
+                    options.maxBlockRows(),
+                    plan.vertical() ? BlockForm.Cuts.GRANULES : BlockForm.Cuts.FULL),
                 RowFold.of(scope.read(), first, options),
-                Folding.of(scope.read(), first, order, options, surroundings, allocator),
+                Folding.of(scope.read(), first, options, surroundings, allocator),
                 trails,
                 allocator));
     if (!options.distinctIn().isEmpty()) {

@@ -1,5 +1,7 @@
 package io.coppice.merge.run;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
@@ -10,29 +12,47 @@ import org.apache.arrow.vector.FieldVector;
 
 /** Rows on their way into a part, which whoever got them closes. Confined to one thread. */
 public final class MergedBlock implements AutoCloseable {
-  private final List<FieldVector> columns;
+  /** Null for a column that is not wanted. */
+  private final List<BatchColumn> columns;
+
+  /** Null until they are asked for. */
+  private List<FieldVector> vectors;
+
   private final int rows;
   private final List<SharedDictionaries> shared;
   private final Runnable closing;
 
   /** Vectors of its own. */
   MergedBlock(List<FieldVector> columns, int rows) {
-    this(columns, rows, List.of(), () -> Vectors.close(columns));
+    this(wrapped(columns, rows), rows, List.of(), () -> Vectors.close(columns));
+  }
+
+  /** Columns in a memory of its own. */
+  MergedBlock(List<BatchColumn> columns, int rows, BatchMemory memory) {
+    this(columns, rows, List.of(), memory::close);
   }
 
   /** A chunk as it is, whose hold goes over to the block. */
   MergedBlock(Chunk chunk) {
-    this(chunk.columns(), chunk.rows(), chunk.shared(), chunk::release);
+    this(
+        chunk.columns().stream().map(ChunkColumn::all).toList(),
+        chunk.rows(),
+        chunk.shared(),
+        chunk::release);
   }
 
   /** Vectors that are borrowed until this is closed, and the dictionaries of each. */
   public static MergedBlock borrowed(
       List<FieldVector> columns, int rows, List<SharedDictionaries> shared) {
-    return new MergedBlock(columns, rows, shared, () -> {});
+    return new MergedBlock(wrapped(columns, rows), rows, shared, () -> {});
+  }
+
+  private static List<BatchColumn> wrapped(List<FieldVector> vectors, int rows) {
+    return BatchColumn.of(vectors, rows, BatchMemory.ofVectors());
   }
 
   private MergedBlock(
-      List<FieldVector> columns, int rows, List<SharedDictionaries> shared, Runnable closing) {
+      List<BatchColumn> columns, int rows, List<SharedDictionaries> shared, Runnable closing) {
     this.shared = shared;
     this.columns = columns;
     this.rows = rows;
@@ -41,7 +61,15 @@ public final class MergedBlock implements AutoCloseable {
 
   /** In the order of their definitions; none where no rows are. */
   public List<FieldVector> columns() {
-    return columns;
+    if (vectors == null) {
+      vectors = BatchColumn.vectors(columns);
+    }
+    return vectors;
+  }
+
+  /** A column in the form in which it was made. */
+  BatchColumn column(int index) {
+    return columns.get(index);
   }
 
   /** How many rows there are. */
@@ -56,8 +84,8 @@ public final class MergedBlock implements AutoCloseable {
 
   /** This with another column in the place of one; it is closed with the result. */
   MergedBlock with(int index, FieldVector column) {
-    List<FieldVector> changed = new ArrayList<>(columns);
-    changed.set(index, column);
+    List<BatchColumn> changed = new ArrayList<>(columns);
+    changed.set(index, BatchColumn.of(column, rows, BatchMemory.ofVectors()));
     List<SharedDictionaries> dictionaries = new ArrayList<>(shared);
     if (!dictionaries.isEmpty()) {
       dictionaries.set(index, SharedDictionaries.NONE);
@@ -77,7 +105,7 @@ public final class MergedBlock implements AutoCloseable {
     if (rows == 0) {
       return this;
     }
-    List<FieldVector> some = new ArrayList<>();
+    List<BatchColumn> some = new ArrayList<>();
     List<SharedDictionaries> dictionaries = new ArrayList<>();
     for (int index : wanted) {
       some.add(columns.get(index));

@@ -1,15 +1,18 @@
 package io.coppice.merge.run;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.aggregate.StateMerger;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /** A column of states of an aggregate function, of which one is made for each group. */
 final class MergedStates implements FoldedColumn {
   private final int column;
+  private final AggregateType type;
   private final StateMerger states;
 
   /**
@@ -17,6 +20,7 @@ final class MergedStates implements FoldedColumn {
    */
   MergedStates(int column, AggregateType type, BufferAllocator allocator) {
     this.column = column;
+    this.type = type;
     this.states = new StateMerger(type, allocator);
   }
 
@@ -28,7 +32,7 @@ final class MergedStates implements FoldedColumn {
   @Override
   public void add(GroupedRows rows, int groupCount) {
     for (int run = 0; run < rows.runCount(); run++) {
-      states.take(rows.chunk(run).columns().get(column), rows.start(run), rows.count(run));
+      rows.chunk(run).column(column).giveStates(rows.start(run), rows.count(run), states);
     }
     states.merge(rows.groups(), rows.rows(), groupCount);
   }
@@ -39,8 +43,9 @@ final class MergedStates implements FoldedColumn {
   }
 
   @Override
-  public void write(int[] groups, int count, List<FieldVector> to, int at) {
-    states.write(groups, count, to.get(0), at);
+  public List<BatchColumn> results(int[] groups, IntPredicate wanted, BatchMemory memory) {
+    return List.of(
+        BatchColumn.of(states.saved(groups, groups.length), type, groups.length, memory));
   }
 
   @Override

@@ -1,8 +1,7 @@
 package io.coppice.merge.run;
 
+import io.coppice.parts.expression.Values;
 import java.util.BitSet;
-import org.apache.arrow.vector.BitVectorHelper;
-import org.apache.arrow.vector.FieldVector;
 
 /** Sums of values among which there may be NULL. */
 final class NullableSums implements Sums {
@@ -24,7 +23,7 @@ final class NullableSums implements Sums {
   }
 
   @Override
-  public void add(FieldVector values, int start, int count, int[] groups, int n) {
+  public void add(Values values, int start, int count, int[] groups, int n) {
     for (int i = 0; i < count; ) {
       int first = i;
       while (i < count && !values.isNull(start + i)) {
@@ -50,11 +49,12 @@ final class NullableSums implements Sums {
   }
 
   @Override
-  public void write(int[] groups, int count, FieldVector to, int at) {
-    sums.write(groups, count, to, at);
-    for (int i = 0; i < count; i++) {
-      BitVectorHelper.setValidityBit(to.getValidityBuffer(), at + i, seen.get(groups[i]) ? 1 : 0);
+  public Values results(int[] groups) {
+    boolean[] nulls = new boolean[groups.length];
+    for (int i = 0; i < nulls.length; i++) {
+      nulls[i] = !seen.get(groups[i]);
     }
+    return sums.results(groups).withNulls(nulls);
   }
 
   @Override

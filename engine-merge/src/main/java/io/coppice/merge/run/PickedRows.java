@@ -1,14 +1,21 @@
 package io.coppice.merge.run;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Concatenation;
+import io.coppice.expression.vector.DefaultValues;
+import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
 import io.coppice.language.type.TypeKind;
 import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ColumnDefinition;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import org.apache.arrow.vector.BaseVariableWidthVector;
+import java.util.function.IntPredicate;
 import org.apache.arrow.vector.FieldVector;
 
 /** Columns that have the values of one row of each group. */
@@ -106,12 +113,10 @@ final class PickedRows implements FoldedColumn {
   }
 
   private void replace(int group, Chunk chunk, int row) {
-    if (choice == Choice.LAST_NOT_NULL && chunk.columns().get(columns.get(0)).isNull(row)) {
+    if (choice == Choice.LAST_NOT_NULL && chunk.column(columns.get(0)).isNull(row)) {
       return;
     }
-    if (choice == Choice.LAST_NOT_EMPTY
-        && ((BaseVariableWidthVector) chunk.columns().get(columns.get(0))).getValueLength(row)
-            == 0) {
+    if (choice == Choice.LAST_NOT_EMPTY && chunk.column(columns.get(0)).isEmpty(row)) {
       return;
     }
     if (chunks[group] != chunk) {
@@ -130,31 +135,55 @@ final class PickedRows implements FoldedColumn {
   }
 
   @Override
-  public void write(int[] groups, int count, List<FieldVector> to, int at) {
-    for (int i = 0; i < count; i++) {
-      written.add(chunks[groups[i]], rows[groups[i]], 1);
-    }
-    for (int c = 0; c < columns.size(); c++) {
-      int column = columns.get(c);
-      if (!blanked.isEmpty() && blanked.get(column).type().kind() == TypeKind.NULLABLE) {
-        writeBlanked(column, count, to.get(c), at);
-      } else {
-        written.copy(column, to.get(c), at);
+  public List<BatchColumn> results(int[] groups, IntPredicate wanted, BatchMemory memory) {
+    try {
+      for (int group : groups) {
+        written.add(chunks[group], rows[group], 1);
       }
+      List<BatchColumn> results = new ArrayList<>();
+      for (int column : columns) {
+        BatchColumn values = wanted.test(column) ? written.values(column, memory) : null;
+        boolean blanks =
+            values != null
+                && !blanked.isEmpty()
+                && blanked.get(column).type().kind() == TypeKind.NULLABLE;
+        results.add(blanks ? blank(values, blanked.get(column).type(), memory) : values);
+      }
+      return results;
+    } finally {
+      written.clear();
     }
-    written.clear();
   }
 
-  private void writeBlanked(int column, int count, FieldVector to, int at) {
-    try (FieldVector values = Vectors.emptyLike(to, to.getAllocator())) {
-      written.copy(column, values, 0);
-      Vectors.reserve(values, count + 1);
-      Defaults.of(blanked.get(column).type()).append(values, count);
-      Vectors.finish(values, count + 1);
-      int[] taken = new int[count];
-      Arrays.setAll(taken, row -> values.isNull(row) ? count : row);
-      Gather.append(values, taken, 0, count, to, at);
+  private static BatchColumn blank(BatchColumn column, DataType type, BatchMemory memory) {
+    boolean[] nulls = column.nulls();
+    if (nulls == null) {
+      return column;
     }
+    int count = column.rows();
+    int[] taken = new int[count];
+    Arrays.setAll(taken, row -> nulls[row] ? count : row);
+    return withDefault(column, type, memory).pick(Selection.of(taken, count));
+  }
+
+  /** The rows of a column, and then a NULL that hides zeros. */
+  private static BatchColumn withDefault(BatchColumn column, DataType type, BatchMemory memory) {
+    int count = column.rows();
+    if (!column.isVector()) {
+      Values zero =
+          type.bare().isEnum()
+              ? Values.Longs.constant(0).withNulls(new boolean[] {true})
+              : DefaultValues.of(type);
+      Values all =
+          memory.lendingTo(() -> Concatenation.of(new Values[] {column.values(type), zero}));
+      return BatchColumn.of(all, type, count + 1, memory);
+    }
+    FieldVector all = memory.own(Vectors.emptyLike(column.vector(), memory.allocator()));
+    column.appendTo(all, 0);
+    Vectors.reserve(all, count + 1);
+    Defaults.of(type).append(all, count);
+    Vectors.finish(all, count + 1);
+    return BatchColumn.of(all, count + 1, memory);
   }
 
   @Override

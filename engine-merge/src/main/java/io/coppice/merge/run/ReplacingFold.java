@@ -1,10 +1,6 @@
 package io.coppice.merge.run;
 
-import io.coppice.parts.column.TypeOperators;
-import io.coppice.parts.table.ColumnDefinition;
-import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.UInt1Vector;
 
 /**
  * ReplacingMergeTree: the row with the greatest version remains, among those the last; without a
@@ -13,7 +9,7 @@ import org.apache.arrow.vector.UInt1Vector;
 final class ReplacingFold implements RowFold {
   private final Optional<Integer> version;
   private final Optional<Integer> deleted;
-  private final Optional<TypeOperators> versions;
+
   private final boolean cleanup;
   private Chunk chunk;
   private int row;
@@ -24,14 +20,11 @@ final class ReplacingFold implements RowFold {
    * @param version number of the column of versions
    * @param deleted number of the column that marks rows as deleted
    */
-  ReplacingFold(
-      Optional<Integer> version,
-      Optional<Integer> deleted,
-      List<ColumnDefinition> columns,
-      boolean cleanup) {
+  ReplacingFold(Optional<Integer> version, Optional<Integer> deleted, boolean cleanup) {
+
     this.version = version;
     this.deleted = deleted;
-    this.versions = version.map(v -> TypeOperators.of(columns.get(v).type()));
+
     this.cleanup = cleanup;
   }
 
@@ -51,18 +44,12 @@ final class ReplacingFold implements RowFold {
 
   private boolean notOlder(Chunk given, int at) {
     int column = version.orElseThrow();
-    return versions
-            .orElseThrow()
-            .compare(given.columns().get(column), at, chunk.columns().get(column), row)
-        >= 0;
+    return given.column(column).compare(at, chunk.column(column), row) >= 0;
   }
 
   @Override
   public void end(Keeping to) {
-    boolean gone =
-        cleanup
-            && deleted.isPresent()
-            && ((UInt1Vector) chunk.columns().get(deleted.get())).get(row) != 0;
+    boolean gone = cleanup && deleted.isPresent() && chunk.column(deleted.get()).integer(row) != 0;
     if (!gone) {
       to.keep(chunk, row, place);
     }

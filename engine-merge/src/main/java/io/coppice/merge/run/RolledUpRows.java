@@ -2,15 +2,15 @@ package io.coppice.merge.run;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.merge.run.GraphiteRollup.Decision;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
-import io.coppice.parts.column.TypeOperators;
-import io.coppice.parts.column.ValueComparator;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ColumnDefinition;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -21,12 +21,10 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.Float8Vector;
-import org.apache.arrow.vector.UInt4Vector;
-import org.apache.arrow.vector.VarCharVector;
 
 /**
  * GraphiteMergeTree: rows of one metric whose times are the same once they are rounded become one.
@@ -42,7 +40,8 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   private final int time;
   private final int value;
   private final int version;
-  private final TypeOperators versions;
+  private final DataType timeType;
+  private final DataType valueType;
   private final GraphiteRollup rollup;
   private final long nowSeconds;
   private final ZoneId zone;
@@ -54,7 +53,10 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   /** Of the groups that are known, which function each has, empty for none, and the time. */
   private final List<String> functions = new ArrayList<>();
 
-  private final List<Integer> times = new ArrayList<>();
+  private final List<Long> times = new ArrayList<>();
+
+  /** Of the same groups, the value of the last time, which stays where there is no function. */
+  private final List<Double> lastValues = new ArrayList<>();
 
   /** The row that stands for its time in the last group, as long as others may replace it. */
   private Chunk candidate;
@@ -67,8 +69,10 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   private int[] countedGroups = new int[64];
   private int countedRows;
 
-  /** The metric whose rule was looked up last, if any was. */
-  private final VarCharVector metric;
+  /** A row of the metric whose rule was looked up last; null before the first. It is held. */
+  private Chunk metric;
+
+  private int metricRow;
 
   private Decision decision = Decision.NONE;
 
@@ -87,7 +91,8 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     this.time = column(columns, rollup.time());
     this.value = column(columns, rollup.value());
     this.version = column(columns, rollup.version());
-    this.versions = TypeOperators.of(columns.get(version).type());
+    this.timeType = columns.get(time).type();
+    this.valueType = columns.get(value).type();
     expect(columns.get(path), isString(columns.get(path).type()), "String");
     expect(
         columns.get(time),
@@ -98,14 +103,14 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     this.nowSeconds = Math.floorDiv(surroundings.time().wallMillis(), 1000);
     this.zone = surroundings.zone();
     this.allocator = allocator;
-    this.metric = new VarCharVector("metric", allocator);
+
     List<Integer> others =
         IntStream.range(0, columns.size())
             .filter(i -> i != time && i != value && i != version)
             .boxed()
             .toList();
     this.first = new PickedRows(PickedRows.Choice.FIRST, others, false);
-    this.newest = new PickedRows(PickedRows.Choice.LAST, List.of(version, value), false);
+    this.newest = new PickedRows(PickedRows.Choice.LAST, List.of(version), false);
   }
 
   private static int column(List<ColumnDefinition> columns, String name) {
@@ -134,16 +139,16 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   }
 
   @Override
-  public boolean differ(Chunk a, int x, Chunk b, int y) {
+  public boolean differ(Chunk a, int x, Chunk b, int y, boolean sameKey) {
     return !samePath(a, x, b, y) || time(a, x) != time(b, y) && rounded(a, x) != rounded(b, y);
   }
 
   private boolean samePath(Chunk a, int x, Chunk b, int y) {
-    return ValueComparator.compareBytes(a.columns().get(path), x, b.columns().get(path), y) == 0;
+    return a.column(path).compareValues(x, b.column(path), y) == 0;
   }
 
   private long time(Chunk chunk, int row) {
-    return ((UInt4Vector) chunk.columns().get(time)).get(row) & 0xFFFFFFFFL;
+    return chunk.column(time).integer(row);
   }
 
   private long rounded(Chunk chunk, int row) {
@@ -167,12 +172,12 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   }
 
   private Decision decision(Chunk chunk, int row) {
-    FieldVector names = chunk.columns().get(path);
-    if (metric.getValueCount() == 0 || ValueComparator.compareBytes(names, row, metric, 0) != 0) {
-      byte[] name = ((VarCharVector) names).get(row);
-      metric.setSafe(0, name);
-      metric.setValueCount(1);
-      decision = rollup.decision(new String(name, StandardCharsets.UTF_8));
+    if (metric == null || !samePath(chunk, row, metric, metricRow)) {
+      chunk.hold();
+      forgetMetric();
+      metric = chunk;
+      metricRow = row;
+      decision = rollup.decision(new String(chunk.column(path).bytes(row), StandardCharsets.UTF_8));
     }
     return decision;
   }
@@ -181,6 +186,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   public List<Integer> columns() {
     List<Integer> all = new ArrayList<>(first.columns());
     all.addAll(newest.columns());
+    all.add(value);
     all.add(time);
     return all;
   }
@@ -207,10 +213,12 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
       count();
     }
     if (begins) {
-      times.add((int) rounded(chunk, row));
+      times.add(rounded(chunk, row) & 0xFFFFFFFFL);
+      lastValues.add(0.0);
       functions.add(decision(chunk, row).function().orElse(""));
     }
     newest.pick(group, chunk, row);
+    lastValues.set(group, chunk.column(value).float64(row));
     chunk.hold();
     forgetCandidate();
     candidate = chunk;
@@ -218,9 +226,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   }
 
   private boolean older(Chunk chunk, int row) {
-    return versions.compare(
-            chunk.columns().get(version), row, candidate.columns().get(version), candidateRow)
-        < 0;
+    return chunk.column(version).compare(row, candidate.column(version), candidateRow) < 0;
   }
 
   /** Notes the value of the candidate, which nothing replaces any more. */
@@ -234,7 +240,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
         counted = Arrays.copyOf(counted, 2 * countedRows);
         countedGroups = Arrays.copyOf(countedGroups, 2 * countedRows);
       }
-      counted[countedRows] = ((Float8Vector) candidate.columns().get(value)).get(candidateRow);
+      counted[countedRows] = lastValues.get(group);
       countedGroups[countedRows++] = group;
     }
     forgetCandidate();
@@ -245,19 +251,16 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     for (int i = 0; i < countedRows; i++) {
       states.computeIfAbsent(functions.get(countedGroups[i]), this::states);
     }
-    try (Float8Vector values = new Float8Vector("value", allocator)) {
-      values.allocateNew(countedRows);
-      for (int i = 0; i < countedRows; i++) {
-        values.set(i, counted[i]);
-      }
-      values.setValueCount(countedRows);
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      Values noted = new Values.Doubles(Arrays.copyOf(counted, countedRows), false, null);
+      BatchColumn values = BatchColumn.of(noted, PlainType.FLOAT64, countedRows, memory);
       int[] groups = new int[countedRows];
       for (Map.Entry<String, Aggregator> of : states.entrySet()) {
         for (int i = 0; i < countedRows; i++) {
           int group = countedGroups[i];
           groups[i] = functions.get(group).equals(of.getKey()) ? group : -1;
         }
-        of.getValue().add(List.of(values), groups, countedRows, functions.size());
+        of.getValue().addColumns(List.of(values), groups, countedRows, functions.size());
       }
     }
     countedRows = 0;
@@ -280,6 +283,13 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     return resolved;
   }
 
+  private void forgetMetric() {
+    if (metric != null) {
+      metric.release();
+      metric = null;
+    }
+  }
+
   private void forgetCandidate() {
     if (candidate != null) {
       candidate.release();
@@ -293,33 +303,31 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   }
 
   @Override
-  public void write(int[] groups, int count, List<FieldVector> to, int at) {
-    if (count == 0) {
-      return;
-    }
+  public List<BatchColumn> results(int[] groups, IntPredicate wanted, BatchMemory memory) {
+    int count = groups.length;
     if (groups[count - 1] == functions.size() - 1) {
       count();
       settle();
     }
-    int others = first.columns().size();
-    first.write(groups, count, to.subList(0, others), at);
-    newest.write(groups, count, to.subList(others, others + 2), at);
-    UInt4Vector rounded = (UInt4Vector) to.get(others + 2);
-    Vectors.reserve(rounded, at + count);
-    for (int i = 0; i < count; i++) {
-      rounded.set(at + i, times.get(groups[i]));
-    }
-    Float8Vector values = (Float8Vector) to.get(others + 1);
+    long[] rounded = new long[count];
+    Arrays.setAll(rounded, i -> times.get(groups[i]));
+    double[] values = new double[count];
+    Arrays.setAll(values, i -> lastValues.get(groups[i]));
     for (Map.Entry<String, Aggregator> of : states.entrySet()) {
       try (Float8Vector results =
           (Float8Vector) of.getValue().finish("value", functions.size(), allocator)) {
         for (int i = 0; i < count; i++) {
           if (functions.get(groups[i]).equals(of.getKey())) {
-            values.set(at + i, results.get(groups[i]));
+            values[i] = results.get(groups[i]);
           }
         }
       }
     }
+    List<BatchColumn> all = new ArrayList<>(first.results(groups, wanted, memory));
+    all.addAll(newest.results(groups, wanted, memory));
+    all.add(BatchColumn.of(new Values.Doubles(values, false, null), valueType, count, memory));
+    all.add(BatchColumn.of(new Values.Longs(rounded), timeType, count, memory));
+    return all;
   }
 
   @Override
@@ -327,18 +335,22 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     first.forget(groupCount);
     newest.forget(groupCount);
     int known = functions.size();
+    if (groupCount == known) {
+      forgetCandidate(); // still there if nobody has asked for the results
+    }
     for (Map.Entry<String, Aggregator> of : states.entrySet()) {
       Aggregator fresh = states(of.getKey());
       of.setValue(AggregatedColumn.moved(of.getValue(), fresh, groupCount, known));
     }
     functions.subList(0, groupCount).clear();
     times.subList(0, groupCount).clear();
+    lastValues.subList(0, groupCount).clear();
   }
 
   @Override
   public void close() {
     forgetCandidate();
-    metric.close();
+    forgetMetric();
     first.close();
     newest.close();
     states.values().forEach(Aggregator::close);

@@ -58,10 +58,7 @@ interface RowFold extends AutoCloseable {
       case REPLACING ->
           Optional.of(
               new ReplacingFold(
-                  argument(table, columns, 0),
-                  argument(table, columns, 1),
-                  columns,
-                  options.cleanup()));
+                  argument(table, columns, 0), argument(table, columns, 1), options.cleanup()));
       case COLLAPSING ->
           Optional.of(new CollapsingFold(argument(table, columns, 0).orElseThrow(), reading));
       case VERSIONED_COLLAPSING ->

@@ -1,6 +1,5 @@
 package io.coppice.merge.run;
 
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -11,7 +10,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The rows of several sources in the order of the sorting key, block by block. Rows with equal keys
@@ -25,12 +23,14 @@ final class SortedMerge implements AutoCloseable {
    * A line of sources, by their present row. The one on top gives as many rows as come before the
    * present row of the next; when it stands at the start of a granule that comes before that row as
    * a whole, the granule passes as a block of its own, behind what was gathered before it.
+   *
+   * Rows that are folded go through a MergeWindow instead. The first sources of the line give it all
+   * their rows up to a limit, and go back into the line when it is used up.
    */
 
   private final List<SortedRows> sources;
-  private final List<ColumnDefinition> columns;
   private final KeyOrder order;
-  private final BufferAllocator allocator;
+  private final BlockForm form;
   private final List<RowTrail> trails;
   private final Optional<RowFold> fold;
   private final Optional<FoldedRows> made;
@@ -56,15 +56,30 @@ final class SortedMerge implements AutoCloseable {
   /** Blocks that were full in the midst of what remains of a run. */
   private final Deque<MergedBlock> full = new ArrayDeque<>();
 
-  private Chunk last;
-  private int lastRow;
   private int firstSource;
+
+  /** A window has about so many rows. */
+  private static final int WINDOW_ROWS = 1 << 13;
+
+  private final MergeWindow window;
+
+  /** The next row of the window. */
+  private int next;
+
+  /** So many sources at the head of the line have rows in the window. */
+  private int inWindow;
+
+  /** The most rows that a source gives to a window. */
+  private int sliceRows;
 
   private static final class Cursor {
     final int source;
     final boolean apart;
     Chunk chunk;
     int row;
+
+    /** The row before which its slice of the window ends. */
+    int sliceEnd;
 
     /** The two longs of the present row, by which most comparisons are decided. */
     long first;
@@ -84,8 +99,7 @@ final class SortedMerge implements AutoCloseable {
   }
 
   /**
-   * @param columns that blocks have
-   * @param blocksAreGranules whether blocks are to be as large as the granules that they are of
+   * @param columns of the chunks
    * @param fold says which rows remain of those with equal keys; all do without one. It is taken
    * @param folding makes one row of several, where {@code fold} is empty. It is taken
    * @param trails get the source of each row, unless there is a {@code folding}
@@ -94,20 +108,20 @@ final class SortedMerge implements AutoCloseable {
       List<? extends SortedRows> sources,
       List<ColumnDefinition> columns,
       KeyOrder order,
-      int maxBlockRows,
-      boolean blocksAreGranules,
+      BlockForm form,
       Optional<RowFold> fold,
       Optional<Folding> folding,
       List<RowTrail> trails,
       BufferAllocator allocator) {
     this.sources = List.copyOf(sources);
-    this.columns = List.copyOf(columns);
     this.order = order;
-    this.allocator = allocator;
+    this.form = form;
+    this.window = new MergeWindow(order, sources.size());
+    this.sliceRows = WINDOW_ROWS;
     this.fold = fold;
-    this.made = folding.map(f -> new FoldedRows(columns, f, maxBlockRows, allocator));
+    this.made = folding.map(f -> new FoldedRows(columns, f, form, allocator));
     this.trails = List.copyOf(trails);
-    this.gathered = new GatheredRows(maxBlockRows, blocksAreGranules, allocator);
+    this.gathered = new GatheredRows(form, allocator);
     this.cursors = new Cursor[sources.size()];
     this.line = new int[sources.size()];
     for (int i = 0; i < cursors.length; i++) {
@@ -142,7 +156,7 @@ final class SortedMerge implements AutoCloseable {
         return Optional.of(gathered.take());
       }
       Cursor top = at(0);
-      if (top.row == 0 && passes(top)) {
+      if (top.row == 0 && top.chunk.end() == top.chunk.rows() && passes(top)) {
         return Optional.of(gathered.rows() > 0 ? gathered.take() : pass(top));
       }
       advance(top);
@@ -151,23 +165,27 @@ final class SortedMerge implements AutoCloseable {
   }
 
   private Optional<MergedBlock> folded(RowFold folding) throws IOException {
-    for (int looked = 0; lineSize > 0 && full.isEmpty(); looked++) {
-      Cursor top = at(0);
+    boolean anywhere = form.cuts() == BlockForm.Cuts.ANYWHERE;
+    int stepRows = anywhere ? form.maxRows() : STEP_ROWS;
+    for (int looked = 0; full.isEmpty() && hasRow(); looked++) {
+      int source = window.source(next);
       if (runRows > 0
-          && (top.apart && top.source == firstSource
-              || order.compare(last, lastRow, top.chunk, top.row) != 0)) {
+          && (!window.sameKey(next) || (source == firstSource && cursors[source].apart))) {
         if (gathered.full()) {
           return Optional.of(gathered.take());
         }
         endRun(folding);
-        continue;
+        if (!full.isEmpty()) {
+          break;
+        }
       }
-      if (looked >= STEP_ROWS) {
-        return Optional.of(new MergedBlock(List.of(), 0));
+      if (looked >= stepRows) {
+        return Optional.of(
+            anywhere && gathered.rows() > 0 ? gathered.take() : new MergedBlock(List.of(), 0));
       }
-      folding.add(top.chunk, top.row, keeping);
-      remember(top);
-      moveOn(top, 1);
+      folding.add(window.chunk(next), window.row(next), keeping);
+      remember(source);
+      next++;
     }
     if (full.isEmpty() && runRows > 0 && !gathered.full()) {
       endRun(folding);
@@ -183,14 +201,15 @@ final class SortedMerge implements AutoCloseable {
       full.addLast(gathered.take());
     }
     gathered.add(chunk, row, 1);
-    kept.set(place);
+    if (!trails.isEmpty()) {
+      kept.set(place);
+    }
   }
 
   private Optional<MergedBlock> made(FoldedRows to) throws IOException {
-    while (lineSize > 0) {
-      Cursor top = at(0);
-      if (to.add(top.chunk, top.row)) {
-        moveOn(top, 1);
+    while (hasRow()) {
+      if (to.add(window.chunk(next), window.row(next), window.sameKey(next))) {
+        next++;
       } else {
         to.settle();
         return Optional.of(to.full() ? to.take() : new MergedBlock(List.of(), 0));
@@ -201,44 +220,121 @@ final class SortedMerge implements AutoCloseable {
     return to.rows() > 0 ? Optional.of(to.take()) : Optional.empty();
   }
 
+  /** Whether the window has another row. It is filled again when it is used up. */
+  private boolean hasRow() throws IOException {
+    return next < window.size() || nextWindow();
+  }
+
+  private boolean nextWindow() throws IOException {
+    window.clear();
+    next = 0;
+    int[] used = Arrays.copyOf(line, inWindow);
+    lineSize -= inWindow;
+    System.arraycopy(line, inWindow, line, 0, lineSize);
+    inWindow = 0;
+    for (int source : used) {
+      Cursor cursor = cursors[source];
+      if (cursor.sliceEnd < cursor.chunk.end()) {
+        cursor.standAt(cursor.sliceEnd);
+        push(cursor);
+      } else {
+        load(cursor);
+      }
+    }
+    if (lineSize == 0) {
+      return false;
+    }
+    long rows = cutSlices();
+    while (rows > 2 * WINDOW_ROWS && sliceRows > 1) {
+      sliceRows = (int) Math.max(1, sliceRows * (long) WINDOW_ROWS / rows);
+      rows = cutSlices();
+    }
+    if (rows < WINDOW_ROWS / 2) {
+      sliceRows = Math.min(WINDOW_ROWS, 2 * sliceRows);
+    }
+    Arrays.sort(line, 0, inWindow);
+    for (int i = 0; i < inWindow; i++) {
+      Cursor cursor = at(i);
+      window.add(cursor.source, cursor.chunk, cursor.row, cursor.sliceEnd);
+    }
+    window.sort();
+    return true;
+  }
+
+  /**
+   * Ends the slices at the first of the last rows that the sources can give, so that no row outside
+   * comes before one inside. Returns how many rows they have.
+   */
+  private long cutSlices() {
+    Cursor limit = at(0);
+    for (inWindow = 1; inWindow < lineSize; inWindow++) {
+      Cursor cursor = at(inWindow);
+      if (!before(cursor, cursor.row, limit, reach(limit) - 1)) {
+        break;
+      }
+      if (before(cursor, reach(cursor) - 1, limit, reach(limit) - 1)) {
+        limit = cursor;
+      }
+    }
+    long rows = 0;
+    for (int i = 0; i < inWindow; i++) {
+      Cursor cursor = at(i);
+      cursor.sliceEnd =
+          cursor.source == limit.source
+              ? reach(limit)
+              : order.firstBehind(
+                  cursor.chunk,
+                  cursor.row + 1,
+                  reach(cursor),
+                  limit.chunk,
+                  reach(limit) - 1,
+                  cursor.source > limit.source);
+      rows += cursor.sliceEnd - cursor.row;
+    }
+    return rows;
+  }
+
+  private int reach(Cursor cursor) {
+    return Math.min(cursor.chunk.end(), cursor.row + sliceRows);
+  }
+
+  private boolean before(Cursor a, int x, Cursor b, int y) {
+    int c = order.compare(a.chunk, x, b.chunk, y);
+    return c < 0 || (c == 0 && a.source < b.source);
+  }
+
   /** Up to where rows of the source on top come before the present row of the next. */
   private int endOfTop() {
     Cursor top = at(0);
-    int end = top.chunk.rows();
+    int end = top.chunk.end();
     if (lineSize > 1) {
-      Cursor next = at(1);
+      Cursor second = at(1);
       end =
           order.firstBehind(
-              top.chunk, top.row + 1, end, next.chunk, next.row, top.source > next.source);
+              top.chunk, top.row + 1, end, second.chunk, second.row, top.source > second.source);
     }
     return end;
   }
 
-  private void remember(Cursor top) {
+  private void remember(int source) {
     if (runRows == run.length) {
       run = Arrays.copyOf(run, runRows * 2);
     }
-    run[runRows++] = (char) top.source;
-    if (last != top.chunk) {
-      top.chunk.hold();
-      forgetLast();
-      last = top.chunk;
+    if (runRows == 0) {
+      firstSource = source;
     }
-    lastRow = top.row;
-    if (runRows == 1) {
-      firstSource = top.source;
-    }
-  }
-
-  private void forgetLast() {
-    if (last != null) {
-      last.release();
-      last = null;
-    }
+    run[runRows++] = (char) source;
   }
 
   private void endRun(RowFold folding) throws IOException {
     folding.end(keeping);
+    if (!trails.isEmpty()) {
+      tellTrails();
+    }
+    runRows = 0;
+  }
+
+  private void tellTrails() throws IOException {
     for (RowTrail trail : trails) {
       for (int place = 0; place < runRows; place++) {
         if (kept.get(place)) {
@@ -248,7 +344,6 @@ final class SortedMerge implements AutoCloseable {
         }
       }
     }
-    runRows = 0;
     kept.clear();
   }
 
@@ -257,9 +352,7 @@ final class SortedMerge implements AutoCloseable {
     if (lineSize == 1) {
       return true;
     }
-    Cursor next = at(1);
-    int c = order.compare(top.chunk, top.chunk.rows() - 1, next.chunk, 0);
-    return c < 0 || (c == 0 && top.source < next.source);
+    return before(top, top.chunk.rows() - 1, at(1), 0);
   }
 
   private MergedBlock pass(Cursor top) throws IOException {
@@ -289,52 +382,27 @@ final class SortedMerge implements AutoCloseable {
     for (RowTrail trail : trails) {
       trail.add(top.source, count);
     }
-    moveOn(top, count);
-  }
 
-  private void moveOn(Cursor top, int count) throws IOException {
-    if (top.row + count < top.chunk.rows()) {
+    if (top.row + count < top.chunk.end()) {
       top.standAt(top.row + count);
       sink(top);
     } else {
-      nextChunk(top);
+      System.arraycopy(line, 1, line, 0, --lineSize);
+      load(top);
     }
-  }
-
-  private void nextChunk(Cursor top) throws IOException {
-    System.arraycopy(line, 1, line, 0, --lineSize);
-    top.chunk.release();
-    top.chunk = null;
-    load(top);
   }
 
   /** Reads the next rows, and puts the cursor in the line unless there are none. */
   private void load(Cursor cursor) throws IOException {
-    SortedRows source = sources.get(cursor.source);
-    while (true) {
-      Optional<List<FieldVector>> read = source.next(columns);
-      if (read.isEmpty()) {
-        return;
-      }
-      List<FieldVector> vectors = read.get();
-      int rows = vectors.get(0).getValueCount();
-      boolean taken = false;
-      try {
-        if (rows > 0) {
-          cursor.chunk = order.chunk(vectors, rows, source.shared(columns), allocator);
-          taken = true;
-        }
-      } finally {
-        if (!taken) {
-          Vectors.close(vectors);
-        }
-      }
-      if (taken) {
-        rowsRead += rows;
-        cursor.standAt(0);
-        push(cursor);
-        return;
-      }
+    if (cursor.chunk != null) {
+      cursor.chunk.release();
+      cursor.chunk = null;
+    }
+    cursor.chunk = sources.get(cursor.source).next().orElse(null);
+    if (cursor.chunk != null) {
+      rowsRead += cursor.chunk.rows();
+      cursor.standAt(cursor.chunk.start());
+      push(cursor);
     }
   }
 
@@ -395,7 +463,7 @@ final class SortedMerge implements AutoCloseable {
     full.clear();
     fold.ifPresent(RowFold::close);
     made.ifPresent(FoldedRows::close);
-    forgetLast();
+    window.close();
     List<Chunk> chunks = new ArrayList<>();
     for (Cursor cursor : cursors) {
       if (cursor.chunk != null) {

@@ -1,27 +1,30 @@
 package io.coppice.merge.run;
 
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /** A column of numbers that are summed. */
 final class SummedColumn implements FoldedColumn {
   private final int column;
+  private final DataType type;
   private final Sums sums;
   private final boolean defaultGoes;
   private final BufferAllocator allocator;
 
   /**
    * @param column number of it
-   * @param sums which are taken
    * @param defaultGoes whether a sum that is the default of the column is not worth a row
    */
-  SummedColumn(int column, Sums sums, boolean defaultGoes, BufferAllocator allocator) {
+  SummedColumn(int column, DataType type, boolean defaultGoes, BufferAllocator allocator) {
     this.allocator = allocator;
     this.column = column;
-    this.sums = sums;
+    this.type = type;
+    this.sums = Sums.of(type);
     this.defaultGoes = defaultGoes;
   }
 
@@ -34,25 +37,27 @@ final class SummedColumn implements FoldedColumn {
   public void add(GroupedRows rows, int groupCount) {
     sums.grow(groupCount);
     if (rows.rows() > 0) {
-      try (FieldVector values = rows.values(column, allocator)) {
-        sums.add(values, 0, rows.rows(), rows.groups(), 0);
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        sums.add(rows.values(column, memory).values(type), 0, rows.rows(), rows.groups(), 0);
       }
     }
   }
 
   @Override
   public void mark(BitSet worth, int groupCount) {
-    for (int group = 0; group < groupCount; group++) {
-      if (!defaultGoes || !sums.isDefault(group)) {
-        worth.set(group);
+    int from = worth.nextClearBit(0);
+    for (int group = from; defaultGoes && group < groupCount; group++) {
+      if (sums.isDefault(group)) {
+        worth.set(from, group);
+        from = group + 1;
       }
     }
+    worth.set(Math.min(from, groupCount), groupCount);
   }
 
   @Override
-  public void write(int[] groups, int count, List<FieldVector> to, int at) {
-    Vectors.reserve(to.get(0), at + count);
-    sums.write(groups, count, to.get(0), at);
+  public List<BatchColumn> results(int[] groups, IntPredicate wanted, BatchMemory memory) {
+    return List.of(BatchColumn.of(sums.results(groups), type, groups.length, memory));
   }
 
   @Override

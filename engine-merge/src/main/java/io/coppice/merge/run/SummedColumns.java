@@ -65,6 +65,30 @@ final class SummedColumns {
     return Optional.of(numbers);
   }
 
+  /** The columns that are not just picked, and so may tell whether a row stays. */
+  static List<String> deciding(TableDefinition table) {
+    SummedColumns all = new SummedColumns(table, table.storedColumns(), null);
+    return table.storedColumns().stream()
+        .filter(column -> all.isFolded(column) || !nestedMap(column).isEmpty())
+        .map(ColumnDefinition::name)
+        .toList();
+  }
+
+  private boolean isFolded(ColumnDefinition column) {
+    DataType type = column.type();
+    return !type.isArray()
+        && isFree(column)
+        && (type instanceof SimpleAggregateType
+            || type instanceof AggregateType
+            || Sums.takes(type));
+  }
+
+  /** The name of the Nested that a column is an array of, if that may be a map; and else "". */
+  private static String nestedMap(ColumnDefinition column) {
+    String table = column.name().substring(0, Math.max(0, column.name().indexOf('.')));
+    return column.type().isArray() && table.endsWith("Map") ? table : "";
+  }
+
   private boolean isFree(ColumnDefinition column) {
     return !keys.contains(column.name()) && (named.isEmpty() || named.contains(column.name()));
   }
@@ -85,23 +109,16 @@ final class SummedColumns {
   private void add(int i) {
     ColumnDefinition column = columns.get(i);
     DataType type = column.type();
-    int dot = column.name().indexOf('.');
-    boolean free = isFree(column);
-    if (type.isArray()) {
-      String table = dot < 0 ? "" : column.name().substring(0, dot);
-      if (table.endsWith("Map")) {
-        maps.computeIfAbsent(table, t -> new ArrayList<>()).add(i);
-      } else {
-        picked.add(i);
-      }
-    } else if (free && type instanceof SimpleAggregateType simple) {
-      folded.add(AggregatedColumn.of(i, column.name(), simple, allocator));
-    } else if (free && type instanceof AggregateType states) {
-      folded.add(new MergedStates(i, states, allocator));
-    } else if (free && Sums.takes(type)) {
-      folded.add(new SummedColumn(i, Sums.of(type), true, allocator));
-    } else {
+    if (!nestedMap(column).isEmpty()) {
+      maps.computeIfAbsent(nestedMap(column), t -> new ArrayList<>()).add(i);
+    } else if (!isFolded(column)) {
       picked.add(i);
+    } else if (type instanceof SimpleAggregateType simple) {
+      folded.add(AggregatedColumn.of(i, column.name(), simple, allocator));
+    } else if (type instanceof AggregateType states) {
+      folded.add(new MergedStates(i, states, allocator));
+    } else {
+      folded.add(new SummedColumn(i, type, true, allocator));
     }
   }
 

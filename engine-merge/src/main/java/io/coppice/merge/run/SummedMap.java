@@ -1,11 +1,15 @@
 package io.coppice.merge.run;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.write.SortOrder;
 import java.util.ArrayList;
@@ -13,6 +17,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt4Vector;
@@ -81,11 +86,11 @@ final class SummedMap implements FoldedColumn {
       Chunk chunk = rows.chunk(run);
       int start = rows.start(run);
       int count = rows.count(run);
-      long offsets = Vectors.offsets(chunk.columns().get(columns.get(0)));
+      long offsets = Vectors.offsets(chunk.column(columns.get(0)).all().vector());
       int first = Memory.getInt(offsets + start * 4L);
       int end = Memory.getInt(offsets + (start + count) * 4L);
       for (int c = 0; c < entries.size(); c++) {
-        ListVector list = (ListVector) chunk.columns().get(columns.get(c));
+        ListVector list = (ListVector) chunk.column(columns.get(c)).all().vector();
         Gather.appendRange(list.getDataVector(), first, end - first, entries.get(c), size);
       }
       if (groups.length < size + end - first) {
@@ -121,7 +126,12 @@ final class SummedMap implements FoldedColumn {
       values.grow(count);
       sums.add(values);
     }
-    BitSet dropped = keyCount > 1 ? inTurn(sums, numbers) : atOnce(sums, numbers, count);
+    List<Values> summands = new ArrayList<>();
+    for (int c = keyCount; c < types.size(); c++) {
+      summands.add(ArrowValues.readNarrow(entries.get(c), types.get(c), size));
+    }
+    BitSet dropped =
+        keyCount > 1 ? inTurn(sums, summands, numbers) : atOnce(sums, summands, numbers, count);
     List<FieldVector> before = entries;
     entries = empty();
     int[] all = new int[count];
@@ -133,8 +143,9 @@ final class SummedMap implements FoldedColumn {
       if (c < keyCount) {
         Gather.append(before.get(c), firsts, 0, count, to, 0);
       } else {
-        Vectors.reserve(to, count);
-        sums.get(c - keyCount).write(all, count, to, 0);
+        BatchColumn.of(
+                sums.get(c - keyCount).results(all), types.get(c), count, BatchMemory.ofVectors())
+            .appendTo(to, 0);
       }
     }
     int[] merged = new int[Math.max(64, count)];
@@ -148,11 +159,11 @@ final class SummedMap implements FoldedColumn {
     summed = count;
   }
 
-  private BitSet atOnce(List<Sums> sums, int[] numbers, int count) {
+  private BitSet atOnce(List<Sums> sums, List<Values> summands, int[] numbers, int count) {
     BitSet zero = new BitSet();
     zero.set(0, count);
     for (int v = 0; v < sums.size(); v++) {
-      sums.get(v).add(entries.get(keyCount + v), 0, size, numbers, 0);
+      sums.get(v).add(summands.get(v), 0, size, numbers, 0);
       for (int i = zero.nextSetBit(0); i >= 0; i = zero.nextSetBit(i + 1)) {
         zero.set(i, sums.get(v).isZero(i));
       }
@@ -160,7 +171,7 @@ final class SummedMap implements FoldedColumn {
     return zero;
   }
 
-  private BitSet inTurn(List<Sums> sums, int[] numbers) {
+  private BitSet inTurn(List<Sums> sums, List<Values> summands, int[] numbers) {
     BitSet seen = new BitSet();
     BitSet absent = new BitSet();
     for (int entry = 0; entry < size; entry++) {
@@ -171,7 +182,7 @@ final class SummedMap implements FoldedColumn {
       }
       boolean zero = seen.get(number) && !absent.get(number);
       for (int v = 0; v < sums.size(); v++) {
-        sums.get(v).add(entries.get(keyCount + v), entry, 1, numbers, entry);
+        sums.get(v).add(summands.get(v), entry, 1, numbers, entry);
         zero &= sums.get(v).isZero(number);
       }
       seen.set(number);
@@ -252,30 +263,28 @@ final class SummedMap implements FoldedColumn {
   }
 
   @Override
-  public void write(int[] wanted, int count, List<FieldVector> to, int at) {
+  public List<BatchColumn> results(int[] whole, IntPredicate wanted, BatchMemory memory) {
+    int count = whole.length;
     int[] kept = new int[size];
     int keptCount = 0;
-    int[] ends = new int[count];
+    int[] offsets = new int[count + 1];
     int entry = 0;
     for (int i = 0; i < count; i++) {
-      for (; entry < size && groups[entry] <= wanted[i]; entry++) {
-        if (groups[entry] == wanted[i] && !gone.get(entry)) {
+      for (; entry < size && groups[entry] <= whole[i]; entry++) {
+        if (groups[entry] == whole[i] && !gone.get(entry)) {
           kept[keptCount++] = entry;
         }
       }
-      ends[i] = keptCount;
+      offsets[i + 1] = keptCount;
     }
-    for (int c = 0; c < to.size(); c++) {
-      ListVector list = (ListVector) to.get(c);
-      Vectors.reserve(list, at + count);
-      long offsets = Vectors.offsets(list);
-      int begin = at == 0 ? 0 : Memory.getInt(offsets + at * 4L);
-      Memory.putInt(offsets + at * 4L, begin);
-      for (int i = 0; i < count; i++) {
-        Memory.putInt(offsets + (at + i + 1) * 4L, begin + ends[i]);
-      }
-      Gather.append(entries.get(c), kept, 0, keptCount, list.getDataVector(), begin);
+    List<BatchColumn> results = new ArrayList<>();
+    for (int c = 0; c < columns.size(); c++) {
+      FieldVector taken = memory.own(Gather.take(entries.get(c), kept, keptCount, allocator));
+      Values elements = ArrowValues.readNarrow(taken, types.get(c), keptCount);
+      Values lists = new Values.Lists(offsets, elements, false, null);
+      results.add(BatchColumn.of(lists, new DataType.ArrayType(types.get(c)), count, memory));
     }
+    return results;
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.coppice.merge.run;
 
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import org.apache.arrow.vector.FieldVector;
+import io.coppice.parts.expression.Values;
 
 /**
  * One sum a group, in the type of what is summed: what does not fit wraps round. NULL is left out;
@@ -13,11 +13,11 @@ interface Sums {
   void grow(int groupCount);
 
   /**
-   * Adds {@code count} values of a vector from {@code start} on.
+   * Adds {@code count} values from {@code start} on.
    *
    * @param groups of the values, from {@code n} on
    */
-  void add(FieldVector values, int start, int count, int[] groups, int n);
+  void add(Values values, int start, int count, int[] groups, int n);
 
   /** Whether the sum is 0, or there is none. */
   boolean isZero(int group);
@@ -27,8 +27,8 @@ interface Sums {
     return isZero(group);
   }
 
-  /** Puts sums at rows from {@code at} on, for which there is room. */
-  void write(int[] groups, int count, FieldVector to, int at);
+  /** The sums of some groups, in new arrays. */
+  Values results(int[] groups);
 
   /** Forgets the first groups. */
   void forget(int groupCount);
@@ -57,8 +57,7 @@ interface Sums {
     if (value instanceof PlainType plain && plain.floating()) {
       sums = new FloatSums(plain, wide ? PlainType.FLOAT64 : plain);
     } else {
-      int width = value.widthBytes();
-      sums = width > 8 ? new WideIntegerSums(width) : new IntegerSums(value, wide);
+      sums = value.widthBytes() > 8 ? new WideIntegerSums(value) : new IntegerSums(value, wide);
     }
     return type.storage().nullable() ? new NullableSums(sums) : sums;
   }

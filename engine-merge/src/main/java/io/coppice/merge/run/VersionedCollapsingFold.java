@@ -2,7 +2,6 @@ package io.coppice.merge.run;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
-import org.apache.arrow.vector.TinyIntVector;
 
 /**
  * VersionedCollapsingMergeTree: a row takes out the one that waits before it, if the sign of one is
@@ -34,7 +33,7 @@ final class VersionedCollapsingFold implements RowFold {
 
   @Override
   public void add(Chunk chunk, int row, Keeping to) {
-    int value = ((TinyIntVector) chunk.columns().get(sign)).get(row);
+    int value = (int) chunk.column(sign).integer(row);
     if (waiting.isEmpty() || value == waitingSign) {
       if (waiting.size() >= mostWaiting) {
         keepFirst(to);

@@ -1,6 +1,7 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.check.Internal;
+import io.coppice.expression.vector.ColumnBatch;
 import java.io.IOException;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -23,6 +24,11 @@ public sealed interface RunPiece {
   interface Target {
     /** Takes a batch with rows, which is borrowed; false if no more are wanted. */
     boolean add(VectorSchemaRoot batch) throws IOException;
+
+    /** As {@link #add}, for columns in any form. */
+    default boolean addColumns(ColumnBatch batch) throws IOException {
+      return add(batch.toArrow());
+    }
   }
 
   /** Stored rows, and their uncompressed bytes. */

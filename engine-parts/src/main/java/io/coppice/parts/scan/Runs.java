@@ -550,28 +550,37 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       return;
     }
     try (Span reading = observer.reading()) {
-      RunPiece.Read read =
-          piece
-              .reader()
-              .read(
-                  batch -> {
-                    giveComputed(batch, sink);
-                    return !stopped && !sink.full();
-                  });
+      RunPiece.Read read = piece.reader().read(new ComputedTarget(sink));
       computedRows.add(read.rowCount());
       computedBytes.add(read.sizeBytes());
     }
   }
 
-  private void giveComputed(VectorSchemaRoot batch, BatchSink sink) throws IOException {
-    if (!sink.takesColumns()) {
-      give(batch, sink);
-      return;
+  /** Gives the rows of a computed piece to a sink. */
+  private final class ComputedTarget implements RunPiece.Target {
+    private final BatchSink sink;
+
+    ComputedTarget(BatchSink sink) {
+      this.sink = sink;
     }
-    try (BatchMemory memory = new BatchMemory(allocator)) {
-      give(ColumnBatch.of(batch, memory), sink);
+
+    @Override
+    public boolean add(VectorSchemaRoot batch) throws IOException {
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        return addColumns(ColumnBatch.of(batch, memory));
+      }
     }
-    sink.endBatch();
+
+    @Override
+    public boolean addColumns(ColumnBatch batch) throws IOException {
+      if (sink.takesColumns()) {
+        give(batch, sink);
+        sink.endBatch();
+      } else {
+        give(batch.toArrow(), sink);
+      }
+      return !stopped && !sink.full();
+    }
   }
 
   /** What was read and left out so far. */

@@ -4,7 +4,10 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.language.type.DataType;
 import io.coppice.merge.run.KeyRanges.Range;
+import io.coppice.parts.parallel.CompactBatch;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.BatchStream;
@@ -17,14 +20,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * The rows of key ranges, one range after another. Other threads read the next ranges into buffers.
  * A range that outgrows its buffer is finished by the caller, and so are all when memory is short.
  */
-public final class RangeRows implements Rows {
+public final class RangeRows extends ColumnRows {
   private static final long MAX_BUFFER_BYTES = 128L << 20;
 
   private final List<OutputColumn> columns;
@@ -45,7 +46,12 @@ public final class RangeRows implements Rows {
   /** Granules that two ranges share count once. */
   private long uncountedRows;
 
-  private VectorSchemaRoot batch;
+  private final DictionaryResults results = new DictionaryResults();
+  private boolean hasGiven;
+
+  /** The present batch if it is from a buffer, and else null. */
+  private CompactBatch buffered;
+
   private volatile boolean closed;
 
   /** Opens a range. Any thread may call it. */
@@ -60,6 +66,7 @@ public final class RangeRows implements Rows {
       Workers workers,
       ReadProgress progress,
       BufferAllocator allocator) {
+    super(allocator);
     this.columns = List.copyOf(columns);
     this.ranges = List.copyOf(ranges);
     this.opener = opener;
@@ -106,12 +113,12 @@ public final class RangeRows implements Rows {
     @Override
     public void giveTo(BatchSink sink) throws IOException {
       try (BatchStream stream = opener.open(range, allocator);
-          BatchMemory memory = new BatchMemory(allocator)) {
-        while (!sink.full() && stream.next()) {
+          BatchMemory lent = new BatchMemory(allocator)) {
+        for (ColumnBatch batch; !sink.full() && (batch = stream.nextColumns(lent)) != null; ) {
           progress.cancellation().check();
-          sink.addColumns(ColumnBatch.of(stream.batch(), memory));
+          sink.addColumns(batch);
           sink.endBatch();
-          memory.release();
+          lent.release();
         }
         report = stream.report();
       }
@@ -131,9 +138,9 @@ public final class RangeRows implements Rows {
   }
 
   @Override
-  public boolean next() throws IOException {
+  ColumnBatch nextBatch() throws IOException {
     // A query that is content with one batch reads nothing ahead.
-    if (batch != null && ahead < 0) {
+    if (hasGiven && ahead < 0 && !readers.isEmpty()) {
       planMemory(readers.getFirst());
     }
     release();
@@ -145,13 +152,15 @@ public final class RangeRows implements Rows {
           reader.filling = workers.begin(reader::fill);
         }
       }
-      batch = readers.getFirst().take();
+      ColumnBatch batch = readers.getFirst().take();
       if (batch != null) {
-        return true;
+        hasGiven = true;
+        return batch;
       }
+      memory.release();
       readers.removeFirst().close();
     }
-    return false;
+    return null;
   }
 
   /**
@@ -170,7 +179,7 @@ public final class RangeRows implements Rows {
   private final class Reader implements AutoCloseable {
     private final Range range;
     private final BufferAllocator own = allocator.newChildAllocator("range", 0, Long.MAX_VALUE);
-    private final Deque<VectorSchemaRoot> buffer = new ArrayDeque<>();
+    private final Deque<CompactBatch> buffer = new ArrayDeque<>();
     private FutureTask<Reader> filling;
     private BatchStream stream;
     private boolean ended;
@@ -184,51 +193,54 @@ public final class RangeRows implements Rows {
     }
 
     Reader fill() throws IOException {
-      for (long bytes = 0; !closed && bytes < bufferBytes && read(); ) {
-        progress.cancellation().check();
-        for (FieldVector vector : buffer.getLast().getFieldVectors()) {
-          bytes += vector.getBufferSize();
+      List<DataType> types = columns.stream().map(OutputColumn::type).toList();
+      try (BatchMemory lent = new BatchMemory(own)) {
+        long bytes = 0;
+        for (ColumnBatch batch; !closed && bytes < bufferBytes && (batch = read(lent)) != null; ) {
+          progress.cancellation().check();
+          CompactBatch copy = new CompactBatch(batch.schema(), types, allocator);
+          copy.add(batch);
+          copy.finish(batch.rows());
+          buffer.add(copy);
+          bytes += copy.sizeBytes();
+          lent.release();
         }
       }
       return this;
     }
 
-    /** Adds a batch to the buffer; false at the end. */
-    private boolean read() throws IOException {
+    /** The next batch of the stream; null at the end. */
+    private ColumnBatch read(BatchMemory lent) throws IOException {
       if (ended) {
-        return false;
+        return null;
       }
       if (stream == null) {
         stream = opener.open(range, own);
       }
-      ended = !stream.next();
+      ColumnBatch batch = stream.nextColumns(lent);
+      ended = batch == null;
       rowsRead = stream.report().rowsRead();
       bytesRead = stream.report().uncompressedBytes();
       if (ended) {
         closeStream();
-        return false;
       }
-      VectorSchemaRoot rows = stream.batch();
-      List<FieldVector> vectors = Batches.moved(rows.getFieldVectors(), allocator);
-      buffer.add(new VectorSchemaRoot(rows.getSchema(), vectors, rows.getRowCount()));
-      return true;
+      return batch;
     }
 
-    /** The next batch, which the caller closes; null at the end. */
-    VectorSchemaRoot take() throws IOException {
+    /** The next batch; null at the end. */
+    ColumnBatch take() throws IOException {
       if (filling != null) {
         Workers.end(filling);
         filling = null;
       }
-      if (buffer.isEmpty()) {
-        read();
-      }
+      buffered = buffer.poll();
+      ColumnBatch batch = buffered != null ? buffered.open(memory, results) : read(memory);
       long rows = Math.min(uncountedRows, rowsRead - rowsCounted);
       uncountedRows -= rows;
       progress.add(rows, bytesRead - bytesCounted);
       rowsCounted = rowsRead;
       bytesCounted = bytesRead;
-      return buffer.poll();
+      return batch;
     }
 
     private void closeStream() throws IOException {
@@ -244,26 +256,22 @@ public final class RangeRows implements Rows {
       if (filling != null) {
         Workers.settle(filling);
       }
-      buffer.forEach(VectorSchemaRoot::close);
+      buffer.forEach(CompactBatch::close);
       Closing.all(this::closeStream, own);
     }
   }
 
-  @Override
-  public VectorSchemaRoot batch() {
-    return batch;
-  }
-
   private void release() {
-    if (batch != null) {
-      batch.close();
-      batch = null;
+    if (buffered != null) {
+      buffered.close();
+      buffered = null;
     }
   }
 
   @Override
   public void close() throws IOException {
     closed = true;
+    memory.close();
     release();
     List<Reader> open = List.copyOf(readers);
     readers.clear();

@@ -1,6 +1,7 @@
 package io.coppice.query.source;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -285,15 +286,17 @@ public final class FinalSource implements Source {
     RunPiece.Read read(Scan held, KeyRanges.Range range, RunPiece.Target to) throws IOException {
       ReadProgress read = new ReadProgress(context.read().cancellation(), () -> {});
       try (Rows rows =
-          finish(
-              new ScanRows(
-                  columns(stored),
-                  merge(held, range, stored, context.allocator()),
-                  read,
-                  context.allocator()))) {
+              finish(
+                  new ScanRows(
+                      columns(stored),
+                      merge(held, range, stored, context.allocator()),
+                      read,
+                      context.allocator()));
+          BatchMemory memory = new BatchMemory(context.allocator())) {
         boolean wanted = true;
         while (wanted && rows.next()) {
-          wanted = to.add(rows.batch());
+          wanted = to.addColumns(rows.columnBatch(memory));
+          memory.release();
         }
       }
       // Granules that two ranges share count once.
