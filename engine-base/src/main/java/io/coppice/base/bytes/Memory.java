@@ -1,5 +1,6 @@
 package io.coppice.base.bytes;
 
+import io.coppice.base.check.Internal;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.nio.Buffer;
@@ -160,6 +161,19 @@ public final class Memory {
       putLong(to + at + 8, getLong(from + at + 8));
       putLong(to + at + 16, getLong(from + at + 16));
       putLong(to + at + 24, getLong(from + at + 24));
+      at += 32;
+    } while (at < sizeBytes);
+  }
+
+  /** As {@link #copyWithSlack(long, long, int)}, into an array. */
+  @Internal
+  public static void copyWithSlack(long from, byte[] to, int offset, int sizeBytes) {
+    int at = 0;
+    do {
+      putLong(to, offset + at, getLong(from + at));
+      putLong(to, offset + at + 8, getLong(from + at + 8));
+      putLong(to, offset + at + 16, getLong(from + at + 16));
+      putLong(to, offset + at + 24, getLong(from + at + 24));
       at += 32;
     } while (at < sizeBytes);
   }

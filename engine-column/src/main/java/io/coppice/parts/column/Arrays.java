@@ -1,5 +1,7 @@
 package io.coppice.parts.column;
 
+import static io.coppice.parts.column.SizeStreams.SIZES_AT_ONCE;
+
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -18,7 +20,6 @@ import org.apache.arrow.vector.complex.ListVector;
  * the block.
  */
 final class Arrays extends Encoding {
-  private static final int SIZES_AT_ONCE = 1024;
 
   private final Substream sizes;
   private final Encoding element;
@@ -155,13 +156,17 @@ final class Arrays extends Encoding {
       if (cumulative) {
         size -= end - begin;
       }
-      if (size < 0 || size > Vectors.MOST_BYTES - end) {
-        throw tooLarge(source, size, end);
-      }
+      check(source, size, end);
       end += size;
       Memory.putInt(offsets + i * 4L, (int) end);
     }
     return end;
+  }
+
+  private void check(Source source, long size, long end) {
+    if (size < 0 || size > Vectors.MOST_BYTES - end) {
+      throw tooLarge(source, size, end);
+    }
   }
 
   private EngineException tooLarge(Source source, long size, long end) {
@@ -177,6 +182,21 @@ final class Arrays extends Encoding {
   @Override
   public Optional<Encoding> sizes() {
     return cumulative ? Optional.empty() : Optional.of(FixedWidth.plain(sizes, PlainType.UINT64));
+  }
+
+  @Override
+  public boolean decodes() {
+    return !cumulative && element.decodes();
+  }
+
+  @Override
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    if (rows == 0) {
+      return to.arrays(new int[1], to.child(0).empty());
+    }
+    Source source = sources.at(sizes);
+    int[] offsets = SizeStreams.read(source, rows, (size, end) -> check(source, size, end));
+    return to.arrays(offsets, element.decode(sources, offsets[rows], to.child(0)));
   }
 
   @Override

@@ -76,13 +76,13 @@ final class Bools extends Encoding {
   }
 
   @Override
-  public boolean plain() {
+  public boolean decodes() {
     return true;
   }
 
   @Override
-  public void readNumbers(Sources sources, int rows, NumberStreams to) throws IOException {
-    to.values(sources.at(stream), rows);
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    return to.fixedWidth(sources.at(stream), rows);
   }
 
   @Override

@@ -172,16 +172,16 @@ public abstract class Encoding implements AutoCloseable {
     throw new UnsupportedOperationException("no dictionary");
   }
 
-  /** Whether it holds values of a fixed width, perhaps Nullable, for {@link #readNumbers}. */
+  /** Whether {@link #decode} is supported. */
   @Internal
-  public boolean plain() {
+  public boolean decodes() {
     return false;
   }
 
-  /** Lets another reader take {@code rows} rows from the streams. */
+  /** Reads {@code rows} rows onto the heap. */
   @Internal
-  public void readNumbers(Sources sources, int rows, NumberStreams to) throws IOException {
-    throw new UnsupportedOperationException("not of a fixed width");
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    throw new UnsupportedOperationException("only read into vectors");
   }
 
   /** Whether {@link #readSparse} is supported. */
@@ -191,6 +191,13 @@ public abstract class Encoding implements AutoCloseable {
 
   /** Appends {@code rows} rows without filling in the defaults. */
   public void readSparse(Sources sources, int rows, SparseRows to) throws IOException {
+    throw new UnsupportedOperationException("not sparse");
+  }
+
+  /** As {@link #readSparse}, but appends only the places, and returns the values on the heap. */
+  @Internal
+  public <T> T decodeSparse(Sources sources, int rows, SparseRows places, Decoding<T> to)
+      throws IOException {
     throw new UnsupportedOperationException("not sparse");
   }
 

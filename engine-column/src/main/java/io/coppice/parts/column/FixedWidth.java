@@ -2,6 +2,7 @@ package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
@@ -166,13 +167,13 @@ final class FixedWidth extends Encoding {
   }
 
   @Override
-  public boolean plain() {
-    return true;
+  public boolean decodes() {
+    return stream.type() != PlainType.NOTHING;
   }
 
   @Override
-  public void readNumbers(Sources sources, int rows, NumberStreams to) throws IOException {
-    to.values(sources.at(stream), rows);
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    return to.fixedWidth(sources.at(stream), rows);
   }
 
   @Override

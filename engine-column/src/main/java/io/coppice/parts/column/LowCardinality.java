@@ -440,6 +440,16 @@ final class LowCardinality extends Encoding {
   }
 
   @Override
+  public boolean decodes() {
+    return true;
+  }
+
+  @Override
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    return to.coded(this, sources, rows);
+  }
+
+  @Override
   public void skip(Sources sources, int rows) throws IOException {
     Source source = sources.at(indexes);
     int left = rows;

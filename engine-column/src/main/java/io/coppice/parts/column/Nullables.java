@@ -111,14 +111,14 @@ final class Nullables extends Encoding {
   }
 
   @Override
-  public boolean plain() {
-    return inner.plain();
+  public boolean decodes() {
+    return inner.decodes();
   }
 
   @Override
-  public void readNumbers(Sources sources, int rows, NumberStreams to) throws IOException {
-    to.nulls(sources.at(flags), rows);
-    inner.readNumbers(sources, rows, to);
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    boolean[] nulls = to.nulls(sources.at(flags), rows);
+    return to.nullable(inner.decode(sources, rows, to), nulls);
   }
 
   @Override

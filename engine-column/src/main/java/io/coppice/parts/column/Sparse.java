@@ -211,6 +211,30 @@ final class Sparse extends Encoding {
   }
 
   @Override
+  public boolean decodes() {
+    return values.decodes();
+  }
+
+  @Override
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    if (rows == 0) {
+      return to.empty();
+    }
+    SparseRows places = own();
+    T found = decodeSparse(sources, rows, places, to);
+    return to.sparse(rows, places.places(), found);
+  }
+
+  @Override
+  public <T> T decodeSparse(Sources sources, int rows, SparseRows places, Decoding<T> to)
+      throws IOException {
+    int found = rows == 0 ? 0 : walk(sources.at(positions), rows, places);
+    places.found += found;
+    places.rows += rows;
+    return values.decode(sources, found, to);
+  }
+
+  @Override
   public void skip(Sources sources, int rows) throws IOException {
     values.skip(sources, walk(sources.at(positions), rows, own()));
   }

@@ -1,5 +1,7 @@
 package io.coppice.parts.column;
 
+import static io.coppice.parts.column.SizeStreams.SIZES_AT_ONCE;
+
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.stream.Sink;
@@ -19,12 +21,20 @@ import org.apache.arrow.vector.FieldVector;
  * </pre>
  */
 final class Strings extends Encoding {
-  private static final int SIZES_AT_ONCE = 1024;
+
   private static final long TRUSTED_BYTES = 1L << 26;
+
+  /** With so much room behind decoded strings, the last ones too are read as whole words. */
+  private static final int SLACK_BYTES = 32;
+
+  private static final long MAX_DECODED_BYTES = Vectors.MOST_BYTES - SLACK_BYTES;
 
   private final Optional<Substream> sizes;
   private final Substream bytes;
   private byte[] chunk = new byte[0];
+
+  /** A little more than the mean size of the strings that were decoded last from one stream. */
+  private long lastRowBytes = 16;
 
   Strings(Optional<Substream> sizes, Substream bytes) {
     this.sizes = sizes;
@@ -153,6 +163,75 @@ final class Strings extends Encoding {
   @Override
   public boolean flat() {
     return true;
+  }
+
+  @Override
+  public boolean decodes() {
+    return true;
+  }
+
+  @Override
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    if (rows == 0) {
+      return to.empty();
+    }
+    if (sizes.isEmpty()) {
+      return decodeOneStream(sources.at(bytes), rows, to);
+    }
+    Source sizeSource = sources.at(sizes.get());
+    int[] offsets =
+        SizeStreams.read(
+            sizeSource,
+            rows,
+            (size, end) ->
+                sizeSource.checkedCount(size, Vectors.MOST_BYTES - end, "bytes of a string"));
+    sizeSource.checkedCount(offsets[rows], MAX_DECODED_BYTES, "bytes of strings");
+    byte[] data = to.bytes(withSlack(Math.min(offsets[rows], Decoding.TRUSTED_BYTES)));
+    return to.strings(
+        append(sources.at(bytes), offsets[rows], data, 0, offsets[rows], to), offsets);
+  }
+
+  private <T> T decodeOneStream(Source source, int rows, Decoding<T> to) throws IOException {
+    int[] offsets = SizeStreams.firstOffsets(rows);
+    byte[] data = to.bytes(withSlack(Math.min(lastRowBytes * rows, Decoding.TRUSTED_BYTES)));
+    for (int row = 0; row < rows; row++) {
+      offsets = SizeStreams.withRoom(offsets, row, rows);
+      // Those that are quickly had, then one of any kind.
+      row += source.readShortStrings(offsets.length - 2 - row, offsets, row, data);
+      int size = source.readCount(MAX_DECODED_BYTES - offsets[row], "bytes of a string");
+      data = append(source, size, data, offsets[row], MAX_DECODED_BYTES, to);
+      offsets[row + 1] = offsets[row] + size;
+    }
+    lastRowBytes = offsets[rows] * 9L / 8 / rows + 1;
+    return to.strings(data, offsets);
+  }
+
+  /**
+   * Reads bytes behind the first {@code at} of an array, and returns that or a larger one. It grows
+   * in steps, so that wrong sizes meet the end of the data before that of the memory.
+   *
+   * @param maxBytes that the array will ever need
+   */
+  private static byte[] append(
+      Source source, int sizeBytes, byte[] array, int at, long maxBytes, Decoding<?> to)
+      throws IOException {
+    byte[] data = array;
+    for (int filled = at, end = at + sizeBytes; filled < end; ) {
+      if (data.length < withSlack(filled + 1L)) {
+        long wanted = Math.max(2L * filled, Math.min(end, Decoding.TRUSTED_BYTES));
+        byte[] larger = to.bytes(withSlack(Math.min(wanted, maxBytes)));
+        System.arraycopy(data, 0, larger, 0, filled);
+        data = larger;
+      }
+      int count = data.length >= withSlack(end) ? end - filled : data.length - SLACK_BYTES - filled;
+      source.read(data, filled, count);
+      filled += count;
+    }
+    return data;
+  }
+
+  private static int withSlack(long sizeBytes) {
+    return (int) sizeBytes + SLACK_BYTES;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.coppice.parts.column;
 
 import io.coppice.parts.stream.Sink;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.vector.FieldVector;
@@ -126,6 +127,23 @@ final class Tuples extends Encoding {
     for (int i = 0; i < elements.size(); i++) {
       elements.get(i).read(sources, rows, children.get(i), at);
     }
+  }
+
+  @Override
+  public boolean decodes() {
+    return elements.stream().allMatch(Encoding::decodes);
+  }
+
+  @Override
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    if (empty.isPresent()) {
+      sources.at(empty.get()).skip(rows);
+    }
+    List<T> decoded = new ArrayList<>(elements.size());
+    for (Encoding element : elements) {
+      decoded.add(element.decode(sources, rows, to.child(decoded.size())));
+    }
+    return to.tuples(rows, decoded);
   }
 
   @Override

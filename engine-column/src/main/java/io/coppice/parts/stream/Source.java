@@ -223,4 +223,26 @@ public abstract class Source implements AutoCloseable {
     position = at;
     return count;
   }
+
+  /** As the other form, into an array of bytes from {@code offsets[row]} on. */
+  @Internal
+  public final int readShortStrings(int most, int[] offsets, int row, byte[] data) {
+    long at = position;
+    long lastAt = limit - (Byte.MAX_VALUE + 33);
+    int end = Objects.checkIndex(offsets[row], data.length + 1);
+    int count = 0;
+    while (count < most && at <= lastAt) {
+      int size = Memory.getByte(at);
+      if (size < 0 || size + 32 > data.length - end) {
+        break;
+      }
+      Memory.copyWithSlack(at + 1, data, end, size);
+      at += 1 + size;
+      end += size;
+      count++;
+      offsets[row + count] = end;
+    }
+    position = at;
+    return count;
+  }
 }

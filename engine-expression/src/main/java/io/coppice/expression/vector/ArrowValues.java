@@ -131,7 +131,16 @@ public final class ArrowValues {
   private static Values fixed(
       BaseFixedWidthVector vector, DataType type, int rows, boolean widened) {
     int stride = vector.getTypeWidth();
-    long address = address(vector.getDataBuffer(), (long) rows * stride);
+    return fixed(
+        address(vector.getDataBuffer(), (long) rows * stride), stride, type, rows, widened);
+  }
+
+  /** Values that lie in memory one after another, each as wide as its type. */
+  public static Values ofFixedWidth(long address, DataType type, int rows) {
+    return fixed(address, type.widthBytes(), type, rows, false);
+  }
+
+  private static Values fixed(long address, int stride, DataType type, int rows, boolean widened) {
     if (Types.big(type)) {
       return bigs(address, stride, rows, type);
     }

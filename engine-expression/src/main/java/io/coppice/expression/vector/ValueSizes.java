@@ -85,7 +85,7 @@ public final class ValueSizes {
   }
 
   /** As {@link #of}, without the room that is left in arrays. */
-  static long ofContent(Values values) {
+  public static long ofContent(Values values) {
     if (values instanceof Values.Strings strings) {
       return strings.end() + 4L * strings.size();
     }

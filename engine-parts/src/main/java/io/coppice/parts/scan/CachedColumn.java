@@ -25,7 +25,7 @@ final class CachedColumn {
   /** A segment with more rows has a granule that is too large to be a batch in a core's cache. */
   private static final int MAX_ROWS = 1 << 17;
 
-  /** The most direct memory for reading a segment. One that needs more is not cached. */
+  /** The most memory for reading a segment. One that needs more is not cached. */
   private static final long MAX_READING_BYTES = 64 << 20;
 
   private final ColumnCache.Column segments;
@@ -41,7 +41,8 @@ final class CachedColumn {
     /**
      * Reads all rows of a task.
      *
-     * @param spare an empty vector of the column's type, for a read that needs one
+     * @param spare an empty vector of the column's type, for a read that needs one. Its allocator
+     *     limits any read.
      */
     BatchColumn read(GranuleReader.Task task, FieldVector spare) throws IOException;
 

@@ -1,166 +1,123 @@
 package io.coppice.parts.scan;
 
-import io.coppice.expression.scalar.Types;
-import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CodedValues;
-import io.coppice.expression.vector.Concatenation;
-import io.coppice.expression.vector.NullFlags;
-import io.coppice.expression.vector.NumberBuffer;
-import io.coppice.expression.vector.NumberMemory;
 import io.coppice.expression.vector.NumberRuns;
-import io.coppice.expression.vector.RowCodes;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Codes;
-import io.coppice.parts.column.NumberStreams;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.expression.Values;
-import io.coppice.parts.stream.Source;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.memory.BufferAllocator;
 
 /**
- * Decodes a stored column of one part without Arrow's layouts: numbers at the width of their files,
- * and LowCardinality and sparse columns as dictionaries and codes. Confined to one thread; the
- * owner closes it.
+ * Decodes a stored column of one part onto the heap: numbers at the width of their files, and
+ * LowCardinality and sparse columns as dictionaries and codes. Large arrays count against an
+ * allocator. Confined to one thread; the owner closes it.
  */
 final class ColumnDecoder implements AutoCloseable {
-  /** More rows are read as vectors, which grow only as their data turns out to exist. */
-  private static final int MAX_ROWS = 1 << 20;
+  /** Smaller arrays are not worth counting. */
+  private static final long MIN_COUNTED_BYTES = 1 << 20;
 
   private final PartCursor part;
   private final String name;
   private final DataType type;
+  private final ValuesDecoding decoding;
+  private final ValuesDecoding sizes = new ValuesDecoding(PlainType.UINT64, this::count);
   private SparseRows sparse;
 
-  /** The last dictionary of the files, which is only recognized, and its values. */
-  private FieldVector keys;
+  /** These three are of the present read. The reservation is null while nothing is counted. */
+  private BufferAllocator counting;
 
-  private Values dictionary;
+  private Reserved reserved;
+  private long countedBytes;
 
   ColumnDecoder(PartCursor part, ColumnPlan plan) {
     this.part = part;
     this.name = plan.name();
     this.type = plan.type();
+    this.decoding = new ValuesDecoding(type, this::count);
   }
 
-  /** The rows of some granules; null if the column has none of those forms. */
-  BatchColumn read(GranuleReader.Task task, BatchMemory memory) throws IOException {
-    if (task.rows() > MAX_ROWS || task.rows() == 0) {
-      return null;
-    }
+  /** Whether {@link #read} is supported. */
+  boolean decodes() throws IOException {
+    return part.decodes(name, type);
+  }
+
+  /** Whether it decodes the column to less than a vector takes, so that picking rows costs less. */
+  boolean isNarrow() throws IOException {
+
+    return part.hasCodes(name, type)
+        || part.isSparse(name, type)
+        || ValuesDecoding.isNumber(type.bare());
+  }
+
+  /** All rows of some granules, which have one at least. */
+  BatchColumn read(GranuleReader.Task task, BatchMemory memory, BufferAllocator limit)
+      throws IOException {
+    return lending(memory, limit, () -> read(task, memory));
+  }
+
+  private BatchColumn read(GranuleReader.Task task, BatchMemory memory) throws IOException {
     if (part.hasCodes(name, type)) {
-      return BatchColumn.of(readCodes(task, memory), type, memory);
+      return BatchColumn.of(readCodes(task), type, memory);
     }
     if (part.isSparse(name, type)) {
       return BatchColumn.of(readSparse(task, memory), type, memory);
     }
-    if (!isNumber(type.bare()) || !part.isPlain(name, type)) {
-      return null;
+    List<Values> pieces = new ArrayList<>(1);
+    for (GranuleRange range : task.ranges()) {
+      part.decode(name, type, range.from(), range.to(), decoding, pieces);
     }
-    Values numbers = readNumbers(task, memory);
-    CodedValues runs = numbers instanceof Values.Longs longs ? NumberRuns.of(longs) : null;
+    Values values = decoding.joined(pieces);
+    CodedValues runs =
+        values instanceof Values.Longs longs
+            ? ScratchArrays.unlent(() -> NumberRuns.of(longs))
+            : null;
     return runs != null
-        ? BatchColumn.of(numbers, runs, type, memory)
-        : BatchColumn.of(numbers, type, task.rows(), memory);
+        ? BatchColumn.of(values, runs, type, memory)
+        : BatchColumn.of(values, type, task.rows(), memory);
   }
 
-  private static boolean isNumber(DataType bare) {
-    return bare.widthBytes() > 0
-        && bare.widthBytes() <= Long.BYTES
-        && !Types.bytes(bare)
-        && bare != PlainType.BFLOAT16;
+  /** As {@link PartCursor#readRows}. */
+  BatchColumn readRows(int granule, int first, int count, BatchMemory memory) throws IOException {
+    return lending(
+        memory,
+        memory.allocator(),
+        () ->
+            BatchColumn.of(
+                part.decodeRows(name, type, granule, first, count, decoding), type, count, memory));
   }
 
-  private Values readNumbers(GranuleReader.Task task, BatchMemory memory) throws IOException {
-    DataType bare = type.bare();
-    int rows = task.rows();
-    Numbers numbers =
-        new Numbers(
-            memory.lendingTo(() -> NumberMemory.buffer(bare, bare.widthBytes(), rows)),
-            type.withoutLowCardinality().nullable()
-                ? NumberMemory.buffer(PlainType.BOOL, 1, rows)
-                : null);
-    for (GranuleRange range : task.ranges()) {
-      part.readNumbers(name, type, range.from(), range.to(), numbers);
-    }
-    boolean[] nulls = numbers.nulls == null ? null : NullFlags.ifAny(numbers.nulls);
-    return bare.isFloat()
-        ? new Values.Doubles(numbers.values, nulls)
-        : new Values.Longs(numbers.values, nulls);
-  }
-
-  private static final class Numbers implements NumberStreams {
-    final NumberBuffer values;
-    final NumberBuffer nulls;
-    private int filled;
-
-    Numbers(NumberBuffer values, NumberBuffer nulls) {
-      this.values = values;
-      this.nulls = nulls;
-    }
-
-    @Override
-    public void nulls(Source source, int rows) throws IOException {
-      NumberMemory.read(source, nulls, filled, rows);
-    }
-
-    @Override
-    public void values(Source source, int rows) throws IOException {
-      NumberMemory.read(source, values, filled, rows);
-      filled += rows;
-    }
-  }
-
-  private CodedValues readCodes(GranuleReader.Task task, BatchMemory memory) throws IOException {
-    int rows = task.rows();
-    int[] codes = memory.lendingTo(() -> ScratchArrays.ints(rows));
-    List<Values> dictionaries = new ArrayList<>(1);
-    Codes collecting =
-        new Codes() {
-          private int filled;
-
-          /** Where the present dictionary begins among all of these rows. */
-          private int start;
-
-          @Override
-          public void dictionary(FieldVector next) {
-            if (next.equals(keys) && !dictionaries.isEmpty()) {
-              return;
-            }
-            start += dictionaries.isEmpty() ? 0 : dictionary.size();
-            if (!next.equals(keys)) {
-              dictionary =
-                  ScratchArrays.unlent(
-                      () -> ArrowValues.readNarrow(next, type, next.getValueCount()));
-              keys = next;
-            }
-            dictionaries.add(dictionary);
+  /** The sizes of a column that {@link PartCursor#hasSizes}, as UInt64. */
+  BatchColumn readSizes(GranuleReader.Task task, BatchMemory memory, BufferAllocator limit)
+      throws IOException {
+    return lending(
+        memory,
+        limit,
+        () -> {
+          List<Values> pieces = new ArrayList<>(1);
+          for (GranuleRange range : task.ranges()) {
+            part.decodeSizes(name, range.from(), range.to(), sizes, pieces);
           }
+          return BatchColumn.of(sizes.joined(pieces), PlainType.UINT64, task.rows(), memory);
+        });
+  }
 
-          @Override
-          public void add(int[] positions, int count) {
-            System.arraycopy(positions, 0, codes, filled, count);
-            for (int row = filled; start > 0 && row < filled + count; row++) {
-              codes[row] += start;
-            }
-            filled += count;
-          }
-        };
+  private CodedValues readCodes(GranuleReader.Task task) throws IOException {
+    ValuesDecoding.CodeCollector codes = decoding.collector(task.rows());
     for (GranuleRange range : task.ranges()) {
-      part.readCodes(name, type, range.from(), range.to(), collecting);
+      part.readCodes(name, type, range.from(), range.to(), codes);
     }
-    return new CodedValues(
-        dictionaries.size() == 1
-            ? dictionary
-            : ScratchArrays.unlent(() -> Concatenation.of(dictionaries.toArray(new Values[0]))),
-        RowCodes.of(codes, rows).inRuns());
+    CodedValues all = codes.values();
+    return new CodedValues(all.dictionary(), ScratchArrays.unlent(all.codes()::inRuns));
   }
 
   private CodedValues readSparse(GranuleReader.Task task, BatchMemory memory) throws IOException {
@@ -168,13 +125,46 @@ final class ColumnDecoder implements AutoCloseable {
       sparse = new SparseRows(ArrowMapping.field(name, type).createVector(memory.allocator()));
     }
     sparse.clear();
+    List<Values> pieces = new ArrayList<>(1);
     for (GranuleRange range : task.ranges()) {
-      part.readSparse(name, type, range.from(), range.to(), sparse);
+      part.decodeSparse(name, type, range.from(), range.to(), sparse, decoding, pieces);
     }
-    int count = sparse.values().getValueCount();
-    return new CodedValues(
-        memory.lendingTo(() -> ArrowValues.readNarrow(sparse.values(), type, count)),
-        RowCodes.ofSparse(sparse.places(), task.rows()));
+    return decoding.sparseCodes(task.rows(), sparse.places(), pieces);
+  }
+
+  private interface Reading {
+    BatchColumn run() throws IOException;
+  }
+
+  private BatchColumn lending(BatchMemory memory, BufferAllocator limit, Reading reading)
+      throws IOException {
+    counting = limit;
+    try {
+      return memory.lendingTo(
+          () -> {
+            try {
+              return reading.run();
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } finally {
+      if (reserved != null) {
+        reserved.close();
+      }
+      reserved = null;
+      countedBytes = 0;
+    }
+  }
+
+  private void count(long sizeBytes) {
+    countedBytes += sizeBytes;
+    if (countedBytes >= MIN_COUNTED_BYTES) {
+      reserved = reserved != null ? reserved : new Reserved(counting, "the decoded rows");
+      reserved.growTo(countedBytes);
+    }
   }
 
   @Override

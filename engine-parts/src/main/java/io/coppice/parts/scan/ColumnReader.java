@@ -4,9 +4,7 @@ import io.coppice.parts.column.Codes;
 import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encoding.Substream;
-import io.coppice.parts.column.NumberStreams;
 import io.coppice.parts.column.SharedDictionaries;
-import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
 import java.util.HashMap;
@@ -44,19 +42,9 @@ abstract class ColumnReader implements Encoding.Sources, AutoCloseable {
     encoding.readCodes(this, rows, to);
   }
 
-  /** Lets another reader take rows of plain numbers; in Compact parts within one granule. */
-  final void readNumbers(int rows, NumberStreams to) throws IOException {
-    encoding.readNumbers(this, rows, to);
-  }
-
-  /** Whether {@link #readSparse} is supported. */
+  /** Whether {@link Encoding#decodeSparse} is supported. */
   final boolean sparse() {
     return encoding.sparse();
-  }
-
-  /** Appends rows of a sparse column; in Compact parts within one granule. */
-  final void readSparse(int rows, SparseRows to) throws IOException {
-    encoding.readSparse(this, rows, to);
   }
 
   /** The dictionaries of the rows read last. */

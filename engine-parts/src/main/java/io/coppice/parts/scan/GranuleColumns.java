@@ -149,6 +149,14 @@ final class GranuleColumns {
 
   /** Some rows of a column, which ascend. It is computed for no other row if that may fail. */
   BatchColumn pick(ColumnPlan plan, Selection wanted) throws IOException {
+    if (!has(plan.name()) && isAsStored(plan) && skipsTo(plan, wanted)) {
+      BatchColumn column = cached(plan);
+      if (column == null) {
+        return decoder(plan)
+            .readRows(task.ranges().get(0).from(), wanted.rows()[0], wanted.count(), memory);
+      }
+      read.put(plan.name(), column);
+    }
     return hasAllRows(plan)
         ? column(plan).pick(wanted)
         : BatchColumn.of(take(plan, wanted), wanted.count(), memory);
@@ -169,21 +177,26 @@ final class GranuleColumns {
           readRanges(name, plan.type(), task, to.vector(), at);
           return;
         }
-      } else if (column == null && isOneRun(wanted) && part.skipsRows(name, plan.type())) {
+      } else if (column == null && skipsTo(plan, wanted)) {
         int granule = task.ranges().get(0).from();
         part.readRows(
             name, plan.type(), granule, wanted.rows()[0], wanted.count(), to.vector(), at);
         return;
+      }
+      if (column == null && !decoder(plan).isNarrow()) {
+        column = inVector(plan, task, emptyVector(name, plan.type()));
       }
       read.put(name, column != null ? column : fromFiles(plan, task));
     }
     to.append(wanted == null ? column(plan) : pick(plan, wanted), at);
   }
 
-  /** Whether the rows are neighbours in the only granule. */
-  private boolean isOneRun(Selection wanted) {
+  /** Whether the rows are neighbours in the only granule, and the others need not be decoded. */
+  private boolean skipsTo(ColumnPlan plan, Selection wanted) throws IOException {
     return GranuleRange.count(task.ranges()) == 1
-        && wanted.rows()[wanted.count() - 1] - wanted.rows()[0] == wanted.count() - 1;
+        && wanted.count() > 0
+        && wanted.rows()[wanted.count() - 1] - wanted.rows()[0] == wanted.count() - 1
+        && part.skipsRows(plan.name(), plan.type());
   }
 
   /** A column from the cache, which may take it in now; null if it is to be read as usual. */
@@ -197,7 +210,7 @@ final class GranuleColumns {
         new CachedColumn.Reading() {
           @Override
           public BatchColumn read(GranuleReader.Task whole, FieldVector spare) throws IOException {
-            return fromFiles(plan, whole, () -> spare);
+            return fromFiles(plan, whole, spare.getAllocator(), () -> spare);
           }
 
           @Override
@@ -249,22 +262,28 @@ final class GranuleColumns {
 
   /** A column that is not computed, before any patch. */
   private BatchColumn fromFiles(ColumnPlan plan, GranuleReader.Task of) throws IOException {
-    return fromFiles(plan, of, () -> emptyVector(plan.name(), plan.type()));
+    return fromFiles(plan, of, allocator, () -> emptyVector(plan.name(), plan.type()));
   }
 
-  private BatchColumn fromFiles(ColumnPlan plan, GranuleReader.Task of, Supplier<FieldVector> empty)
+  private BatchColumn fromFiles(
+      ColumnPlan plan, GranuleReader.Task of, BufferAllocator limit, Supplier<FieldVector> empty)
       throws IOException {
-    boolean stored = plan.subcolumn().isPresent() || part.holds(plan.name());
-    BatchColumn decoded =
-        stored
-            ? kept.decoders
-                .computeIfAbsent(plan.name(), any -> new ColumnDecoder(part, plan))
-                .read(of, memory)
-            : null;
-    if (decoded != null) {
-      return decoded;
-    }
-    FieldVector vector = empty.get();
+    return isInFiles(plan) && of.rows() > 0 && decoder(plan).decodes()
+        ? decoder(plan).read(of, memory, limit)
+        : inVector(plan, of, empty.get());
+  }
+
+  private boolean isInFiles(ColumnPlan plan) {
+    return plan.subcolumn().isPresent() || part.holds(plan.name());
+  }
+
+  private ColumnDecoder decoder(ColumnPlan plan) {
+    return kept.decoders.computeIfAbsent(plan.name(), any -> new ColumnDecoder(part, plan));
+  }
+
+  private BatchColumn inVector(ColumnPlan plan, GranuleReader.Task of, FieldVector vector)
+      throws IOException {
+    boolean stored = isInFiles(plan);
     if (plan.virtual().isPresent() && !stored) {
       plan.virtual().get().fill(plan.name(), of.place(), of.ranges(), of.rows(), vector, allocator);
     } else {
@@ -316,25 +335,14 @@ final class GranuleColumns {
       sizes =
           sizes != null
               ? sizes
-              : segments.admit(task, (all, spare) -> readSizes(plan, all, spare), memory);
+              : segments.admit(
+                  task,
+                  (all, spare) -> decoder(plan).readSizes(all, memory, spare.getAllocator()),
+                  memory);
     }
-    sizes =
-        sizes != null
-            ? sizes
-            : readSizes(plan, task, emptyVector(plan.name() + SIZES, PlainType.UINT64));
+    sizes = sizes != null ? sizes : decoder(plan).readSizes(task, memory, allocator);
     read.put(plan.name() + SIZES, sizes);
     return sizes;
-  }
-
-  private BatchColumn readSizes(ColumnPlan plan, GranuleReader.Task of, FieldVector vector)
-      throws IOException {
-    int at = 0;
-    for (GranuleRange range : of.ranges()) {
-      part.readSizes(plan.name(), range.from(), range.to(), vector, at);
-      at += rowsIn(range);
-    }
-    Vectors.finish(vector, of.rows());
-    return BatchColumn.of(vector, of.rows(), memory);
   }
 
   /** Whether a column is the sizes of another, and they are best read from their own stream. */

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.column.Codes;
+import io.coppice.parts.column.Decoding;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.DynamicStatistics;
 import io.coppice.parts.column.Encoding;
@@ -13,7 +14,6 @@ import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.NumberStreams;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.SparseRows;
 import io.coppice.parts.column.Vectors;
@@ -202,16 +202,31 @@ final class PartCursor implements AutoCloseable {
   void readRows(
       String column, DataType wanted, int granule, int first, int count, FieldVector to, int at)
       throws IOException {
-    Column opened = opened(column, wanted);
-    ColumnReader reader = opened.reader.orElseThrow();
     try {
-      opened.nextGranule = -1;
-      reader.seek(granule);
-      reader.encoding.skip(reader, first);
-      reader.read(count, to, at);
+      skipTo(opened(column, wanted), granule, first).read(count, to, at);
     } catch (EngineException e) {
       throw part.unreadable(column, e);
     }
+  }
+
+  /** As {@link #readRows}, onto the heap. */
+  <T> T decodeRows(
+      String column, DataType wanted, int granule, int first, int count, Decoding<T> as)
+      throws IOException {
+    try {
+      ColumnReader reader = skipTo(opened(column, wanted), granule, first);
+      return reader.encoding.decode(reader, count, as);
+    } catch (EngineException e) {
+      throw part.unreadable(column, e);
+    }
+  }
+
+  private static ColumnReader skipTo(Column opened, int granule, int row) throws IOException {
+    ColumnReader reader = opened.reader.orElseThrow();
+    opened.nextGranule = -1;
+    reader.seek(granule);
+    reader.encoding.skip(reader, row);
+    return reader;
   }
 
   /** Whether a column's values can be read as places in dictionaries. */
@@ -227,18 +242,29 @@ final class PartCursor implements AutoCloseable {
     read(column, opened, from, to, (count, row) -> reader.readCodes(count, codes));
   }
 
-  /** Whether a column's values lie in its files one after another, at a fixed width. */
-  boolean isPlain(String column, DataType wanted) throws IOException {
+  /** Whether a column can be decoded onto the heap. */
+  boolean decodes(String column, DataType wanted) throws IOException {
     Column opened = opened(column, wanted);
-    return opened.conversion.isEmpty() && opened.reader.filter(r -> r.encoding.plain()).isPresent();
+    return opened.conversion.isEmpty()
+        && opened.reader.filter(r -> r.encoding.decodes()).isPresent();
   }
 
-  /** Reads granules [from, to) of a column that {@link #isPlain}. */
-  void readNumbers(String column, DataType wanted, int from, int to, NumberStreams numbers)
+  /** Adds granules [from, to) of a column that it {@link #decodes} to a list of pieces. */
+  <T> void decode(String column, DataType wanted, int from, int to, Decoding<T> as, List<T> pieces)
       throws IOException {
-    Column opened = opened(column, wanted);
+    decode(column, opened(column, wanted), from, to, as, pieces);
+  }
+
+  private <T> void decode(
+      String column, Column opened, int from, int to, Decoding<T> as, List<T> pieces)
+      throws IOException {
     ColumnReader reader = opened.reader.orElseThrow();
-    read(column, opened, from, to, (count, row) -> reader.readNumbers(count, numbers));
+    read(
+        column,
+        opened,
+        from,
+        to,
+        (count, row) -> pieces.add(reader.encoding.decode(reader, count, as)));
   }
 
   /** Whether a column can be read without filling in its defaults. */
@@ -247,12 +273,24 @@ final class PartCursor implements AutoCloseable {
     return opened.conversion.isEmpty() && opened.reader.filter(ColumnReader::sparse).isPresent();
   }
 
-  /** Appends granules [from, to) of a column that {@link #isSparse}. */
-  void readSparse(String column, DataType wanted, int from, int to, SparseRows rows)
+  /** As {@link #decode}, for the places and the values of a column that {@link #isSparse}. */
+  <T> void decodeSparse(
+      String column,
+      DataType wanted,
+      int from,
+      int to,
+      SparseRows places,
+      Decoding<T> as,
+      List<T> pieces)
       throws IOException {
     Column opened = opened(column, wanted);
     ColumnReader reader = opened.reader.orElseThrow();
-    read(column, opened, from, to, (count, row) -> reader.readSparse(count, rows));
+    read(
+        column,
+        opened,
+        from,
+        to,
+        (count, row) -> pieces.add(reader.encoding.decodeSparse(reader, count, places, as)));
   }
 
   /** Whether the sizes of a column's strings or arrays can be read without their contents. */
@@ -283,9 +321,10 @@ final class PartCursor implements AutoCloseable {
     }
   }
 
-  /** As {@link #read}, for the sizes of a column that {@link #hasSizes}, as UInt64. */
-  void readSizes(String column, int from, int to, FieldVector vector, int at) throws IOException {
-    read(column, sizes.get(column), from, to, vector, at);
+  /** As {@link #decode}, for the sizes of a column that {@link #hasSizes}, as UInt64. */
+  <T> void decodeSizes(String column, int from, int to, Decoding<T> as, List<T> pieces)
+      throws IOException {
+    decode(column, sizes.get(column), from, to, as, pieces);
   }
 
   private interface Reading {

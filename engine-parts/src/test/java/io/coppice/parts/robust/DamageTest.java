@@ -1,6 +1,8 @@
 package io.coppice.parts.robust;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
@@ -10,14 +12,10 @@ import io.coppice.fixtures.Column;
 import io.coppice.fixtures.Sweep;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.inspect.PartInspector;
-import io.coppice.parts.nativeformat.NativeWriter;
-import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.TableSettings.Profile;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.channels.Channels;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -154,7 +152,29 @@ class DamageTest {
     allocator.close();
   }
 
+  /**
+   * Reads into vectors and onto the heap, which must give the same rows or the same kind of error.
+   */
   private byte[] ask(Subject subject, Map<String, byte[]> files, String condition, boolean pruning)
+      throws IOException {
+    byte[] answer;
+    try {
+      answer = ask(subject, files, condition, pruning, false);
+    } catch (EngineException e) {
+      assertThatThrownBy(() -> ask(subject, files, condition, pruning, true))
+          .isInstanceOfSatisfying(
+              EngineException.class,
+              other -> assertThat(other.code()).as("%s, and %s", e, other).isEqualTo(e.code()));
+      throw e;
+    }
+    assertThatCode(
+            () -> assertThat(ask(subject, files, condition, pruning, true)).isEqualTo(answer))
+        .doesNotThrowAnyException();
+    return answer;
+  }
+
+  private byte[] ask(
+      Subject subject, Map<String, byte[]> files, String condition, boolean pruning, boolean onHeap)
       throws IOException {
     LoadedPart part =
         LoadedPart.open(new MemoryDisk(files), "all_1_1_0", subject.table().hints(), allocator);
@@ -162,14 +182,7 @@ class DamageTest {
     if (!condition.isEmpty()) {
       scan = scan.where(condition);
     }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (BatchStream batches = scan.open(allocator);
-        NativeWriter writer = new NativeWriter(Channels.newChannel(out), allocator)) {
-      while (batches.next()) {
-        writer.write(batches.batch());
-      }
-    }
-    return out.toByteArray();
+    return onHeap ? Samples.rowsOnHeap(scan, allocator) : Samples.rows(scan, allocator);
   }
 
   /**

@@ -2,6 +2,8 @@ package io.coppice.parts.robust;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.fixtures.Column;
 import io.coppice.fixtures.RandomData;
 import io.coppice.parts.nativeformat.NativeWriter;
@@ -77,8 +79,26 @@ public final class Samples {
 
   /** All rows of all columns of parts, in the Native format: one block per batch of whole parts. */
   public static byte[] rows(List<LoadedPart> parts, BufferAllocator allocator) throws IOException {
+    return rows(Scan.of(parts).batchRows(1 << 20), allocator);
+  }
+
+  /** As {@link #rows(Scan, BufferAllocator)}, through the columns that an operator gets. */
+  static byte[] rowsOnHeap(Scan scan, BufferAllocator allocator) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (BatchStream batches = Scan.of(parts).batchRows(1 << 20).open(allocator);
+    try (BatchStream batches = scan.open(allocator);
+        NativeWriter writer = new NativeWriter(Channels.newChannel(out), allocator);
+        BatchMemory memory = new BatchMemory(allocator)) {
+      for (ColumnBatch batch; (batch = batches.nextColumns(memory)) != null; memory.release()) {
+        writer.write(batch.toArrow());
+      }
+    }
+    return out.toByteArray();
+  }
+
+  /** The rows of a scan in the Native format. */
+  static byte[] rows(Scan scan, BufferAllocator allocator) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (BatchStream batches = scan.open(allocator);
         NativeWriter writer = new NativeWriter(Channels.newChannel(out), allocator)) {
       while (batches.next()) {
         writer.write(batches.batch());
