@@ -30,20 +30,20 @@ public final class Comparisons {
     }
 
     if (a instanceof Values.Longs x && b instanceof Values.Longs y) {
-      long left = x.values()[x.at(i)];
-      long right = y.values()[y.at(j)];
+      long left = x.buffer().get(i);
+      long right = y.buffer().get(j);
       return (left ^ right) < 0 && is(type, PlainType.UINT64)
           ? Long.compareUnsigned(left, right)
           : Long.compare(left, right);
     }
     if (a instanceof Values.Doubles x && b instanceof Values.Doubles y) {
-      double left = x.values()[x.at(i)];
-      double right = y.values()[y.at(j)];
+      double left = x.buffer().getDouble(i);
+      double right = y.buffer().getDouble(j);
       int order = left == right ? 0 : Double.compare(left, right);
       return Double.isNaN(left) || Double.isNaN(right) ? missing * order : order;
     }
     if (a instanceof Values.Bigs x && b instanceof Values.Bigs y) {
-      return x.values()[x.at(i)].compareTo(y.values()[y.at(j)]);
+      return compareBigs(x, i, y, j, type);
     }
     if (a instanceof Values.Strings x && b instanceof Values.Strings y) {
       if (!(type instanceof PlainType) && type.bare().isSemiStructured()) {
@@ -97,6 +97,18 @@ public final class Comparisons {
       return Integer.compare(ea - ia, eb - ib);
     }
     return 0;
+  }
+
+  /** Compares words, so that no objects are made for the other rows. */
+  private static int compareBigs(Values.Bigs x, int i, Values.Bigs y, int j, DataType type) {
+    if (!x.hasWords() && !y.hasWords()) {
+      return x.values()[x.at(i)].compareTo(y.values()[y.at(j)]);
+    }
+    int order = is(type, PlainType.UINT256) ? 0 : Long.compare(x.word(i, 3), y.word(j, 3));
+    for (int index = 3; order == 0 && index >= 0; index--) {
+      order = Long.compareUnsigned(x.word(i, index), y.word(j, index));
+    }
+    return order;
   }
 
   /** Called for single rows, so it unwraps only a type that may need it. */

@@ -1,7 +1,13 @@
 package io.coppice.expression.keys;
 
+import io.coppice.base.bytes.Memory;
+import io.coppice.expression.scalar.ByteScans;
+import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberRuns;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
+import java.util.Objects;
 
 /**
  * Compares values as keys: NULL equals NULL, and floats are equal when their bits are. Stateless.
@@ -32,6 +38,115 @@ public final class RowEquality {
     return x instanceof Values.Lists lists
         ? equalLists(lists, a, (Values.Lists) y, b)
         : equalTuples((Values.Tuples) x, a, (Values.Tuples) y, b);
+  }
+
+  /** Whether each of rows [first, first + size) equals the row of {@code kept} that it names. */
+  static boolean allEqual(IndexedValues column, int first, int size, Values kept, int[] named) {
+    Values values = column.values();
+    if (values instanceof Values.Strings strings) {
+      return allEqualStrings(strings, column, first, first + size, (Values.Strings) kept, named);
+    }
+    if (values instanceof Values.Longs longs && values.nulls() == null && kept.nulls() == null) {
+      return allEqualNumbers(
+          longs.buffer(), column, first, first + size, ((Values.Longs) kept).buffer(), named);
+    }
+    for (int row = first; row < first + size; row++) {
+      if (!equal(values, column.place(row), kept, named[row])) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean allEqualNumbers(
+      NumberBuffer numbers,
+      IndexedValues column,
+      int from,
+      int to,
+      NumberBuffer kept,
+      int[] named) {
+    long differ = 0;
+    for (int row = from; row < to; row++) {
+      differ |= numbers.get(column.place(row)) ^ kept.get(named[row]);
+    }
+    return differ == 0;
+  }
+
+  private static boolean allEqualStrings(
+      Values.Strings strings,
+      IndexedValues column,
+      int from,
+      int to,
+      Values.Strings kept,
+      int[] named) {
+    boolean anyNull = strings.nulls() != null || kept.nulls() != null;
+    byte[] bytes = Objects.requireNonNull(strings.bytes); // tells the JIT that it reads the heap
+    byte[] others = Objects.requireNonNull(kept.bytes);
+    long differ = 0;
+    for (int row = from; row < to; row++) {
+      int place = column.place(row);
+      int group = named[row];
+      if (anyNull && (strings.isNull(place) || kept.isNull(group))) {
+        differ |= strings.isNull(place) == kept.isNull(group) ? 0 : 1;
+        continue;
+      }
+      int begin = strings.offsets[place];
+      int size = strings.offsets[place + 1] - begin;
+      int other = kept.offsets[group];
+      if (kept.offsets[group + 1] - other != size) {
+        return false;
+      }
+      if (size <= 16 && begin <= bytes.length - 16 && other <= others.length - 16) {
+        differ |=
+            (Memory.getLong(bytes, begin) ^ Memory.getLong(others, other)) & ByteScans.mask(size)
+                | (Memory.getLong(bytes, begin + 8) ^ Memory.getLong(others, other + 8))
+                    & ByteScans.mask(Math.max(0, size - 8));
+      } else if (!Arrays.equals(bytes, begin, begin + size, others, other, other + size)) {
+        return false;
+      }
+    }
+    return differ == 0;
+  }
+
+  /** How many of rows [first, first + most), one at least, are known to equal the first. */
+  static int equalRows(IndexedValues column, int first, int most) {
+    Values values = column.values();
+    int end = first + most;
+    if (values.constant()) {
+      return most;
+    }
+    if (column.places() != null) {
+      return found(
+          Arrays.mismatch(column.places(), first, end - 1, column.places(), first + 1, end), most);
+    }
+    int rows =
+        values instanceof Values.Longs longs
+            ? found(NumberRuns.equalToNext(longs.buffer(), first, end), most)
+            : values instanceof Values.Strings strings ? equalStrings(strings, first, most) : 1;
+    boolean[] nulls = values.nulls();
+    return nulls == null
+        ? rows
+        : found(
+            Arrays.mismatch(nulls, first, first + rows - 1, nulls, first + 1, first + rows), rows);
+  }
+
+  private static int found(int mismatch, int most) {
+    return mismatch < 0 ? most : mismatch + 1;
+  }
+
+  private static int equalStrings(Values.Strings strings, int first, int most) {
+    int[] offsets = strings.offsets;
+    int begin = offsets[first];
+    int size = offsets[first + 1] - begin;
+    int end = offsets[first + most];
+    int mismatch =
+        Arrays.mismatch(strings.bytes, begin, end - size, strings.bytes, begin + size, end);
+    int repeats = mismatch < 0 ? most : Math.min(most, 1 + mismatch / size);
+    int rows = 1;
+    while (rows < repeats && offsets[first + rows + 1] - offsets[first + rows] == size) {
+      rows++;
+    }
+    return rows;
   }
 
   private static boolean equalBigs(Values.Bigs x, int a, Values.Bigs y, int b) {

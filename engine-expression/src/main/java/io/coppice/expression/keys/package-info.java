@@ -1,6 +1,6 @@
 /**
- * The hash tables of IN sets and of dictionaries. It may use {@code expression.vector} and {@code
- * expression.scalar}. Start with {@link io.coppice.expression.keys.KeyLookup}.
+ * The hash tables of groups, of IN sets and of dictionaries. It may use {@code expression.vector}
+ * and {@code expression.scalar}. Start with {@link io.coppice.expression.keys.KeyLookup}.
  *
  * <p>Internal package.
  */

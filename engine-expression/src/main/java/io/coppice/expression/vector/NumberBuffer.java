@@ -67,6 +67,10 @@ public final class NumberBuffer {
     return new NumberBuffer(constant ? DOUBLE_CONSTANT : FLOAT64, values.length, 0, values);
   }
 
+  public static NumberBuffer of(float[] values) {
+    return new NumberBuffer(FLOAT32, values.length, 0, values);
+  }
+
   public static NumberBuffer of(int[] values) {
     return new NumberBuffer(INT32, values.length, 0, values);
   }
@@ -191,6 +195,13 @@ public final class NumberBuffer {
     return doubles != null ? doubles : Loops.copy(this, forResults(FLOAT64, size)).doubles;
   }
 
+  /** The first numbers in a new array of a layout. Those that do not fit are cut or rounded. */
+  public NumberBuffer first(int count, int otherLayout) {
+    NumberBuffer copy = allocate(otherLayout, count);
+    NumberWidths.copy(this, 0, copy, 0, count);
+    return copy;
+  }
+
   /** A copy of the integers in a new array of the narrowest layout. */
   NumberBuffer narrowed() {
     Bounds exact = NumberFolds.bounds(this);
@@ -217,6 +228,11 @@ public final class NumberBuffer {
     NumberBuffer buffer =
         new NumberBuffer(layout, size, based ? of.min() : 0, lentArray(layout, size));
     return buffer.having(of.equals(Bounds.ALL) ? null : of);
+  }
+
+  /** The same array, for a holder that changes its numbers. */
+  NumberBuffer withoutBounds() {
+    return new NumberBuffer(layout, size, base, array());
   }
 
   /** The bounds that were noted or computed; null if there are none. */
@@ -315,7 +331,7 @@ public final class NumberBuffer {
   }
 
   /** The layout of results of a type. Storing a value in it wraps the value as C++ does. */
-  static int layoutOf(DataType type) {
+  public static int layoutOf(DataType type) {
     if (!(type instanceof PlainType plain)) {
       return type.isDateTime() ? UINT32 : INT64;
     }

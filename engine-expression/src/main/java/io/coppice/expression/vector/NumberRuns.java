@@ -41,7 +41,7 @@ public final class NumberRuns {
       if (count == most || count > SPARE_RUNS + 2 * row / MIN_MEAN_RUN) {
         return null;
       }
-      int equal = equalToNext(numbers, row);
+      int equal = equalToNext(numbers, row, numbers.size);
       row = equal < 0 ? numbers.size : row + equal + 1;
       ends = count < ends.length ? ends : Arrays.copyOf(ends, 2 * count);
       ends[count++] = row;
@@ -49,9 +49,8 @@ public final class NumberRuns {
     return count == 0 ? null : Arrays.copyOf(ends, count);
   }
 
-  /** How many rows from one on equal the next; -1 if all do. */
-  private static int equalToNext(NumberBuffer all, int row) {
-    int end = all.size;
+  /** How many rows from one on equal the next; -1 if all before {@code end} are equal. */
+  public static int equalToNext(NumberBuffer all, int row, int end) {
     return switch (all.layout) {
       case INT8, UINT8 -> Arrays.mismatch(all.bytes, row, end - 1, all.bytes, row + 1, end);
       case INT16, UINT16 -> Arrays.mismatch(all.shorts, row, end - 1, all.shorts, row + 1, end);

@@ -8,9 +8,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ResultVectors;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.FirstRows;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -67,6 +71,17 @@ public abstract class Aggregator implements AutoCloseable {
     try (BatchMemory memory =
         new BatchMemory(arguments.isEmpty() ? null : arguments.get(0).getAllocator())) {
       takeUnlessNothing(BatchColumn.of(arguments, rows, memory), groups, rows);
+    }
+  }
+
+  /** Adds rows whose values the states of a function have kept. */
+  final void takeKept(List<Values> arguments, List<DataType> types, int[] groups, int rows) {
+    try (BatchMemory memory = BatchMemory.ofVectors()) {
+      List<BatchColumn> columns = new ArrayList<>();
+      for (Values values : arguments) {
+        columns.add(BatchColumn.of(values, types.get(columns.size()), rows, memory));
+      }
+      takeUnlessNothing(columns, groups, rows);
     }
   }
 
@@ -161,11 +176,11 @@ public abstract class Aggregator implements AutoCloseable {
 
   /** The results of groups [0, {@code groupCount}), in a new vector. */
   public final FieldVector finish(String name, int groupCount, BufferAllocator allocator) {
-    grow(groupCount);
+    Values results = finish(groupCount);
     FieldVector to = ArrowMapping.field(name, type).createVector(allocator);
     boolean done = false;
     try {
-      write(to, groupCount);
+      ResultVectors.write(results, type, to, groupCount);
       done = true;
       return to;
     } finally {
@@ -173,6 +188,13 @@ public abstract class Aggregator implements AutoCloseable {
         to.close();
       }
     }
+  }
+
+  /** The results of groups [0, {@code groupCount}), in arrays that the caller may keep. */
+  @Internal
+  public final Values finish(int groupCount) {
+    grow(groupCount);
+    return ScratchArrays.unlent(() -> results(groupCount));
   }
 
   /** Memory that the states take besides that of the allocator they were made with. */
@@ -196,8 +218,8 @@ public abstract class Aggregator implements AutoCloseable {
 
   abstract void absorb(Aggregator other, int[] groups);
 
-  /** Fills an empty vector, none of its rows NULL. */
-  abstract void write(FieldVector to, int groups);
+  /** A row for each of so many groups, in arrays that are not those of the states. */
+  abstract Values results(int groups);
 
   /** Gets ready to {@link #save} the states of groups [0, {@code groups}). */
   void arrange(int groups) {}

@@ -1,18 +1,15 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.compare.Comparisons;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.ValueComparator;
-import io.coppice.parts.column.Vectors;
-import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The combinators ArgMin and ArgMax: a function over the rows whose last argument is the least or
@@ -22,22 +19,21 @@ import org.apache.arrow.vector.FieldVector;
 final class ArgExtremeCombinator extends Combinator {
   private final DataType key;
   private final int sign;
-  private final BufferAllocator allocator;
 
   /** For each of the function's groups but the first, which has no rows, its key. */
-  private final FieldVector keys;
+  private final GrowingColumn keys;
 
   private int innerCount = 1;
 
   /** For each group, the function's group. */
   private int[] inner = new int[0];
 
-  ArgExtremeCombinator(Aggregator of, DataType key, boolean greatest, BufferAllocator allocator) {
+  ArgExtremeCombinator(Aggregator of, DataType key, boolean greatest) {
     super(of, of.type());
     this.key = key;
     this.sign = greatest ? 1 : -1;
-    this.allocator = allocator;
-    this.keys = ArrowMapping.field("keys", key).createVector(allocator);
+
+    this.keys = GrowingColumn.of(key);
   }
 
   @Override
@@ -49,7 +45,7 @@ final class ArgExtremeCombinator extends Combinator {
   }
 
   /** The function's group for each of some keys; -1 where its group has a better one. */
-  private int[] choose(FieldVector given, int[] groups, int count) {
+  private int[] choose(Values given, int[] groups, int count) {
     Map<Integer, Integer> best = new LinkedHashMap<>();
     for (int row = 0; row < count; row++) {
       if (groups[row] >= 0) {
@@ -61,10 +57,10 @@ final class ArgExtremeCombinator extends Combinator {
             one -> inner[one.getKey()] > 0 && beside(given, one.getValue(), one.getKey()) <= 0);
     best.forEach(
         (group, row) -> {
-          Gather.appendRange(given, row, 1, keys, innerCount - 1);
+          keys.add(given, new int[] {row}, 1);
           inner[group] = innerCount++;
         });
-    Vectors.finish(keys, innerCount - 1);
+
     int[] chosen = Heap.ints(count);
     Arrays.setAll(
         chosen,
@@ -72,19 +68,19 @@ final class ArgExtremeCombinator extends Combinator {
     return chosen;
   }
 
-  private int compare(FieldVector x, int a, FieldVector y, int b) {
-    return sign * ValueComparator.compare(x, a, y, b, key);
+  private int compare(Values x, int a, Values y, int b) {
+    return sign * Comparisons.compare(x, a, y, b, key);
   }
 
   /** Above 0 if a key is better than that of a group. */
-  private int beside(FieldVector given, int row, int group) {
-    return compare(given, row, keys, inner[group] - 1);
+  private int beside(Values given, int row, int group) {
+    return compare(given, row, keys.view(), inner[group] - 1);
   }
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     int last = columns.size() - 1;
-    int[] chosen = choose(columns.get(last).vector(), groups, rows);
+    int[] chosen = choose(columns.get(last).values(key), groups, rows);
     of.addColumns(columns.subList(0, last), chosen, rows, innerCount);
   }
 
@@ -100,7 +96,8 @@ final class ArgExtremeCombinator extends Combinator {
     }
     int[] chosen = Heap.ints(theirs.innerCount);
     chosen[0] = -1;
-    System.arraycopy(choose(theirs.keys, ofKeys, ofKeys.length), 0, chosen, 1, ofKeys.length);
+    System.arraycopy(
+        choose(theirs.keys.view(), ofKeys, ofKeys.length), 0, chosen, 1, ofKeys.length);
     of.merge(theirs.of, chosen, innerCount);
   }
 
@@ -111,20 +108,11 @@ final class ArgExtremeCombinator extends Combinator {
 
   @Override
   public long heapBytes() {
-    return of.heapBytes() + 4L * inner.length;
+    return of.heapBytes() + 4L * inner.length + keys.heapBytes();
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    try (FieldVector results = of.finish("results", innerCount, allocator)) {
-      Gather.append(results, inner, 0, groups, to, 0);
-    }
-    Vectors.finish(to, groups);
-  }
-
-  @Override
-  public void close() {
-    keys.close();
-    of.close();
+  Values results(int groups) {
+    return of.finish(innerCount).pick(inner, groups);
   }
 }

@@ -378,9 +378,7 @@ final class BaseFunctions {
     DataType element = call.one();
     long most = most(call.name(), call.parameters());
     return new Resolved(
-        call.name(),
-        new DataType.ArrayType(element),
-        allocator -> new GroupArrays(element, most, allocator));
+        call.name(), new DataType.ArrayType(element), allocator -> new GroupArrays(element, most));
   }
 
   private static Resolved groupUniqArray(Call call) {

@@ -7,11 +7,11 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.set.Bitmap;
 import io.coppice.parts.aggregate.set.PendingHashes;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.RowsByGroup;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code groupBitmap}: how many distinct integers there are. A state is a {@link Bitmap}. A group
@@ -145,11 +145,11 @@ final class Bitmaps extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = numbers[i] == null ? pending.count(i) : numbers[i].size();
     }
-    NumberVectors.write(counts, groups, to);
+    return Results.of(counts, groups, type());
   }
 }

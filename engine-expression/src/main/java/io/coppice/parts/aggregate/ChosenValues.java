@@ -5,7 +5,6 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.IndexedValues;
-import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.RawBytes;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
@@ -138,7 +137,7 @@ final class ChosenValues extends Aggregator {
     } else if (byStrings) {
       findByStrings(decisive.indexedValues(decidingType), groups, rows);
     } else {
-      findByValues(decisive.vector(), groups, rows);
+      findByValues(decisive.values(decidingType), groups, rows);
     }
     int count = changedCount;
     changedCount = 0;
@@ -151,10 +150,10 @@ final class ChosenValues extends Aggregator {
       winners[changed[i]] = -1;
     }
     Selection chosen = Selection.of(won, count);
-    int[] places = Offsets.first(count);
-    result.put(changed, columns.get(0).pick(chosen).vector(), places, count);
+
+    result.put(changed, columns.get(0).pick(chosen));
     if (deciding != result) {
-      deciding.put(changed, decisive.pick(chosen).vector(), places, count);
+      deciding.put(changed, decisive.pick(chosen));
     }
   }
 
@@ -235,7 +234,7 @@ final class ChosenValues extends Aggregator {
     }
   }
 
-  private void findByValues(FieldVector decisive, int[] groups, int rows) {
+  private void findByValues(Values decisive, int[] groups, int rows) {
     boolean greatest = choice == Choice.GREATEST;
     for (int row = 0; row < rows; row++) {
       int group = groups[row];
@@ -256,20 +255,21 @@ final class ChosenValues extends Aggregator {
     if (from.length == 0) {
       return;
     }
-    try (FieldVector values = theirs.result.take(from, from.length);
-        FieldVector decisive =
-            deciding == result ? null : theirs.deciding.take(from, from.length)) {
-      takeVectors(
-          decisive == null ? List.of(values) : List.of(values, decisive),
-          Arrays.stream(from).map(i -> groups[i]).toArray(),
-          from.length);
-    }
+    int[] mapped = Arrays.stream(from).map(i -> groups[i]).toArray();
+    Values values = theirs.result.take(from);
+    takeKept(
+        deciding == result ? List.of(values) : List.of(values, theirs.deciding.take(from)),
+        List.of(type(), decidingType),
+        mapped,
+        from.length);
   }
 
   @Override
   void arrange(int groups) {
     result.arrange();
-    deciding.arrange();
+    if (deciding != result) {
+      deciding.arrange();
+    }
   }
 
   @Override
@@ -334,8 +334,8 @@ final class ChosenValues extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    result.write(to, groups);
+  Values results(int groups) {
+    return result.all(groups);
   }
 
   @Override

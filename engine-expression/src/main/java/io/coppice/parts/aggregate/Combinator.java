@@ -3,7 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.language.type.DataType;
-import org.apache.arrow.vector.FieldVector;
+import io.coppice.parts.expression.Values;
 
 /**
  * A function with a combinator: its states are those of the inner function, which it owns and
@@ -78,8 +78,8 @@ abstract class Combinator extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    of.write(to, groups);
+  Values results(int groups) {
+    return of.results(groups);
   }
 
   @Override

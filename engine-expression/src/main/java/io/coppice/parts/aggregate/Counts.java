@@ -5,10 +5,10 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code count}: rows. */
 final class Counts extends BlockAggregator {
@@ -108,7 +108,7 @@ final class Counts extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.write(counts, groups, to);
+  Values results(int groups) {
+    return Results.of(counts, groups, type());
   }
 }

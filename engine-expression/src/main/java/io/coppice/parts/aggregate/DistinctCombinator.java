@@ -1,21 +1,20 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
+import io.coppice.expression.keys.GroupTable;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Gives a function each value of a group once: the combinator Distinct, and {@code uniqExact},
@@ -25,7 +24,7 @@ final class DistinctCombinator extends Aggregator {
   private final Aggregator of;
   private final List<DataType> arguments;
   private final BufferAllocator allocator;
-  private final Groups seen;
+  private final GroupTable seen;
 
   DistinctCombinator(Aggregator of, List<DataType> arguments, BufferAllocator allocator) {
     super(of.type());
@@ -33,8 +32,7 @@ final class DistinctCombinator extends Aggregator {
     this.arguments = arguments;
     this.allocator = allocator;
     this.seen =
-        new Groups(
-            Stream.concat(Stream.of(PlainType.INT32), arguments.stream()).toList(), allocator);
+        new GroupTable(Stream.concat(Stream.of(PlainType.INT32), arguments.stream()).toList());
   }
 
   @Override
@@ -76,7 +74,7 @@ final class DistinctCombinator extends Aggregator {
       for (int i = 0; i < columns.size(); i++) {
         keys.add(columns.get(i).pick(selection, arguments.get(i), memory));
       }
-      numbers = seen.of(BatchColumn.vectors(keys), count);
+      numbers = seen.of(keys, count);
     }
     int fresh = 0;
     for (int i = 0; i < count; i++) {
@@ -90,13 +88,16 @@ final class DistinctCombinator extends Aggregator {
 
   @Override
   void absorb(Aggregator other, int[] mapping) {
-    Groups theirs = ((DistinctCombinator) other).seen;
+    GroupTable theirs = ((DistinctCombinator) other).seen;
     if (theirs.count() > 0) {
-      List<FieldVector> keys = theirs.keys();
+      NumberBuffer groups = ((Values.Longs) theirs.key(0)).buffer();
       int[] mapped = Heap.ints(theirs.count());
-      Memory.copy(Vectors.data(keys.get(0)), mapped, mapped.length);
-      Arrays.setAll(mapped, row -> mapping[mapped[row]]);
-      takeVectors(keys.subList(1, keys.size()), mapped, mapped.length);
+      Arrays.setAll(mapped, row -> mapping[(int) groups.get(row)]);
+      takeKept(
+          IntStream.rangeClosed(1, arguments.size()).mapToObj(theirs::key).toList(),
+          arguments,
+          mapped,
+          mapped.length);
     }
   }
 
@@ -106,13 +107,13 @@ final class DistinctCombinator extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int count) {
-    of.write(to, count);
+  Values results(int count) {
+    return of.results(count);
   }
 
   @Override
   public void close() {
-    seen.close();
+
     of.close();
   }
 }

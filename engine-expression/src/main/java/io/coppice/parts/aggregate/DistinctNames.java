@@ -5,14 +5,13 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.ValueCounters;
 import io.coppice.parts.aggregate.values.ValueLongs;
-import io.coppice.parts.column.BinaryValues;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.dynamic.DocumentCursor;
 import io.coppice.parts.dynamic.ValueType;
 import io.coppice.parts.dynamic.ValueTypes;
@@ -22,7 +21,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code distinctDynamicTypes}, {@code distinctJSONPaths} and {@code distinctJSONPathsAndTypes}:
@@ -124,20 +122,27 @@ final class DistinctNames extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int count) {
-    BinaryValues results = new BinaryValues(ValueType.of(type()));
-    ByteWriter out = new ByteWriter();
+  Values results(int count) {
+    GrowingColumn results = GrowingColumn.of(type());
+    GrowingColumn entries = results.child(0);
     for (int group = 0; group < count; group++) {
-      out.clear();
-      save(group, out);
-      results.read(out.array(), 0, to, group);
+      sorted(group)
+          .forEach(
+              (name, seen) -> {
+                (withTypes ? entries.child(0) : entries).addBytes(name, 0, name.length);
+                if (withTypes) {
+                  seen.forEach(type -> entries.child(1).child(0).addBytes(type, 0, type.length));
+                  entries.child(1).endRow();
+                  entries.endRow();
+                }
+              });
+      results.endRow();
     }
-    Vectors.finish(to, count);
+    return results.copy();
   }
 
-  /** A state is the result in RowBinary, in any order. */
-  @Override
-  void save(int group, ByteWriter out) {
+  /** The names of a group, each with the names of its types. */
+  private Map<byte[], List<byte[]>> sorted(int group) {
     Cancellation.spend(names.size(group));
     Map<byte[], List<byte[]>> sorted = new TreeMap<>(Arrays::compareUnsigned);
     for (int at : names.entries(group)) {
@@ -151,12 +156,19 @@ final class DistinctNames extends Aggregator {
         seen.add(Arrays.copyOfRange(entry.array(), size, end));
       }
     }
+    sorted.values().forEach(seen -> seen.sort(Arrays::compareUnsigned));
+    return sorted;
+  }
+
+  /** A state is the result in RowBinary, in any order. */
+  @Override
+  void save(int group, ByteWriter out) {
+    Map<byte[], List<byte[]>> sorted = sorted(group);
     out.varUInt(sorted.size());
     sorted.forEach(
         (name, seen) -> {
           out.string(name);
           if (withTypes) {
-            seen.sort(Arrays::compareUnsigned);
             out.varUInt(seen.size());
             seen.forEach(out::string);
           }

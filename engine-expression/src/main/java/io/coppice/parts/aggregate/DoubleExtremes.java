@@ -8,9 +8,10 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code min} and {@code max} of floats: NaN gives way to any number. */
 final class DoubleExtremes extends BlockAggregator {
@@ -128,9 +129,9 @@ final class DoubleExtremes extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     double[] results = Heap.doubles(groups);
     Arrays.setAll(results, group -> seen[group] ? best[group] : 0);
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 }

@@ -6,10 +6,10 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code sum} and {@code avg} of floats, added in the order of the rows. */
 final class DoubleSums extends BlockAggregator {
@@ -133,7 +133,7 @@ final class DoubleSums extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     double[] results = sums;
     if (average) {
       results = Heap.doubles(groups);
@@ -141,6 +141,6 @@ final class DoubleSums extends BlockAggregator {
         results[i] = sums[i] / counts[i];
       }
     }
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 }

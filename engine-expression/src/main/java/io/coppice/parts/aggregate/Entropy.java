@@ -6,12 +6,12 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.ValueCounters;
-import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.OrderedValues;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.ValueLongs;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code entropy}: Shannon's, in bits, of the values or their combinations. No stored states. */
 final class Entropy extends Aggregator {
@@ -55,10 +55,10 @@ final class Entropy extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     double[] results = Heap.doubles(groups);
     Arrays.setAll(results, this::bits);
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 
   private double bits(int group) {

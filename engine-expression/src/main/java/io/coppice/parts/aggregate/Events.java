@@ -14,10 +14,11 @@ import io.coppice.parts.aggregate.values.ConditionSets;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The timed events of {@code windowFunnel}, {@code sequenceMatch} and {@code sequenceCount}. A
@@ -230,7 +231,7 @@ final class Events extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     long[] results = Heap.longs(groups);
     threads
         .forBytes(heapBytes())
@@ -244,7 +245,7 @@ final class Events extends BlockAggregator {
                 results[group] = measure.of(sorter.times, sorter.kinds, count);
               }
             });
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 
   @Override

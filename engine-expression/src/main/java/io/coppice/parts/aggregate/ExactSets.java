@@ -12,6 +12,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.NumberSets;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
 import io.coppice.parts.expression.Values;
@@ -20,7 +21,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.ObjIntConsumer;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * States of {@code uniqExact}: a set of values for each group, or of their hashes where they are no
@@ -154,11 +154,11 @@ final class ExactSets extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = sets.size(i);
     }
-    NumberVectors.write(counts, groups, to);
+    return Results.of(counts, groups, type());
   }
 }

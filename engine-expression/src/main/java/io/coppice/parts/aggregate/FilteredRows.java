@@ -10,11 +10,10 @@ import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BitVectorHelper;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.NullVector;
 
 /**
  * Gives a function some rows only: those without NULL in an argument, or with the combinator If
@@ -226,14 +225,10 @@ final class FilteredRows extends Combinator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    of.write(to, groups);
-    if (!condition && type().nullable() && !(to instanceof NullVector)) {
-      for (int group = 0; group < groups; group++) {
-        if (!seen[group]) {
-          BitVectorHelper.unsetBit(to.getValidityBuffer(), group);
-        }
-      }
-    }
+  Values results(int groups) {
+    Values results = of.results(groups);
+    return condition || !type().nullable()
+        ? results
+        : Results.withNulls(results, group -> !seen[group]);
   }
 }

@@ -8,9 +8,10 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** Functions whose state is a few floats. Those that have stored states write them as they are. */
 final class FloatFolds extends BlockAggregator {
@@ -183,10 +184,10 @@ final class FloatFolds extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     double[] results = Heap.doubles(groups);
     Arrays.setAll(results, group -> result(group * fold.size));
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 
   private double result(int at) {

@@ -3,21 +3,17 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.ArrayArguments;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * The combinators ForEach and Resample: a group has a row of states of a function, and its result
@@ -26,7 +22,6 @@ import org.apache.arrow.vector.complex.ListVector;
  */
 final class ForEachCombinator extends Combinator {
   private final List<DataType> arguments;
-  private final BufferAllocator allocator;
 
   /** Null for ForEach. */
   private final Intervals intervals;
@@ -47,15 +42,10 @@ final class ForEachCombinator extends Combinator {
     }
   }
 
-  ForEachCombinator(
-      Aggregator of,
-      List<DataType> arguments,
-      Optional<Intervals> intervals,
-      BufferAllocator allocator) {
+  ForEachCombinator(Aggregator of, List<DataType> arguments, Optional<Intervals> intervals) {
     super(of, new DataType.ArrayType(of.type()));
     this.arguments = arguments;
     this.intervals = intervals.orElse(null);
-    this.allocator = allocator;
   }
 
   @Override
@@ -178,20 +168,15 @@ final class ForEachCombinator extends Combinator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
+  Values results(int groups) {
     int[] order = Heap.ints(innerCount);
     int count = 0;
-    Memory.putInt(Vectors.offsets(to), 0);
     for (int group = 0; group < groups; group++) {
       for (int i = 0; i < positions.size(group); i++) {
         order[count++] = inner(group, i);
       }
-      Memory.putInt(Vectors.offsets(to) + 4L * (group + 1), count);
     }
-    try (FieldVector results = of.finish("results", innerCount, allocator)) {
-      Gather.append(results, order, 0, count, ((ListVector) to).getDataVector(), 0);
-    }
-    Vectors.finish(to, groups);
+    return Results.arrays(
+        Results.offsets(groups, positions::size), of.finish(innerCount).pick(order, count));
   }
 }

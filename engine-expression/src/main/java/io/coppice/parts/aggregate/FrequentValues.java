@@ -12,13 +12,12 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.ValueCounters;
 import io.coppice.parts.aggregate.values.LongArena;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.ValueLongs;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code topK} and its kin, by filtered space-saving. Counts are exact while a group has up to
@@ -194,10 +193,9 @@ final class FrequentValues extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    FieldVector elements =
-        NumberVectors.beginArrays(to, groups, g -> Math.min(wanted, counters.size(g)));
-    int total = Vectors.endBefore(to, groups);
+  Values results(int groups) {
+    int[] offsets = Results.offsets(groups, g -> Math.min(wanted, counters.size(g)));
+    int total = offsets[groups];
     LongArena items = LongArena.ofOne();
     long[] counts = Heap.longs(total);
     long[] errors = Heap.longs(total);
@@ -209,16 +207,15 @@ final class FrequentValues extends Aggregator {
         errors[filled++] = array[entry + ERROR];
       }
     }
-    if (withCounts) {
-      Vectors.reserve(elements, total);
-      List<FieldVector> fields = elements.getChildrenFromFields();
-      values.write(items, fields.get(0));
-      NumberVectors.write(counts, total, fields.get(1));
-      NumberVectors.write(errors, total, fields.get(2));
-    } else {
-      values.write(items, elements);
-    }
-    Vectors.finish(to, groups);
+    Values found = values.decodeAll(items);
+    return Results.arrays(
+        offsets,
+        withCounts
+            ? Results.tuples(
+                found,
+                Results.of(counts, total, PlainType.UINT64),
+                Results.of(errors, total, PlainType.UINT64))
+            : found);
   }
 
   @Override

@@ -5,24 +5,22 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.aggregate.values.ArrayElement;
 import io.coppice.parts.aggregate.values.MemoryBytes;
-import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
-import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code groupArray}: the values of a group in the order of the rows, at most so many. */
 final class GroupArrays extends Aggregator {
   private final long most;
+  private final DataType elementType;
   private final ArrayElement element;
-  private final FieldVector store;
+  private final GrowingColumn store;
   private int used;
   private int[] groupOf = new int[0];
   private int[] counts = new int[0];
@@ -36,11 +34,12 @@ final class GroupArrays extends Aggregator {
   /** Writes the rows of the store; null until a state is saved. */
   private MemoryBytes saved;
 
-  GroupArrays(DataType element, long most, BufferAllocator allocator) {
+  GroupArrays(DataType element, long most) {
     super(new ArrayType(element));
     this.most = most;
     this.element = ArrayElement.of(element);
-    this.store = ArrowMapping.field("kept", element).createVector(allocator);
+    this.store = GrowingColumn.of(element);
+    this.elementType = element;
   }
 
   @Override
@@ -65,9 +64,12 @@ final class GroupArrays extends Aggregator {
         picked[n++] = row;
       }
     }
-    BatchColumn from = columns.get(0);
     if (n > 0) {
-      (n == from.rows() ? from : from.pick(Selection.ascending(picked, n))).appendTo(store, used);
+      BatchColumn from = columns.get(0);
+      store.add(
+          (n == from.rows() ? from : from.pick(Selection.ascending(picked, n)))
+              .indexedValues(elementType),
+          n);
     }
     used += n;
   }
@@ -85,12 +87,12 @@ final class GroupArrays extends Aggregator {
 
   /** Gives all values to a function as rows, in the groups that theirs are mapped to. */
   void addTo(Aggregator other, int[] groups) {
-    Vectors.finish(store, used);
+
     int[] mapped = Heap.ints(used);
     for (int row = 0; row < used; row++) {
       mapped[row] = groups[groupOf[row]];
     }
-    other.takeVectors(List.of(store), mapped, used);
+    other.takeKept(List.of(store.copy()), List.of(elementType), mapped, used);
   }
 
   @Override
@@ -104,7 +106,7 @@ final class GroupArrays extends Aggregator {
     for (int row = 0; row < used; row++) {
       order[next[groupOf[row]]++] = row;
     }
-    Vectors.finish(store, used);
+
     saved = null;
   }
 
@@ -112,7 +114,9 @@ final class GroupArrays extends Aggregator {
   void save(int group, ByteWriter to) {
     to.varUInt(counts[group]);
     if (saved == null && used > 0) {
-      saved = element.elements(BatchColumn.of(store, used, BatchMemory.ofVectors()));
+      saved =
+          element.elements(
+              BatchColumn.of(store.copy(), elementType, used, BatchMemory.ofVectors()));
     }
     for (int i = ends[group]; i < ends[group + 1]; i++) {
       saved.write(order[i], to);
@@ -128,7 +132,7 @@ final class GroupArrays extends Aggregator {
         continue;
       }
       reserve(used + 1);
-      element.read(from, store, used);
+      element.read(from, store);
       groupOf[used++] = group;
       counts[group]++;
     }
@@ -136,18 +140,12 @@ final class GroupArrays extends Aggregator {
 
   @Override
   public long heapBytes() {
-    return 4L * groupOf.length + 4L * counts.length;
+    return 4L * groupOf.length + 4L * counts.length + store.heapBytes();
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     arrange(groups);
-    Gather.append(store, order, 0, used, NumberVectors.beginArrays(to, groups, g -> counts[g]), 0);
-    Vectors.finish(to, groups);
-  }
-
-  @Override
-  public void close() {
-    store.close();
+    return Results.arrays(ends, store.pick(order, used));
   }
 }

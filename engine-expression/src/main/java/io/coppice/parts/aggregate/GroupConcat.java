@@ -6,12 +6,10 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.LongArena;
-import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.ValueLongs;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code groupConcat} of strings. It has no stored states. */
 final class GroupConcat extends Aggregator {
@@ -67,8 +65,8 @@ final class GroupConcat extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
+  Values results(int groups) {
+    Values.StringsBuilder texts = new Values.StringsBuilder(groups);
     ByteWriter text = new ByteWriter();
     for (int group = 0; group < groups; group++) {
       text.clear();
@@ -77,9 +75,9 @@ final class GroupConcat extends Aggregator {
         values.decode(array, at, at == pieces.start(group) ? text : text.bytes(delimiter));
       }
       Cancellation.spend(text.size() / Long.BYTES);
-      Vectors.putBytes(text.array(), 0, text.size(), to, group);
+      texts.add(text.array(), 0, text.size());
     }
-    Vectors.finish(to, groups);
+    return texts.build(null);
   }
 
   @Override

@@ -10,12 +10,13 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.HashCounter;
 import io.coppice.parts.aggregate.set.PendingHashes;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
 import io.coppice.parts.aggregate.values.ValueHashes;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code uniqCombined}, {@code uniqCombined64} and {@code uniqHLL12}: a counter for each group. */
 final class HashCounts extends Aggregator {
@@ -206,12 +207,12 @@ final class HashCounts extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = counters[i] != null ? counters[i].size() : pendingCount(i);
     }
-    NumberVectors.write(counts, groups, to);
+    return Results.of(counts, groups, type());
   }
 
   private long pendingCount(int group) {

@@ -13,12 +13,12 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code histogram}, after Ben-Haim and Tom-Tov: weighted points, of which the nearest are joined
@@ -180,7 +180,7 @@ final class Histograms extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     long most = 0;
     for (int group = 0; group < groups; group++) {
       most += Math.min(bins, points.size(group) / 2);
@@ -203,12 +203,12 @@ final class Histograms extends BlockAggregator {
         heights[filled++] = (weights[below] + 6 * weights[i] + weights[above]) / 8;
       }
     }
-    FieldVector tuples = NumberVectors.beginArrays(to, groups, group -> sizes[group]);
-    Vectors.reserve(tuples, filled);
-    NumberVectors.write(lows, filled, tuples.getChildrenFromFields().get(0));
-    NumberVectors.write(highs, filled, tuples.getChildrenFromFields().get(1));
-    NumberVectors.write(heights, filled, tuples.getChildrenFromFields().get(2));
-    Vectors.finish(to, groups);
+    return Results.arrays(
+        Results.offsets(groups, group -> sizes[group]),
+        Results.tuples(
+            Results.of(lows, filled, PlainType.FLOAT64),
+            Results.of(highs, filled, PlainType.FLOAT64),
+            Results.of(heights, filled, PlainType.FLOAT64)));
   }
 
   /** Points that differ by rounding alone make one bin. */

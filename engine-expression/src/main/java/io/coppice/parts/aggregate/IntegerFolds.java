@@ -7,9 +7,10 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code groupBitAnd}, {@code groupBitOr}, {@code groupBitXor} and {@code sumWithOverflow} of
@@ -139,7 +140,7 @@ final class IntegerFolds extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.write(folded, groups, to);
+  Values results(int groups) {
+    return Results.of(folded, groups, type());
   }
 }

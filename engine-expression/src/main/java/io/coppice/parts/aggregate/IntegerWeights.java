@@ -8,10 +8,11 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The stored states of {@code avgWeighted} with integer weights. ClickHouse keeps the sum of
@@ -88,10 +89,10 @@ final class IntegerWeights extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     double[] results = Heap.doubles(groups);
     Arrays.setAll(results, group -> number(productSums[group]) / number(weightSums[group]));
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 
   private double number(long sum) {

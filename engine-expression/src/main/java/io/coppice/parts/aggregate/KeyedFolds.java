@@ -14,15 +14,14 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.KeyedCounters;
 import io.coppice.parts.aggregate.set.ValueCounters;
 import io.coppice.parts.aggregate.values.LongArena;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code sumMap}, {@code minMap} and {@code maxMap} of arrays: the first has keys, the others have
@@ -249,7 +248,7 @@ final class KeyedFolds extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     LongArena keys = LongArena.ofOne();
     LongArena folds = new LongArena(); // a list for each array of values
     folds.grow(next.length);
@@ -266,22 +265,22 @@ final class KeyedFolds extends Aggregator {
         }
       }
     }
-    NumberVectors.begin(to, groups);
-    List<FieldVector> lists = to.getChildrenFromFields();
-    maps.writeKeys(keys, NumberVectors.beginArrays(lists.get(0), groups, group -> sizes[group]));
+    int[] offsets = Results.offsets(groups, group -> sizes[group]);
+    Values[] lists = new Values[next.length + 1];
+    lists[0] = Results.arrays(offsets, maps.decodeKeys(keys));
     for (int i = 0; i < next.length; i++) {
-      FieldVector elements =
-          NumberVectors.beginArrays(lists.get(i + 1), groups, group -> sizes[group]);
+      DataType element = LeafTypes.element(type().bare().children().get(i + 1));
       long[] bits = Arrays.copyOfRange(folds.array(i), folds.start(i), folds.end(i));
-      if (floats[i]) {
-        NumberVectors.write(
-            Arrays.stream(bits).mapToDouble(Double::longBitsToDouble).toArray(),
-            bits.length,
-            elements);
-      } else {
-        NumberVectors.write(bits, bits.length, elements);
-      }
+      lists[i + 1] =
+          Results.arrays(
+              offsets,
+              floats[i]
+                  ? Results.of(
+                      Arrays.stream(bits).mapToDouble(Double::longBitsToDouble).toArray(),
+                      bits.length,
+                      element)
+                  : Results.of(bits, bits.length, element));
     }
-    Vectors.finish(to, groups);
+    return Results.tuples(lists);
   }
 }

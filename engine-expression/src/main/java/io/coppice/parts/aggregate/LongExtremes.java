@@ -5,17 +5,18 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.Bounds;
+import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Defaults;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code min} and {@code max} of integers of up to eight bytes, dates, times and decimals among
@@ -155,15 +156,10 @@ final class LongExtremes extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
+    long missing = ((Values.Longs) DefaultValues.of(type().bare())).get(0);
     long[] best = Heap.longs(groups);
-    Arrays.setAll(best, group -> seen[group] ? least[group] ^ order : 0);
-    NumberVectors.write(best, groups, to);
-    Defaults defaults = Defaults.of(type());
-    for (int group = 0; group < groups; group++) {
-      if (!seen[group]) {
-        defaults.appendMissing(to, group, 1);
-      }
-    }
+    Arrays.setAll(best, group -> seen[group] ? least[group] ^ order : missing);
+    return Results.of(best, groups, type());
   }
 }

@@ -10,10 +10,11 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code sum} and {@code avg} of integers of up to 64 bits, {@code avg} of dates and times; sums
@@ -163,16 +164,15 @@ final class LongSums extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     if (!average) {
-      NumberVectors.write(sums, groups, to);
-      return;
+      return Results.of(sums, groups, type());
     }
     double[] averages = Heap.doubles(groups);
     boolean signed = TypePredicates.signed(argument);
     for (int i = 0; i < groups; i++) {
       averages[i] = (signed ? sums[i] : NumberVectors.unsigned(sums[i])) / counts[i];
     }
-    NumberVectors.writeAverages(averages, groups, type(), to);
+    return Results.ofAverages(averages, groups, type());
   }
 }

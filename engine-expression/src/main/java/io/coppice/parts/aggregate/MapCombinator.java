@@ -9,13 +9,10 @@ import io.coppice.language.type.DataType.MapType;
 import io.coppice.parts.aggregate.set.KeyedCounters;
 import io.coppice.parts.aggregate.set.ValueCounters;
 import io.coppice.parts.aggregate.values.LongArena;
-import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The combinator Map: a function of the values under each key of maps. Each key of a group is one
@@ -124,7 +121,7 @@ final class MapCombinator extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     LongArena keys = LongArena.ofOne();
     int[] order = Heap.ints(innerCount);
     int count = 0;
@@ -134,13 +131,9 @@ final class MapCombinator extends Aggregator {
         order[count++] = inner(group, entry);
       }
     }
-    FieldVector pairs = NumberVectors.beginArrays(to, groups, entries::size);
-    NumberVectors.begin(pairs, count);
-    maps.writeKeys(keys, pairs.getChildrenFromFields().get(0));
-    try (FieldVector results = function.finish("values", innerCount, to.getAllocator())) {
-      Gather.append(results, order, 0, count, pairs.getChildrenFromFields().get(1), 0);
-    }
-    Vectors.finish(to, groups);
+    return Results.arrays(
+        Results.offsets(groups, entries::size),
+        Results.tuples(maps.decodeKeys(keys), function.finish(innerCount).pick(order, count)));
   }
 
   @Override

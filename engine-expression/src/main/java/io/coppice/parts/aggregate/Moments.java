@@ -8,8 +8,9 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Variances, deviations, covariances and correlation, from sums of numbers and of their products.
@@ -186,12 +187,12 @@ final class Moments extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     double[] results = Heap.doubles(groups);
     for (int i = 0; i < groups; i++) {
       results[i] = result((double) counts[i], i * SUMS);
     }
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 
   private double result(double n, int at) {

@@ -2,7 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.NumberBuffer;
@@ -11,9 +11,10 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.LeafTypes;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code groupArrayMovingSum} and {@code groupArrayMovingAvg}. A state is a count, and the sum up
@@ -117,24 +118,22 @@ final class MovingSums extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    FieldVector elements = NumberVectors.beginArrays(to, groups, sums::size);
-    NumberVectors.begin(elements, Vectors.endBefore(to, groups));
-    long address = Vectors.data(elements);
+  Values results(int groups) {
+    int[] offsets = Results.offsets(groups, sums::size);
+    long[] bits = Heap.longs(offsets[groups]);
     for (int group = 0; group < groups; group++) {
       long[] array = sums.array(group);
       int start = sums.start(group);
       int size = sums.size(group);
       long width = window == Long.MAX_VALUE ? size : window;
-      for (int i = 0; i < size; i++, address += Long.BYTES) {
+      for (int i = 0; i < size; i++) {
         int at = start + i;
         long sum = i < width ? array[at] : minus(array[at], array[(int) (at - width)]);
-        Memory.putLong(
-            address,
-            average ? Double.doubleToRawLongBits(Double.longBitsToDouble(sum) / width) : sum);
+        bits[offsets[group] + i] =
+            average ? Double.doubleToRawLongBits(Double.longBitsToDouble(sum) / width) : sum;
       }
     }
-    Vectors.finish(to, groups);
+    return Results.arrays(offsets, Results.ofBits(bits, LeafTypes.element(type())));
   }
 
   @Override

@@ -3,8 +3,8 @@ package io.coppice.parts.aggregate;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** Gives NULL, as any function does whose argument is always NULL. */
 final class NullAggregator extends Aggregator {
@@ -27,7 +27,7 @@ final class NullAggregator extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    to.setValueCount(groups);
+  Values results(int groups) {
+    return Values.Nothings.of(groups, false);
   }
 }

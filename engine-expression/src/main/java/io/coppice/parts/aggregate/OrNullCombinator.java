@@ -2,15 +2,15 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.DefaultValues;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The combinators OrNull and OrDefault: NULL or the type's default for a group without rows. A
@@ -18,11 +18,9 @@ import org.apache.arrow.vector.FieldVector;
  */
 final class OrNullCombinator extends Combinator {
   private final BitSet seen = new BitSet();
-  private final BufferAllocator allocator;
 
-  OrNullCombinator(Aggregator of, DataType type, BufferAllocator allocator) {
+  OrNullCombinator(Aggregator of, DataType type) {
     super(of, type);
-    this.allocator = allocator;
   }
 
   @Override
@@ -62,19 +60,13 @@ final class OrNullCombinator extends Combinator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    Defaults defaults = Defaults.of(type());
-    try (FieldVector results = of.finish("results", groups, allocator)) {
-      for (int from = 0, end; from < groups; from = end) {
-        int next = seen.get(from) ? seen.nextClearBit(from) : seen.nextSetBit(from);
-        end = next < 0 ? groups : Math.min(groups, next);
-        if (seen.get(from)) {
-          Gather.appendRange(results, from, end - from, to, from);
-        } else {
-          defaults.appendMissing(to, from, end - from);
-        }
-      }
+  Values results(int groups) {
+    Values results = of.finish(groups);
+    if (seen.nextClearBit(0) >= groups) {
+      return results;
     }
-    Vectors.finish(to, groups);
+    int[] rows = Heap.ints(groups);
+    Arrays.setAll(rows, group -> seen.get(group) ? group : -1);
+    return Choices.pickOr(results, rows, DefaultValues.of(type()));
   }
 }

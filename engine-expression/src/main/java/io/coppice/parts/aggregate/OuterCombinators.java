@@ -48,7 +48,7 @@ final class OuterCombinators {
     DataType type =
         toNull && of.type().canBecomeNullable() ? TypePredicates.nullable(of.type()) : of.type();
     return new Resolved(
-        of.name(), type, allocator -> new OrNullCombinator(of.create(allocator), type, allocator));
+        of.name(), type, allocator -> new OrNullCombinator(of.create(allocator), type));
   }
 
   private static Resolved forEach(
@@ -73,7 +73,7 @@ final class OuterCombinators {
     return new Resolved(
         of.name(),
         new DataType.ArrayType(of.type()),
-        allocator -> new ForEachCombinator(of.create(allocator), types, intervals, allocator));
+        allocator -> new ForEachCombinator(of.create(allocator), types, intervals));
   }
 
   private static Resolved resample(
@@ -120,6 +120,6 @@ final class OuterCombinators {
     return new Resolved(
         of.name(),
         of.type(),
-        allocator -> new ArgExtremeCombinator(of.create(allocator), key, greatest, allocator));
+        allocator -> new ArgExtremeCombinator(of.create(allocator), key, greatest));
   }
 }

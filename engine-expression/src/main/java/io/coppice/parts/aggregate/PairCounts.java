@@ -1,8 +1,8 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.NumberVectors;
-import org.apache.arrow.vector.FieldVector;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 
 /** Counts the distinct values of each group in a {@link PairSet}. */
 abstract class PairCounts extends Aggregator {
@@ -50,7 +50,7 @@ abstract class PairCounts extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.write(pairs.counts(groups, threads), groups, to);
+  Values results(int groups) {
+    return Results.of(pairs.counts(groups, threads), groups, type());
   }
 }

@@ -2,18 +2,18 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.vector.Offsets;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.quantile.LongSegment;
 import io.coppice.parts.aggregate.quantile.RankSelection;
-import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.OrderedValues;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.List;
 import java.util.function.IntFunction;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The levels of a quantile function, and the form of its result.
@@ -62,7 +62,7 @@ record QuantileLevels(
    *
    * @param valuesOf the last segment of each group's values; null where it has none
    */
-  void write(FieldVector to, int groups, IntFunction<LongSegment> valuesOf, Threads threads) {
+  Values results(int groups, IntFunction<LongSegment> valuesOf, Threads threads) {
     OrderedValues values = new OrderedValues(argument);
     int count = levels.size();
     long[] whole = Heap.longs(Math.multiplyExact(groups, count));
@@ -95,7 +95,7 @@ record QuantileLevels(
             }
           }
         });
-    write(to, groups, whole, fractions);
+    return results(groups, whole, fractions);
   }
 
   /** The quantile of no floats, as 26.7 has it. */
@@ -103,16 +103,14 @@ record QuantileLevels(
     return choice != Choice.BETWEEN && several ? 0 : Double.NaN;
   }
 
-  /** Fills an empty vector with quantiles that are found: all levels of a group, then the next. */
-  void write(FieldVector to, int groups, long[] whole, double[] fractions) {
-    int count = levels.size();
-    FieldVector results = several ? NumberVectors.beginArrays(to, groups, group -> count) : to;
-    if (element.isFloat()) {
-      NumberVectors.write(fractions, groups * count, results);
-    } else {
-      NumberVectors.write(whole, groups * count, results);
-    }
-    Vectors.finish(to, groups);
+  /** The results from a number for each group and level: the floats if the results are floats. */
+  Values results(int groups, long[] whole, double[] fractions) {
+    int count = groups * levels.size();
+    Values results =
+        element.isFloat()
+            ? Results.of(fractions, count, element)
+            : Results.of(whole, count, element);
+    return several ? Results.arrays(Offsets.even(groups, levels.size()), results) : results;
   }
 
   private static double inclusive(

@@ -7,8 +7,8 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.aggregate.quantile.LongSegment;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code quantile} and the exact quantiles without weights, of numbers and times. All values are
@@ -184,7 +184,7 @@ final class Quantiles extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    levels.write(to, groups, this::all, threads.forBytes(heapBytes()));
+  Values results(int groups) {
+    return levels.results(groups, this::all, threads.forBytes(heapBytes()));
   }
 }

@@ -10,11 +10,11 @@ import io.coppice.parts.aggregate.quantile.LongSegment;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
+import io.coppice.parts.expression.Values;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * States of {@code quantile} and {@code quantiles}: a uniform sample of at most 8192 values for
@@ -238,8 +238,8 @@ final class Reservoirs extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    levels.write(
-        to, groups, group -> LongSegment.of(samples, group, null), threads.forBytes(heapBytes()));
+  Values results(int groups) {
+    return levels.results(
+        groups, group -> LongSegment.of(samples, group, null), threads.forBytes(heapBytes()));
   }
 }

@@ -3,16 +3,16 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.Offsets;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.ConditionSets;
-import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code retention}. A state has four bytes, with a bit for each condition that has held. */
 final class Retention extends BlockAggregator {
@@ -68,16 +68,15 @@ final class Retention extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    FieldVector flags = NumberVectors.beginArrays(to, groups, group -> conditionCount);
-    NumberVectors.begin(flags, groups * conditionCount);
-    long address = Vectors.data(flags);
-    for (int group = 0; group < groups; group++) {
+  Values results(int groups) {
+    int[] offsets = Offsets.even(groups, conditionCount);
+    boolean[] flags = new boolean[offsets[groups]];
+    for (int group = 0, at = 0; group < groups; group++) {
       for (int i = 0; i < conditionCount; i++) {
-        Memory.putByte(address++, (byte) (held[group] & held[group] >>> i & 1));
+        flags[at++] = (held[group] & held[group] >>> i & 1) != 0;
       }
     }
-    Vectors.finish(to, groups);
+    return Results.arrays(offsets, NullFlags.column(flags, false));
   }
 
   @Override

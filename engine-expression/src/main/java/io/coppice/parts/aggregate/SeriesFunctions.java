@@ -233,9 +233,7 @@ final class SeriesFunctions {
       throw illegal(call.name(), type);
     }
     return new Resolved(
-        call.name(),
-        new DataType.ArrayType(type),
-        allocator -> new SmallestValues(type, most, allocator));
+        call.name(), new DataType.ArrayType(type), allocator -> new SmallestValues(type, most));
   }
 
   private static void requireNumber(String name, DataType type, boolean decimals) {

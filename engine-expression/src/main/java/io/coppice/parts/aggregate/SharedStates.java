@@ -4,9 +4,9 @@ import io.coppice.base.check.Check;
 import io.coppice.base.check.Internal;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
+import io.coppice.parts.expression.Values;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * A function that keeps no states, because its results follow from those of another function of the
@@ -71,13 +71,13 @@ public final class SharedStates extends Aggregator {
   void absorb(Aggregator other, int[] groups) {}
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     all.get(owner).grow(groups);
     try (Aggregator reading = function.create(allocator)) {
       boolean borrowed = reading.borrow(all.get(owner));
       Check.invariant(borrowed, "%s cannot read the states of its owner", function.name());
       reading.use(threads);
-      reading.write(to, groups);
+      return reading.results(groups);
     }
   }
 

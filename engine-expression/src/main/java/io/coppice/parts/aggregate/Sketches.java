@@ -11,11 +11,11 @@ import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.RowsByGroup;
 import io.coppice.parts.aggregate.values.StateUse;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The quantile functions that keep a {@link Sketch} for each group. The first values of a group
@@ -211,7 +211,7 @@ final class Sketches extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     int count = levels.levels().size();
     double[] results = Heap.doubles(groups * count);
     long[] whole = Heap.longs(groups * count);
@@ -229,6 +229,6 @@ final class Sketches extends Aggregator {
                 }
               }
             });
-    levels.write(to, groups, whole, results);
+    return levels.results(groups, whole, results);
   }
 }

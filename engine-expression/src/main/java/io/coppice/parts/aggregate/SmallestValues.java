@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.sort.MergeSort;
+import io.coppice.expression.compare.Comparisons;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.IndexedValues;
@@ -11,18 +12,12 @@ import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.LongArena;
-import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.OrderedValues;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.TypeOperators;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntBinaryOperator;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * {@code groupArraySorted}: the smallest values of a group, in order.
@@ -37,7 +32,6 @@ final class SmallestValues extends Aggregator {
 
   private final DataType element;
   private final long most;
-  private final BufferAllocator allocator;
 
   /** The type of the first element of tuples, or of the values themselves. */
   private final DataType leading;
@@ -63,20 +57,18 @@ final class SmallestValues extends Aggregator {
   private long added;
   private long kept;
 
-  SmallestValues(DataType element, long most, BufferAllocator allocator) {
+  SmallestValues(DataType element, long most) {
     super(new DataType.ArrayType(element));
     this.element = element;
     this.most = most;
-    this.allocator = allocator;
+
     this.leading =
         element.isTuple() && !element.children().isEmpty() ? element.children().get(0) : element;
     this.numbers =
         !leading.nullable() && OrderedValues.takes(leading) ? new OrderedValues(leading) : null;
     this.exactKeys = numbers != null && !element.isTuple();
     this.candidates =
-        exactKeys && !element.isFloat()
-            ? null
-            : new GroupArrays(element, Long.MAX_VALUE, allocator);
+        exactKeys && !element.isFloat() ? null : new GroupArrays(element, Long.MAX_VALUE);
   }
 
   @Override
@@ -207,28 +199,28 @@ final class SmallestValues extends Aggregator {
   }
 
   private void sortAndCut() {
-    try (FieldVector arrays = candidates.finish("values", groupCount, allocator);
-        BatchMemory memory = new BatchMemory(allocator)) {
-      ListVector lists = (ListVector) arrays;
-      FieldVector values = lists.getDataVector();
-      int size = values.getValueCount();
-      long[] keys = size == 0 ? prefixes : keys(BatchColumn.of(values, size, memory), size);
-      TypeOperators operators = TypeOperators.of(element);
+    try (BatchMemory memory = BatchMemory.ofVectors()) {
+      Values.Lists lists = (Values.Lists) candidates.finish(groupCount);
+      Values values = lists.elements;
+      int size = values.size();
+      long[] keys =
+          size == 0 ? prefixes : keys(BatchColumn.of(values, element, size, memory), size);
+
       IntBinaryOperator comparison =
           (a, b) ->
               exactKeys || keys[a] != keys[b]
                   ? Long.compare(keys[a], keys[b])
-                  : operators.compare(values, a, values, b);
+                  : Comparisons.compare(values, a, values, b, element);
       MergeSort sort = new MergeSort(comparison);
       int[] rows = Heap.ints(size);
       int[] groups = Heap.ints(size);
       int count = 0;
       for (int group = 0; group < groupCount; group++) {
         int first = count;
-        int end = lists.getElementEndIndex(group);
-        Cancellation.spend(end - lists.getElementStartIndex(group));
+        int end = lists.offsets[group + 1];
+        Cancellation.spend(end - lists.offsets[group]);
         int last = -1; // the greatest row that is kept, once there are enough
-        for (int row = lists.getElementStartIndex(group); row < end; row++) {
+        for (int row = lists.offsets[group]; row < end; row++) {
           if (keys[row] <= top(group) && (last < 0 || comparison.applyAsInt(row, last) < 0)) {
             rows[count++] = row;
             if ((count - first) / 2 >= most) {
@@ -242,11 +234,9 @@ final class SmallestValues extends Aggregator {
         count = first + (int) Math.min(most, count - first);
         Arrays.fill(groups, first, count, group);
       }
-      candidates.close();
-      candidates = new GroupArrays(element, Long.MAX_VALUE, allocator);
-      try (FieldVector sorted = Gather.take(values, rows, count, allocator)) {
-        candidates.add(List.of(sorted), groups, count, groupCount);
-      }
+      candidates = new GroupArrays(element, Long.MAX_VALUE);
+      candidates.grow(groupCount);
+      candidates.takeKept(List.of(values.pick(rows, count)), List.of(element), groups, count);
       kept = count;
       added = 0;
     }
@@ -258,22 +248,20 @@ final class SmallestValues extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     if (candidates != null) {
       sortAndCut();
-      candidates.write(to, groups);
-      return;
+      return candidates.results(groups);
     }
-    FieldVector elements = NumberVectors.beginArrays(to, groups, heaps::size);
-    long[] all = Heap.longs(Vectors.endBefore(to, groups));
+    int[] offsets = Results.offsets(groups, heaps::size);
+    long[] all = Heap.longs(offsets[groups]);
     for (int group = 0, filled = 0; group < groups; filled += heaps.size(group++)) {
       Cancellation.spend(heaps.size(group));
       System.arraycopy(heaps.array(group), heaps.start(group), all, filled, heaps.size(group));
       Arrays.sort(all, filled, filled + heaps.size(group));
     }
     Arrays.setAll(all, i -> numbers.plain(all[i]));
-    NumberVectors.write(all, all.length, elements);
-    Vectors.finish(to, groups);
+    return Results.arrays(offsets, Results.of(all, all.length, element));
   }
 
   @Override
@@ -286,12 +274,5 @@ final class SmallestValues extends Aggregator {
     return heaps.heapBytes()
         + 8L * (bounds.length + prefixes.length)
         + (candidates == null ? 0 : candidates.heapBytes());
-  }
-
-  @Override
-  public void close() {
-    if (candidates != null) {
-      candidates.close();
-    }
   }
 }

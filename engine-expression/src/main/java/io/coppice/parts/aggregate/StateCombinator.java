@@ -1,14 +1,11 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.base.bytes.Memory;
+import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType.AggregateType;
-import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.FieldVector;
 
 /** Gives the states of a function instead of its results: the combinator State. */
 final class StateCombinator extends Combinator {
@@ -35,20 +32,14 @@ final class StateCombinator extends Combinator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
+  Values results(int groups) {
     of.arrange(groups);
     bytes.clear();
-    long offsets = Vectors.offsets(to);
-    Memory.putInt(offsets, 0);
+    int[] offsets = Heap.ints(groups + 1);
     for (int group = 0; group < groups; group++) {
       of.save(group, bytes);
-      Memory.putInt(offsets + (group + 1) * 4L, bytes.size());
+      offsets[group + 1] = bytes.size();
     }
-    Vectors.reserveBytes((BaseVariableWidthVector) to, bytes.size(), to.getName());
-    if (bytes.size() > 0) {
-      Memory.copy(bytes.array(), 0, Vectors.data(to), bytes.size());
-    }
-    Vectors.finish(to, groups);
+    return new Values.Strings(Heap.copyOf(bytes.array(), bytes.size()), offsets, false, null);
   }
 }

@@ -5,11 +5,10 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.Values;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.FieldVector;
 
 /** {@code sumCount}: a sum and a count in one tuple. Its state is that of {@code avg}. */
 final class SumCounts extends Aggregator {
@@ -75,11 +74,8 @@ final class SumCounts extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    NumberVectors.begin(to, groups);
-    sums.write(to.getChildrenFromFields().get(0), groups);
-    counts.write(to.getChildrenFromFields().get(1), groups);
-    Vectors.finish(to, groups);
+  Values results(int groups) {
+    return Results.tuples(sums.results(groups), counts.results(groups));
   }
 
   @Override

@@ -15,9 +15,9 @@ import io.coppice.parts.aggregate.quantile.RankSelection;
 import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code quantileTiming}: integers from 0 to 30,000. A few are kept as they are. Many are counted,
@@ -208,7 +208,7 @@ final class Timings extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     int count = levels.levels().size();
     double[] results = Heap.doubles(Math.multiplyExact(groups, count));
     RankSelection selection = new RankSelection();
@@ -229,7 +229,7 @@ final class Timings extends BlockAggregator {
                     : (double) selection.at((long) Math.min(size - 1, level * size));
       }
     }
-    levels.write(to, groups, null, results);
+    return levels.results(groups, null, results);
   }
 
   private int fromCounters(int group, double level) {

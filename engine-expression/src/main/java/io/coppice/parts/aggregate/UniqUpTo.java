@@ -9,11 +9,12 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.ValueHashes;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.state.StateLayout;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code uniqUpTo(N)}: the number of distinct values, or N + 1 if there are more than N. A state is
@@ -133,9 +134,9 @@ final class UniqUpTo extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     long[] results = Heap.longs(groups);
     java.util.Arrays.setAll(results, group -> counts[group]);
-    NumberVectors.write(results, groups, to);
+    return Results.of(results, groups, type());
   }
 }

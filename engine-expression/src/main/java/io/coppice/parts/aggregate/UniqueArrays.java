@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
@@ -15,13 +16,12 @@ import io.coppice.parts.aggregate.values.ArrayElement;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.aggregate.values.ValueLongs;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.state.StateLayout;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code groupUniqArray}: the distinct values of a group, at most so many, in the order of
@@ -182,39 +182,43 @@ final class UniqueArrays extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
-    FieldVector elements = NumberVectors.beginArrays(to, groups, this::size);
-    if (element == PlainType.STRING) {
-      writeStrings(elements, groups);
-    } else if (numbers != null && (element.isFloat() || TypePredicates.integer(element))) {
+  Values results(int groups) {
+    return Results.arrays(Results.offsets(groups, this::size), members(groups));
+  }
+
+  private Values members(int groups) {
+    if (numbers != null && (element.isFloat() || TypePredicates.integer(element))) {
       LongArena all = LongArena.ofOne();
       for (int group = 0; group < groups; group++) {
         numbers.copyKeys(group, all);
       }
-      ValueLongs.of(element).write(all, elements);
-    } else {
-      writeMembers(elements, groups);
+      return ValueLongs.of(element).decodeAll(all);
     }
-    Vectors.finish(to, groups);
+    GrowingColumn members = GrowingColumn.of(element);
+    if (element == PlainType.STRING) {
+      writeStrings(members, groups);
+    } else {
+      writeMembers(members, groups);
+    }
+    return members.copy();
   }
 
-  private void writeStrings(FieldVector elements, int groups) {
-    int[] next = {0};
-    BytesSets.Sink sink =
-        (bytes, at, size) -> Vectors.putBytes(bytes, at, at + size, elements, next[0]++);
+  private void writeStrings(GrowingColumn elements, int groups) {
+
+    BytesSets.Sink sink = (bytes, at, size) -> elements.addBytes(bytes, at, at + size);
     for (int group = 0; group < groups; group++) {
       strings.forEach(group, sink);
     }
   }
 
-  private void writeMembers(FieldVector elements, int groups) {
-    int next = 0;
+  private void writeMembers(GrowingColumn elements, int groups) {
+
     for (int group = 0; group < groups; group++) {
       writer.clear();
       save(group, writer);
       ByteReader reader = new ByteReader(writer.array(), 0, writer.size(), "values", 0);
       for (long left = reader.varUInt(); left > 0; left--) {
-        bytesOf.readMember(reader, elements, next++);
+        bytesOf.readMember(reader, elements);
       }
     }
   }

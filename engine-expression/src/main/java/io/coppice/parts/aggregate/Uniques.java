@@ -9,13 +9,13 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.HashSample;
 import io.coppice.parts.aggregate.set.PendingHashes;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.RowsByGroup;
 import io.coppice.parts.aggregate.values.ValueHashes;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code uniq}: an estimate of the number of distinct values, equal to ClickHouse's. A group keeps
@@ -224,11 +224,11 @@ final class Uniques extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     long[] counts = Heap.longs(groups);
     for (int i = 0; i < groups; i++) {
       counts[i] = samples[i] != null ? samples[i].estimate() : pending.count(i);
     }
-    NumberVectors.write(counts, groups, to);
+    return Results.of(counts, groups, type());
   }
 }

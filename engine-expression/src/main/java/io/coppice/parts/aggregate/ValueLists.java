@@ -6,14 +6,12 @@ import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.LongArena;
-import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.aggregate.values.ValueLongs;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.BitVectorHelper;
-import org.apache.arrow.vector.FieldVector;
 
 /** Functions that keep some values of a group, and have no stored states. */
 final class ValueLists extends Aggregator {
@@ -177,34 +175,27 @@ final class ValueLists extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     LongArena results = LongArena.ofOne();
     if (keep == Keep.LAST) {
       for (int group = 0; group < groups; group++) {
         int first = firstOfLast(group);
         results.addAll(0, lists.array(group), first, lists.end(group) - first);
       }
-      values.write(
-          results, NumberVectors.beginArrays(to, groups, g -> (int) Math.min(most, counts[g])));
-      Vectors.finish(to, groups);
-      return;
+      return Results.arrays(
+          Results.offsets(groups, g -> (int) Math.min(most, counts[g])), values.decodeAll(results));
     }
     long[] missing = null;
     for (int group = 0; group < groups; group++) {
       if (hasResult(group)) {
         results.addAll(0, lists, group);
       } else {
-        missing = missing == null ? values.encodeDefault(to.getAllocator()) : missing;
+        missing = missing == null ? values.encodeDefault() : missing;
         values.copy(missing, 0, results, 0);
       }
     }
-    NumberVectors.begin(to, groups);
-    values.write(results, to);
-    for (int group = 0; type().nullable() && group < groups; group++) {
-      if (!hasResult(group)) {
-        BitVectorHelper.unsetBit(to.getValidityBuffer(), group);
-      }
-    }
+    Values all = values.decodeAll(results);
+    return type().nullable() ? Results.withNulls(all, group -> !hasResult(group)) : all;
   }
 
   private boolean hasResult(int group) {

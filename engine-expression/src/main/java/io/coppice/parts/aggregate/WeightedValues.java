@@ -11,8 +11,8 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.set.ValueCounters;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.ValueLongs;
+import io.coppice.parts.expression.Values;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code quantileExactWeighted}: the distinct values of a group and the sums of their weights. A
@@ -80,7 +80,7 @@ final class WeightedValues extends Aggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     int count = levels.levels().size();
     long[] whole = Heap.longs(Math.multiplyExact(groups, count));
     double[] fractions = Heap.doubles(whole.length);
@@ -104,7 +104,7 @@ final class WeightedValues extends Aggregator {
         }
       }
     }
-    levels.write(to, groups, whole, fractions);
+    return levels.results(groups, whole, fractions);
   }
 
   /** The first place up to which the weights come to a sum, or else the last. */

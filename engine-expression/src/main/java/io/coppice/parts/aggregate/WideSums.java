@@ -6,6 +6,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.expression.vector.RawBytes;
@@ -13,14 +14,12 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.KeyColumns;
-import io.coppice.parts.aggregate.values.NumberVectors;
-import io.coppice.parts.column.Vectors;
+import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * {@code sum} and {@code avg} of decimals and of integers of 128 and 256 bits, {@code avg} of times
@@ -284,21 +283,26 @@ final class WideSums extends BlockAggregator {
   }
 
   @Override
-  void write(FieldVector to, int groups) {
+  Values results(int groups) {
     if (average) {
       double[] averages = Heap.doubles(groups);
       for (int i = 0; i < groups; i++) {
         averages[i] = sum(i) / counts[i];
       }
-      NumberVectors.writeAverages(averages, groups, type(), to);
-      return;
+      return Results.ofAverages(averages, groups, type());
     }
-    NumberVectors.begin(to, groups);
-    long data = Vectors.data(to);
-    for (int i = 0; i < groups * words; i++) {
-      Memory.putLong(data + i * 8L, sums[i]);
+    if (words == 2) {
+      return Values.Bigs.wrapped(Heap.copyOf(sums, 2 * groups), type(), false);
     }
-    Vectors.finish(to, groups);
+    GrowingColumn results = GrowingColumn.of(type());
+    byte[] bytes = new byte[Long.BYTES * words];
+    for (int group = 0; group < groups; group++) {
+      for (int i = 0; i < words; i++) {
+        Memory.putLong(bytes, Long.BYTES * i, sums[group * words + i]);
+      }
+      results.addBytes(bytes, 0, bytes.length);
+    }
+    return results.copy();
   }
 
   private double sum(int group) {

@@ -11,9 +11,9 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.aggregate.values.ValueLongs;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * For each group a map from strings or integers to some counters, as the aggregate functions of
@@ -85,8 +85,8 @@ public final class KeyedCounters {
   }
 
   /** Fills an empty vector with the keys of a single list. */
-  public void writeKeys(LongArena list, FieldVector to) {
-    keys.write(list, to);
+  public Values decodeKeys(LongArena list) {
+    return keys.decodeAll(list);
   }
 
   /** The entries of a group, in the order of their keys. */

@@ -2,24 +2,13 @@ package io.coppice.parts.aggregate.values;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
-import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
-import io.coppice.language.type.DataType.NullableType;
-import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.state.StateLayout;
 import io.coppice.parts.table.ArrowMapping;
-import java.util.List;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.BaseVariableWidthVector;
-import org.apache.arrow.vector.BitVector;
-import org.apache.arrow.vector.BitVectorHelper;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * An element of a state of {@code groupArray}.
@@ -88,29 +77,29 @@ public final class ArrayElement {
   }
 
   /** As {@link #read}, of a member of a set: its size, and what {@link #members} has given. */
-  public void readMember(ByteReader from, FieldVector vector, int row) {
+  public void readMember(ByteReader from, GrowingColumn to) {
     if (!uncounted()) {
-      read(from, vector, row);
+      read(from, to);
       return;
     }
     int size = from.count("bytes of an element", from.remaining());
     DataType element = ArrowMapping.listElement(type).withoutLowCardinality();
     memory.clear();
     memory.u64(size / element.widthBytes()).bytes(from.bytes(size), 0, size);
-    take(type, new ByteReader(memory.array(), 0, memory.size(), "an element", 0), vector, row);
+    take(type, new ByteReader(memory.array(), 0, memory.size(), "an element", 0), to);
   }
 
-  /** Reads an element to row {@code row} of a vector that has been filled up to there. */
-  public void read(ByteReader from, FieldVector vector, int row) {
+  /** Reads an element to the end of a column. */
+  public void read(ByteReader from, GrowingColumn to) {
     if (!sized) {
-      take(type, from, vector, row);
+      take(type, from, to);
       return;
     }
     int size = from.count("bytes of an element", from.remaining());
     if (type == PlainType.STRING) {
-      string(from, size, vector, row);
+      bytes(from, size, to);
     } else {
-      take(type, from, vector, row);
+      take(type, from, to);
     }
   }
 
@@ -118,68 +107,34 @@ public final class ArrayElement {
     from.skip(sized ? from.count("bytes of an element", from.remaining()) : type.widthBytes());
   }
 
-  /** The inverse of {@link MemoryBytes}, to a vector that has been filled up to that row. */
-  private static void take(DataType given, ByteReader from, FieldVector vector, int row) {
-    DataType type = given.storage();
-    Vectors.reserve(vector, row + 1);
-    if (type instanceof DataType.LowCardinalityType low) {
-      take(low.inner(), from, vector, row);
-    } else if (type instanceof NullableType nullable) {
-      if (from.u8() != 0) {
-        Defaults.of(type).append(vector, row);
-      } else {
-        take(nullable.inner(), from, vector, row);
-        BitVectorHelper.setBit(vector.getValidityBuffer(), row);
+  /** The inverse of {@link MemoryBytes}. */
+  private static void take(DataType given, ByteReader from, GrowingColumn to) {
+    DataType type = given.bare();
+    if (given.withoutLowCardinality().nullable() && from.u8() != 0 || type == PlainType.NOTHING) {
+      to.addDefault();
+    } else if (type.isTuple()) {
+      for (int i = 0; i < type.children().size(); i++) {
+        take(type.children().get(i), from, to.child(i));
       }
-    } else if (vector instanceof BitVector) {
-      BitVectorHelper.setValidityBit(vector.getDataBuffer(), row, from.u8() & 1);
-    } else if (vector instanceof BaseFixedWidthVector fixed) {
-      fixed(type, from, fixed, row);
-    } else if (vector instanceof BaseVariableWidthVector) {
+      to.endRow();
+    } else if (type.isContainer()) {
+      for (int left = NumberVectors.count(from); left > 0; left--) {
+        take(ArrowMapping.listElement(type), from, to.child(0));
+      }
+      to.endRow();
+    } else if (type.widthBytes() > 0) {
+      bytes(from, type.widthBytes(), to);
+    } else {
       long size = from.u64();
       if (size <= 0 || size > from.remaining()) {
         from.skip(Long.MAX_VALUE);
       }
-      string(from, (int) size - 1, vector, row);
+      bytes(from, (int) size - 1, to);
       from.skip(1);
-    } else if (vector instanceof ListVector list) {
-      long count = from.u64();
-      if (count < 0 || count > from.remaining()) {
-        from.skip(Long.MAX_VALUE);
-      }
-      int begin = row == 0 ? 0 : Memory.getInt(Vectors.offsets(vector) + row * 4L);
-      for (int i = 0; i < count; i++) {
-        take(ArrowMapping.listElement(type), from, list.getDataVector(), begin + i);
-      }
-      Memory.putInt(Vectors.offsets(vector) + row * 4L, begin);
-      Memory.putInt(Vectors.offsets(vector) + row * 4L + 4, begin + (int) count);
-    } else {
-      List<FieldVector> children = vector.getChildrenFromFields();
-      for (int i = 0; i < children.size(); i++) {
-        take(((TupleType) type).elements().get(i).type(), from, children.get(i), row);
-      }
     }
   }
 
-  private static void fixed(DataType type, ByteReader from, BaseFixedWidthVector vector, int row) {
-    int width = type.widthBytes();
-    int stride = vector.getTypeWidth();
-    byte[] bytes = from.bytes(width);
-    long at = Vectors.data(vector) + (long) row * stride;
-    Memory.copy(bytes, 0, at, width);
-    if (width < stride) { // decimals are wider in vectors, and dates
-      boolean negative = type.isDecimal() && bytes[width - 1] < 0;
-      Memory.fill(at + width, stride - width, (byte) (negative ? -1 : 0));
-    }
-  }
-
-  private static void string(ByteReader from, int size, FieldVector vector, int row) {
-    byte[] bytes = from.bytes(size);
-    Vectors.reserve(vector, row + 1);
-    int begin = row == 0 ? 0 : Memory.getInt(Vectors.offsets(vector) + row * 4L);
-    Vectors.reserveBytes((BaseVariableWidthVector) vector, begin + (long) size, "a state");
-    Memory.copy(bytes, 0, Vectors.data(vector) + begin, size);
-    Memory.putInt(Vectors.offsets(vector) + row * 4L, begin);
-    Memory.putInt(Vectors.offsets(vector) + row * 4L + 4, begin + size);
+  private static void bytes(ByteReader from, int size, GrowingColumn to) {
+    to.addBytes(from.bytes(size), 0, size);
   }
 }

@@ -10,18 +10,15 @@ import io.coppice.base.hash.IntHash;
 import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.DefaultValues;
+import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.Values;
-import io.coppice.parts.table.ArrowMapping;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Encodes values of any type as longs, so that states keep them in a {@link LongArena}. Values are
@@ -268,44 +265,34 @@ public final class ValueLongs {
   }
 
   /** Replaces the batch by the default of the type. Returns its longs, which begin at 0. */
-  public long[] encodeDefault(BufferAllocator allocator) {
+  public long[] encodeDefault() {
     DataType type = types.get(0);
-    try (FieldVector one = ArrowMapping.field("default", type).createVector(allocator);
-        BatchMemory memory = new BatchMemory(allocator)) {
-      Defaults.of(type).appendMissing(one, 0, 1);
-      Vectors.finish(one, 1);
-      read(List.of(BatchColumn.of(one, 1, memory)), 1);
+    try (BatchMemory memory = BatchMemory.ofVectors()) {
+      read(List.of(BatchColumn.of(DefaultValues.of(type), type, 1, memory)), 1);
     }
     return words;
   }
 
-  /** Fills an empty vector with the values of a {@linkplain LongArena#ofOne single list}. */
-  public void write(LongArena values, FieldVector to) {
+  /** The values of a {@linkplain LongArena#ofOne single list}. */
+  public Values decodeAll(LongArena values) {
     DataType type = types.get(0);
     long[] from = values.array(0);
     if (oneWord) {
-      int unused = type.isDecimal() ? Long.SIZE - 8 * type.widthBytes() : 0;
-      long[] numbers = Heap.longs(values.size(0));
-      for (int i = 0, start = values.start(0); i < numbers.length; i++) {
-        numbers[i] = from[start + i] << unused >> unused; // vectors widen decimals by their sign
-      }
-      NumberVectors.write(numbers, numbers.length, to);
-      return;
+      return Results.ofBits(Arrays.copyOfRange(from, values.start(0), values.end(0)), type);
     }
-    int count = 0;
+    GrowingColumn all = GrowingColumn.of(type);
     for (int at = values.start(0); at < values.end(0); at += length(from, at)) {
       Cancellation.spend(length(from, at));
       bytes.clear();
       if (type == PlainType.STRING) {
         decode(from, at, bytes);
-        Vectors.putBytes(bytes.array(), 0, bytes.size(), to, count++);
+        all.addBytes(bytes.array(), 0, bytes.size());
       } else {
         save(from, at, bytes);
-        element.readMember(
-            new ByteReader(bytes.array(), 0, bytes.size(), "a value", 0), to, count++);
+        element.readMember(new ByteReader(bytes.array(), 0, bytes.size(), "a value", 0), all);
       }
     }
-    Vectors.finish(to, count);
+    return all.copy();
   }
 
   public long heapBytes() {
