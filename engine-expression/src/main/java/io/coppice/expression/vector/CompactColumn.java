@@ -40,6 +40,15 @@ public final class CompactColumn {
     return new CompactColumn(values, null);
   }
 
+  /** The same for rows that are given as places in such values. Strings may keep those as codes. */
+  public static CompactColumn ofOwn(Values values, Values.Longs places) {
+    CodedValues coded =
+        new CodedValues(values, ScratchArrays.unlent(() -> RowCodes.of(places.buffer())));
+    return values instanceof Values.Strings strings && codesPay(strings.size(), places.size())
+        ? new CompactColumn(null, new CodedValues(strings.notLent(), coded.codes()))
+        : ofOwn(ScratchArrays.unlent(coded::decode));
+  }
+
   /** A copy of the rows [from, to) of a column, which is borrowed. */
   public static CompactColumn copyOf(BatchColumn column, DataType type, int from, int to) {
     ColumnBuffer buffer = ColumnBuffer.ofOnePiece(type);

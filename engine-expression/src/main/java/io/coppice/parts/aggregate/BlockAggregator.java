@@ -2,7 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.Arrays;
 import java.util.List;
 
@@ -21,7 +21,9 @@ abstract class BlockAggregator extends Aggregator {
     super(type);
   }
 
-  /** Reads rows [first, first + size), at most {@link KeyColumns#BLOCK}, as the present block. */
+  /**
+   * Reads rows [first, first + size), at most {@link NumberVectors#BLOCK}, as the present block.
+   */
   abstract void read(List<BatchColumn> arguments, int first, int size);
 
   /** Adds the values [from, to) of the block, one at least, to one group. */
@@ -32,8 +34,8 @@ abstract class BlockAggregator extends Aggregator {
 
   @Override
   final void take(List<BatchColumn> arguments, int[] groups, int rows) {
-    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
+    for (int first = 0; first < rows; first += NumberVectors.BLOCK) {
+      int size = Math.min(NumberVectors.BLOCK, rows - first);
       read(arguments, first, size);
       for (int from = 0; from < size; ) {
         int to = endOfRun(groups, first + from, first + size) - first;

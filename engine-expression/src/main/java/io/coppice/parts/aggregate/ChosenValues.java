@@ -9,7 +9,7 @@ import io.coppice.expression.vector.RawBytes;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
@@ -185,8 +185,8 @@ final class ChosenValues extends Aggregator {
   }
 
   private void findByNumbers(BatchColumn decisive, int[] groups, int rows) {
-    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
+    for (int first = 0; first < rows; first += NumberVectors.BLOCK) {
+      int size = Math.min(NumberVectors.BLOCK, rows - first);
       findLeast(
           numbers.ranks(decisive, first, size, choice == Choice.GREATEST), groups, first, size);
     }

@@ -4,7 +4,7 @@ import io.coppice.base.hash.IntHash;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.ValueWords;
 import java.util.Arrays;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.List;
 final class DistinctValues extends PairCounts {
   private final List<DataType> arguments;
   private final boolean wide;
-  private final long[] low = new long[KeyColumns.BLOCK];
+  private final long[] low = new long[NumberVectors.BLOCK];
   private final long[] high;
 
   /** The words of one of several arguments. */
@@ -29,9 +29,9 @@ final class DistinctValues extends PairCounts {
     boolean several = arguments.size() > 1;
     this.arguments = arguments;
     this.wide = needTwoWords(arguments);
-    this.high = wide || arguments.get(0).isFixedString() ? new long[KeyColumns.BLOCK] : null;
-    this.ownLow = several ? new long[KeyColumns.BLOCK] : null;
-    this.ownHigh = several ? new long[KeyColumns.BLOCK] : null;
+    this.high = wide || arguments.get(0).isFixedString() ? new long[NumberVectors.BLOCK] : null;
+    this.ownLow = several ? new long[NumberVectors.BLOCK] : null;
+    this.ownHigh = several ? new long[NumberVectors.BLOCK] : null;
   }
 
   private static boolean needTwoWords(List<DataType> arguments) {
@@ -52,8 +52,8 @@ final class DistinctValues extends PairCounts {
   void take(List<BatchColumn> columns, int[] groups, int rows) {
     ValueWords[] words = new ValueWords[arguments.size()];
     Arrays.setAll(words, i -> new ValueWords(columns.get(i), arguments.get(i)));
-    for (int first = 0; first < rows; first += KeyColumns.BLOCK) {
-      int size = Math.min(KeyColumns.BLOCK, rows - first);
+    for (int first = 0; first < rows; first += NumberVectors.BLOCK) {
+      int size = Math.min(NumberVectors.BLOCK, rows - first);
       if (words.length == 1) {
         words[0].read(first, size, low, high);
       } else {

@@ -6,7 +6,6 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
@@ -22,7 +21,7 @@ final class DoubleExtremes extends BlockAggregator {
   private double[] best = new double[0];
 
   private boolean[] seen = new boolean[0];
-  private final double[] values = new double[KeyColumns.BLOCK];
+  private final double[] values = new double[NumberVectors.BLOCK];
 
   DoubleExtremes(DataType type, boolean greatest) {
     super(type);

@@ -5,7 +5,7 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
@@ -16,7 +16,7 @@ final class DoubleSums extends BlockAggregator {
   private final boolean average;
   private double[] sums = new double[1];
   private long[] counts = new long[1];
-  private final double[] values = new double[KeyColumns.BLOCK];
+  private final double[] values = new double[NumberVectors.BLOCK];
 
   DoubleSums(boolean average) {
     super(PlainType.FLOAT64);

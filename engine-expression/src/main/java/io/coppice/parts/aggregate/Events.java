@@ -11,7 +11,6 @@ import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.ConditionSets;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
@@ -40,9 +39,9 @@ final class Events extends BlockAggregator {
   private final ConditionSets conditions;
   private LongArena rows = new LongArena();
 
-  private final long[] blockTimes = new long[KeyColumns.BLOCK];
+  private final long[] blockTimes = new long[NumberVectors.BLOCK];
   private long[] blockSets;
-  private final int[] picked = new int[KeyColumns.BLOCK];
+  private final int[] picked = new int[NumberVectors.BLOCK];
 
   private Threads threads = Threads.NONE;
 

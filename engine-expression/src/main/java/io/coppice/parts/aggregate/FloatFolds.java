@@ -6,7 +6,6 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
@@ -17,8 +16,8 @@ import java.util.List;
 final class FloatFolds extends BlockAggregator {
   private final Fold fold;
   private final List<DataType> arguments;
-  private final long[] integers = new long[KeyColumns.BLOCK];
-  private final double[] values = new double[KeyColumns.BLOCK];
+  private final long[] integers = new long[NumberVectors.BLOCK];
+  private final double[] values = new double[NumberVectors.BLOCK];
   private final double[] weights;
 
   /** The floats of each group, one group after another. */
@@ -52,7 +51,7 @@ final class FloatFolds extends BlockAggregator {
     super(PlainType.FLOAT64);
     this.fold = fold;
     this.arguments = arguments;
-    this.weights = new double[fold == Fold.WEIGHTED ? KeyColumns.BLOCK : 0];
+    this.weights = new double[fold == Fold.WEIGHTED ? NumberVectors.BLOCK : 0];
   }
 
   @Override

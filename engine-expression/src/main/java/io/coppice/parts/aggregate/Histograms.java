@@ -10,7 +10,6 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
@@ -33,8 +32,8 @@ final class Histograms extends BlockAggregator {
 
   private final DataType argument;
   private final int bins;
-  private final long[] integers = new long[KeyColumns.BLOCK];
-  private final double[] values = new double[KeyColumns.BLOCK];
+  private final long[] integers = new long[NumberVectors.BLOCK];
+  private final double[] values = new double[NumberVectors.BLOCK];
 
   /** For each group the bits of each point's mean and weight. */
   private final LongArena points = new LongArena();

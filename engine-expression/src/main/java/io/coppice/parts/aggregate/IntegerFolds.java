@@ -5,7 +5,6 @@ import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
@@ -27,7 +26,7 @@ final class IntegerFolds extends BlockAggregator {
   private final Fold fold;
   private final long initial;
   private long[] folded = new long[0];
-  private final long[] values = new long[KeyColumns.BLOCK];
+  private final long[] values = new long[NumberVectors.BLOCK];
 
   private IntegerFolds(DataType type, Fold fold) {
     super(type);

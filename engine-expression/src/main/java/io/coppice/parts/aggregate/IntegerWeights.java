@@ -6,7 +6,6 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
@@ -22,8 +21,8 @@ final class IntegerWeights extends BlockAggregator {
   private final DataType value;
   private final DataType weight;
   private final boolean signed;
-  private final long[] values = new long[KeyColumns.BLOCK];
-  private final long[] weights = new long[KeyColumns.BLOCK];
+  private final long[] values = new long[NumberVectors.BLOCK];
+  private final long[] weights = new long[NumberVectors.BLOCK];
   private final double[] floats;
   private long[] productSums = new long[0];
   private long[] weightSums = new long[0];
@@ -33,7 +32,7 @@ final class IntegerWeights extends BlockAggregator {
     this.value = value;
     this.weight = weight;
     this.signed = TypePredicates.signed(weight);
-    this.floats = new double[value.isFloat() ? KeyColumns.BLOCK : 0];
+    this.floats = new double[value.isFloat() ? NumberVectors.BLOCK : 0];
   }
 
   @Override

@@ -10,7 +10,6 @@ import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
@@ -32,7 +31,7 @@ final class LongExtremes extends BlockAggregator {
 
   private long[] least = new long[0];
   private boolean[] seen = new boolean[0];
-  private final long[] values = new long[KeyColumns.BLOCK];
+  private final long[] values = new long[NumberVectors.BLOCK];
 
   /** The column of the present block, and the block's first row. */
   private NumberBuffer numbers;

@@ -8,7 +8,6 @@ import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
@@ -26,7 +25,7 @@ final class LongSums extends BlockAggregator {
   private final boolean average;
   private long[] sums = new long[1];
   private long[] counts = new long[1];
-  private final long[] values = new long[KeyColumns.BLOCK];
+  private final long[] values = new long[NumberVectors.BLOCK];
 
   /** The column of the present block, and the block's first row. */
   private NumberBuffer numbers;

@@ -6,7 +6,6 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
@@ -45,9 +44,9 @@ final class Moments extends BlockAggregator {
   /** For each group the sums of x, x², y, y², xy. */
   private double[] sums = new double[0];
 
-  private final double[] x = new double[KeyColumns.BLOCK];
-  private final double[] y = new double[KeyColumns.BLOCK];
-  private final long[] longs = new long[KeyColumns.BLOCK];
+  private final double[] x = new double[NumberVectors.BLOCK];
+  private final double[] y = new double[NumberVectors.BLOCK];
+  private final long[] longs = new long[NumberVectors.BLOCK];
 
   Moments(Measure measure, List<DataType> arguments) {
     super(PlainType.FLOAT64);

@@ -8,7 +8,6 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
@@ -29,7 +28,7 @@ final class MovingSums extends BlockAggregator {
   private final boolean floats;
 
   private final LongArena sums = new LongArena();
-  private final long[] values = new long[KeyColumns.BLOCK];
+  private final long[] values = new long[NumberVectors.BLOCK];
   private final double[] doubles;
 
   MovingSums(DataType argument, long window, boolean average) {
@@ -38,7 +37,7 @@ final class MovingSums extends BlockAggregator {
     this.window = window;
     this.average = average;
     this.floats = average || argument.isFloat();
-    this.doubles = new double[floats ? KeyColumns.BLOCK : 0];
+    this.doubles = new double[floats ? NumberVectors.BLOCK : 0];
   }
 
   static DataType type(DataType argument, boolean average) {

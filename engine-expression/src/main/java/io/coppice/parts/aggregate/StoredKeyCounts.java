@@ -2,7 +2,6 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.expression.vector.BatchColumn;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import java.util.List;
 
@@ -11,15 +10,15 @@ final class StoredKeyCounts extends PairCounts {
   private final int keyBytes;
 
   // The keys that have been read and are not yet in the set.
-  private final long[] low = new long[KeyColumns.BLOCK];
+  private final long[] low = new long[NumberVectors.BLOCK];
   private final long[] high;
-  private final int[] groups = new int[KeyColumns.BLOCK];
+  private final int[] groups = new int[NumberVectors.BLOCK];
   private int size;
 
   StoredKeyCounts(int keyBytes) {
     super(keyBytes > Long.BYTES);
     this.keyBytes = keyBytes;
-    this.high = keyBytes > Long.BYTES ? new long[KeyColumns.BLOCK] : null;
+    this.high = keyBytes > Long.BYTES ? new long[NumberVectors.BLOCK] : null;
   }
 
   @Override

@@ -12,7 +12,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.quantile.LongSegment;
 import io.coppice.parts.aggregate.quantile.RankSelection;
-import io.coppice.parts.aggregate.values.KeyColumns;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.expression.Values;
@@ -49,17 +48,17 @@ final class Timings extends BlockAggregator {
   private long[] totals = new long[0];
 
   /** The values of the block; -1 for those that do not count. */
-  private final long[] values = new long[KeyColumns.BLOCK];
+  private final long[] values = new long[NumberVectors.BLOCK];
 
   private final double[] doubles;
-  private final long[] weights = new long[KeyColumns.BLOCK];
-  private final int[] picked = new int[KeyColumns.BLOCK];
+  private final long[] weights = new long[NumberVectors.BLOCK];
+  private final int[] picked = new int[NumberVectors.BLOCK];
 
   Timings(List<DataType> arguments, QuantileLevels levels) {
     super(levels.type());
     this.arguments = arguments;
     this.levels = levels;
-    this.doubles = new double[arguments.get(0).isFloat() ? KeyColumns.BLOCK : 0];
+    this.doubles = new double[arguments.get(0).isFloat() ? NumberVectors.BLOCK : 0];
     Arrays.fill(weights, 1);
   }
 

@@ -13,7 +13,7 @@ import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.KeyColumns;
+import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
 import java.math.BigDecimal;
@@ -36,7 +36,7 @@ final class WideSums extends BlockAggregator {
   private NumberBuffer narrow;
 
   private int start;
-  private final long[] values = new long[KeyColumns.BLOCK];
+  private final long[] values = new long[NumberVectors.BLOCK];
 
   /** For wider numbers, the words of all rows. */
   private long[] wide;

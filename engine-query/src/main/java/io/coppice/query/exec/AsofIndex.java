@@ -5,17 +5,12 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.Groups;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Finds the closest row of the right side of an ASOF join. It lists the rows of each key in
@@ -30,7 +25,10 @@ final class AsofIndex implements AutoCloseable {
   private final JoinSpec spec;
   private final JoinSpec.Closest by;
   private final KeyColumn values;
-  private final Groups keys;
+
+  /** Each key once. */
+  private final Block keys;
+
   private final BatchMemory keyMemory;
 
   /** Finds the number of a key. */
@@ -47,8 +45,7 @@ final class AsofIndex implements AutoCloseable {
     /** The number of each row's key; -1 if the row matches nothing. */
     int[] numbers;
 
-    List<FieldVector> keys;
-    int keyCount;
+    Block keys;
 
     /** For each number, how many rows have it; and later, where the next of them goes. */
     int[] places;
@@ -61,45 +58,39 @@ final class AsofIndex implements AutoCloseable {
     this.spec = spec;
     this.by = spec.closest().orElseThrow();
     this.values = KeyColumn.of(all.column(by.right()), all.types().get(by.right()), ASCENDING);
-    this.keys = new Groups(keyTypes(), resources.allocator());
+
     this.keyMemory = new BatchMemory(resources.allocator());
     Workers workers = resources.workers().forValues(rows);
     Piece[] pieces = new Piece[(rows + PIECE_ROWS - 1) / PIECE_ROWS];
     Cancellation cancellation = resources.read().cancellation();
-    try {
-      JoinKeys present = JoinKeys.ofRight(spec, all, keyMemory);
-      workers.each(
-          pieces.length,
-          i -> {
-            cancellation.check();
-            pieces[i] =
-                number(
-                    all,
-                    present,
-                    i * PIECE_ROWS,
-                    Math.min(PIECE_ROWS, rows - i * PIECE_ROWS),
-                    resources.allocator());
-          });
-      place(pieces);
-      workers.each(pieces.length, i -> list(pieces[i], i * PIECE_ROWS));
-      workers.each(pieces.length, i -> sortKeysFrom(i * PIECE_ROWS, cancellation));
-      index =
-          new JoinIndex(
-              new JoinKeys(
-                  BatchColumn.of(keys.keys(), keys.count(), keyMemory),
-                  keyTypes(),
-                  spec.nullSafe(),
-                  JoinKeys.bitsOf(keyTypes(), spec.nullSafe()),
-                  null),
-              keys.count(),
-              workers,
-              cancellation);
-    } catch (IOException | RuntimeException | Error e) {
-      keys.close();
-      throw e;
-    } finally {
-      Stream.of(pieces).filter(Objects::nonNull).forEach(piece -> Vectors.close(piece.keys));
-    }
+    JoinKeys present = JoinKeys.ofRight(spec, all, keyMemory);
+    workers.each(
+        pieces.length,
+        i -> {
+          cancellation.check();
+          pieces[i] =
+              number(
+                  all,
+                  present,
+                  i * PIECE_ROWS,
+                  Math.min(PIECE_ROWS, rows - i * PIECE_ROWS),
+                  resources.allocator());
+        });
+    Block distinct = place(pieces, resources.allocator());
+    workers.each(pieces.length, i -> list(pieces[i], i * PIECE_ROWS));
+    workers.each(pieces.length, i -> sortKeysFrom(i * PIECE_ROWS, cancellation));
+    index =
+        new JoinIndex(
+            new JoinKeys(
+                distinct.open(keyMemory),
+                keyTypes(),
+                spec.nullSafe(),
+                JoinKeys.bitsOf(keyTypes(), spec.nullSafe()),
+                null),
+            distinct.rows(),
+            workers,
+            cancellation);
+    keys = distinct.countedBy(resources.allocator());
   }
 
   private List<DataType> keyTypes() {
@@ -110,10 +101,9 @@ final class AsofIndex implements AutoCloseable {
       Block all, JoinKeys present, int first, int count, BufferAllocator allocator) {
     Piece piece = new Piece();
     Block ofKeys = all.only(spec.keys().stream().map(JoinSpec.Key::right).toList());
-    try (BatchMemory memory = new BatchMemory(allocator);
-        Groups groups = new Groups(keyTypes(), allocator)) {
-      piece.numbers =
-          groups.of(BatchColumn.vectors(ofKeys.open(first, first + count, memory)), count);
+    GroupKeys groups = new GroupKeys(keyTypes());
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      piece.numbers = groups.of(ofKeys.open(first, first + count, memory), count, memory);
       piece.places = Heap.ints(groups.count());
       boolean gaps = present.anyAbsent();
       for (int row = 0; row < count; row++) {
@@ -124,20 +114,22 @@ final class AsofIndex implements AutoCloseable {
         }
       }
       piece.numbers = Arrays.copyOf(piece.numbers, count);
-      piece.keys = Batches.moved(groups.keys(), allocator);
-      piece.keyCount = groups.count();
+      piece.keys = groups.keys();
     }
     return piece;
   }
 
-  /** Gives the rows of each key of each piece their places in {@link #order}. */
-  private void place(Piece[] pieces) {
+  /** Gives the rows of each key of each piece their places in {@link #order}. Returns the keys. */
+  private Block place(Piece[] pieces, BufferAllocator allocator) {
+    GroupKeys all = new GroupKeys(keyTypes());
     int[][] numbers = new int[pieces.length][];
     for (int i = 0; i < pieces.length; i++) {
-      Piece own = pieces[i];
-      numbers[i] = Heap.copyOf(keys.of(own.keys, own.keyCount), own.keyCount);
+      Block own = pieces[i].keys;
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        numbers[i] = Heap.copyOf(all.ofScattered(own.open(memory), own.rows(), memory), own.rows());
+      }
     }
-    starts = Heap.ints(keys.count() + 1);
+    starts = Heap.ints(all.count() + 1);
     for (int i = 0; i < pieces.length; i++) {
       for (int key = 0; key < numbers[i].length; key++) {
         starts[numbers[i][key] + 1] += pieces[i].places[key];
@@ -155,8 +147,9 @@ final class AsofIndex implements AutoCloseable {
         next[numbers[i][key]] += count;
       }
     }
-    order = Heap.ints(starts[keys.count()]);
+    order = Heap.ints(starts[all.count()]);
     words = Heap.longs(order.length);
+    return all.keys();
   }
 
   private void list(Piece piece, int first) {

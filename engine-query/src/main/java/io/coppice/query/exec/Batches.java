@@ -6,7 +6,6 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
@@ -103,24 +102,6 @@ public final class Batches {
     } finally {
       if (!done) {
         Vectors.close(vectors);
-      }
-    }
-  }
-
-  /** Some rows of vectors, in new ones that the caller closes. */
-  static List<FieldVector> take(
-      List<FieldVector> from, int[] rows, int count, BufferAllocator allocator) {
-    List<FieldVector> taken = new ArrayList<>();
-    boolean done = false;
-    try {
-      for (FieldVector vector : from) {
-        taken.add(Gather.take(vector, rows, count, allocator));
-      }
-      done = true;
-      return taken;
-    } finally {
-      if (!done) {
-        Vectors.close(taken);
       }
     }
   }

@@ -1,8 +1,8 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
@@ -11,7 +11,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * The states of groups over the batches or the runs of a chain. They are in one table until they
@@ -95,7 +94,7 @@ final class ChainStates extends PartitioningStates {
                 ScatteredRows::endBatch,
                 workers,
                 resources.read().cancellation())
-            .within(resources.allocator()::getHeadroom, ScatteredRows::sizeBytes)) {
+            .within(() -> Reserved.headroom(resources.allocator()), ScatteredRows::sizeBytes)) {
       for (ScatteredRows next; (next = reader.next()) != null; ) {
         try (ScatteredRows scattered = next) {
           scattered.moveTo(many);
@@ -175,17 +174,17 @@ final class ChainStates extends PartitioningStates {
 
   /** Partitions the present batch and all that follow. */
   private void partition() throws IOException {
-    Chunk.Maker maker = new Chunk.Maker(PartitionedStates.USUAL_BITS);
-    do {
-      int count = rows.batchRows();
-      if (count > 0) {
-        try (BatchMemory memory = new BatchMemory(resources.allocator())) {
-          List<FieldVector> inputs =
-              BatchColumn.vectors(grouping.hold(rows.columnBatch(memory), memory));
-          many.add(maker.of(grouping.keys(inputs), inputs, count, resources.allocator()));
-        }
-      }
-    } while (rows.next());
+    try (ScatteredRows scattered =
+            scattering(grouping, PartitionedStates.USUAL_BITS, resources.allocator());
+        BatchMemory memory = new BatchMemory(resources.allocator())) {
+      do {
+        scattered.addColumns(rows.columnBatch(memory));
+        memory.release();
+        scattered.moveTo(many);
+      } while (rows.next());
+      scattered.endBatch();
+      scattered.moveTo(many);
+    }
   }
 
   @Override

@@ -1,45 +1,50 @@
 package io.coppice.query.exec;
 
-import io.coppice.parts.aggregate.KeyHashes;
-import io.coppice.parts.column.Vectors;
+import io.coppice.base.bytes.Heap;
+import io.coppice.expression.keys.GroupHashes;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
+import java.util.Arrays;
 import java.util.List;
-import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
-/**
- * A copy of a batch, ordered by the partitions of its keys. The rows of a partition keep their
- * order. Any thread may read it.
- */
+/** Rows that are ordered by their partitions. Immutable; any thread may read it. */
 final class Chunk implements AutoCloseable {
-  private final List<FieldVector> vectors;
+  private final Block rows;
+
+  /** The first row of each partition, and the end. */
   private final int[] starts;
 
-  private Chunk(List<FieldVector> vectors, int[] starts) {
-    this.vectors = vectors;
+  private Chunk(Block rows, int[] starts) {
+    this.rows = rows;
     this.starts = starts;
   }
 
-  /** Orders rows by partition. Confined to one thread at a time. */
+  /**
+   * Orders rows by partitions. The rows of one keep their order. Confined to one thread at a time.
+   */
   static final class Maker {
+    private final GroupHashes hashes;
     private final int bits;
-    private final KeyHashes hashes = new KeyHashes();
     private int[] partitions = new int[0];
     private int[] order = new int[0];
 
-    /** For two to the power of {@code bits} partitions. */
-    Maker(int bits) {
+    Maker(List<DataType> keyTypes, int bits) {
+      this.hashes = new GroupHashes(keyTypes);
       this.bits = bits;
     }
 
-    /** Puts the rows into {@link #order}; where each partition starts there, and the last ends. */
-    int[] sort(List<FieldVector> keys, int rows) {
+    /** Fills {@link #order} for rows of keys, and tells where each partition begins in it. */
+    int[] sort(Block keys) {
+      int rows = keys.rows();
       if (order.length < rows) {
-        partitions = new int[rows];
-        order = new int[rows];
+        partitions = Heap.ints(rows);
+        order = Heap.ints(rows);
       }
       int[] of = partitions;
-      hashes.partitions(keys, rows, bits, of);
+      try (BatchMemory memory = BatchMemory.ofVectors()) {
+        hashes.partitions(keys.open(memory), rows, bits, of);
+      }
       int[] starts = new int[(1 << bits) + 1];
       for (int row = 0; row < rows; row++) {
         starts[of[row] + 1]++;
@@ -60,47 +65,29 @@ final class Chunk implements AutoCloseable {
       return order;
     }
 
-    Chunk of(List<FieldVector> keys, List<FieldVector> vectors, int rows, BufferAllocator into) {
-      int[] starts = sort(keys, rows);
-      return new Chunk(Batches.take(vectors, order, rows, into), starts);
+    /** A copy of rows, of which some columns are the keys. The caller closes it. */
+    Chunk of(Block all, int[] keys, BufferAllocator into) {
+      int[] starts = sort(all.only(Arrays.stream(keys).boxed().toList()));
+      return new Chunk(all.take(order, 0, all.rows()).countedBy(into), starts);
     }
   }
 
-  List<FieldVector> vectors() {
-    return vectors;
+  Block block() {
+    return rows;
   }
 
-  /** The first row of a partition. */
+  /** The first row of a partition; the end if there is no such partition. */
   int start(int partition) {
     return starts[partition];
   }
 
-  int rows(int partition) {
-    return starts[partition + 1] - starts[partition];
-  }
-
-  int rows() {
-    return starts[starts.length - 1];
-  }
-
   /** The memory that it holds. */
   long sizeBytes() {
-    return 4L * starts.length + sizeBytes(vectors);
-  }
-
-  private static long sizeBytes(List<FieldVector> vectors) {
-    long bytes = 0;
-    for (FieldVector vector : vectors) {
-      for (ArrowBuf buffer : vector.getFieldBuffers()) {
-        bytes += buffer.capacity();
-      }
-      bytes += sizeBytes(vector.getChildrenFromFields());
-    }
-    return bytes;
+    return 4L * starts.length + rows.heapBytes();
   }
 
   @Override
   public void close() {
-    Vectors.close(vectors);
+    rows.close();
   }
 }

@@ -4,16 +4,15 @@ import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Reserved;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -32,15 +31,17 @@ public final class DistinctRows extends ColumnRows {
   private final Schema schema;
   private final Seen seen;
   private int[] fresh = new int[0];
-  private int takenRows;
 
   /** Null until it spills. */
   private Partitions partitions;
 
   private int nextPartition;
 
+  /** The new rows of the last partition; null before the first. */
+  private Block taken;
+
   /** The values that went on before it spilled, and their order by partition. */
-  private List<FieldVector> seenKeys;
+  private Block seenKeys;
 
   private int[] seenOrder;
 
@@ -49,7 +50,7 @@ public final class DistinctRows extends ColumnRows {
   /** Values, and the account of their memory. */
   private final class Seen implements AutoCloseable {
     final BufferAllocator own = allocator.newChildAllocator("distinct", 0, Long.MAX_VALUE);
-    final GroupKeys groups = new GroupKeys(types, own);
+    final GroupKeys groups = new GroupKeys(types);
     final Reserved reserved = new Reserved(own, "DISTINCT");
 
     /** Adds values; how many are new, whose rows are then in {@link #fresh}. */
@@ -68,15 +69,15 @@ public final class DistinctRows extends ColumnRows {
       return count;
     }
 
-    int add(List<FieldVector> values, int rows) {
+    int add(List<BatchColumn> values, int rows) {
       try (BatchMemory lender = new BatchMemory(allocator)) {
-        return add(BatchColumn.of(values, rows, lender), rows, lender);
+        return add(values, rows, lender);
       }
     }
 
     @Override
     public void close() {
-      groups.close();
+
       reserved.close();
       own.close();
     }
@@ -132,18 +133,18 @@ public final class DistinctRows extends ColumnRows {
 
   /** Puts the present batch and all that follow into partitions. */
   private void spill() throws IOException {
-    partitions = new Partitions(BITS, resources);
-    Chunk.Maker sorter = new Chunk.Maker(BITS);
+    partitions = new Partitions(columns(), BITS, resources);
+    Chunk.Maker sorter = new Chunk.Maker(types, BITS);
     seenKeys = seen.groups.keys();
-    seenStarts = sorter.sort(seenKeys, seen.groups.count());
+    seenStarts = sorter.sort(seenKeys);
     seenOrder = sorter.order();
     long most = resources.threshold().bytes() / 2;
-    Chunk.Maker maker = new Chunk.Maker(BITS);
+    Chunk.Maker maker = new Chunk.Maker(types, BITS);
     do {
-      List<FieldVector> vectors = from.batch().getFieldVectors();
-      int rows = from.batch().getRowCount();
-      if (rows > 0) {
-        partitions.add(maker.of(Grouping.pick(vectors, keys), vectors, rows, allocator));
+      try (Block rows = Block.copyOf(from, allocator)) {
+        if (rows.rows() > 0) {
+          partitions.add(maker.of(rows, keys, allocator));
+        }
       }
       if (partitions.due(most)) {
         partitions.flush();
@@ -153,35 +154,31 @@ public final class DistinctRows extends ColumnRows {
   }
 
   private ColumnBatch newRowsOf(int partition) throws IOException {
-    List<FieldVector> taken = Batches.vectors(columns(), allocator);
-    taken.forEach(memory::own);
-    takenRows = 0;
-    try (Seen own = new Seen()) {
-      int[] chosen =
-          Arrays.copyOfRange(seenOrder, seenStarts[partition], seenStarts[partition + 1]);
-      List<FieldVector> before = Batches.take(seenKeys, chosen, chosen.length, allocator);
-      try {
-        own.add(before, chosen.length);
-      } finally {
-        Vectors.close(before);
-      }
+    dropTaken();
+    try (Seen own = new Seen();
+        RowBuffer found = new RowBuffer(columns(), allocator)) {
+      Block before = seenKeys.take(seenOrder, seenStarts[partition], seenStarts[partition + 1]);
+      own.add(before.open(memory), before.rows());
       partitions.read(
           partition,
-          (vectors, rows) -> {
-            int count = own.add(Grouping.pick(vectors, keys), rows);
-            for (int i = 0; i < vectors.size(); i++) {
-              Gather.append(vectors.get(i), fresh, 0, count, taken.get(i), takenRows);
-            }
-            takenRows += count;
+          (columns, rows) -> {
+            int count = own.add(Grouping.pick(columns, keys), rows);
+            found.append(columns, fresh, count);
           });
+      taken = found.take();
     }
-    taken.forEach(vector -> Vectors.finish(vector, takenRows));
-    return ColumnBatch.of(Batches.of(schema, taken, takenRows), memory);
+    return new ColumnBatch(schema, taken.open(memory), taken.rows(), new DictionaryResults());
+  }
+
+  private void dropTaken() {
+    Optional.ofNullable(taken).ifPresent(Block::close);
+    taken = null;
   }
 
   @Override
   public void close() throws IOException {
     memory.close();
+    dropTaken();
     Closing.all(partitions == null ? List.of(seen, from) : List.of(partitions, seen, from));
   }
 }

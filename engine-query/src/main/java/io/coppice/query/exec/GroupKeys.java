@@ -1,41 +1,41 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.keys.GroupTable;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
- * {@link Groups} for the columns of batches. A key that first comes with a dictionary is replaced
- * by {@link KeyNumbers}. If all keys are integers then, {@link DirectGroups} may spare the hash
- * table. Of keys in runs, one row of each run is looked up. Confined to one thread at a time.
+ * A {@link GroupTable} with the shortcuts that the form of a column allows. A key that first comes
+ * with a dictionary is replaced by {@link KeyNumbers}. If all keys are integers then, {@link
+ * DirectGroups} may spare the hash table. Of keys in runs, one row of each run is looked up.
+ * Confined to one thread at a time.
  */
-final class GroupKeys implements AutoCloseable {
+final class GroupKeys {
   private final List<DataType> types;
-  private final BufferAllocator allocator;
 
   /** Null for a key that is grouped by its values. */
   private final KeyNumbers[] numbered;
 
-  private Groups groups;
+  private GroupTable groups;
   private int[] expanded = new int[0];
 
   /** Null unless all keys are grouped as integers. */
   private DirectGroups direct;
 
-  GroupKeys(List<DataType> types, BufferAllocator allocator) {
+  GroupKeys(List<DataType> types) {
     this.types = types;
-    this.allocator = allocator;
+
     this.numbered = new KeyNumbers[types.size()];
     begin();
   }
@@ -45,7 +45,7 @@ final class GroupKeys implements AutoCloseable {
     for (int key = 0; key < numbered.length; key++) {
       grouped.set(key, numbered[key] == null ? types.get(key) : KeyNumbers.TYPE);
     }
-    groups = new Groups(grouped, allocator);
+    groups = new GroupTable(grouped);
     direct =
         grouped.stream().allMatch(TypePredicates::heldAsLongs) ? new DirectGroups(grouped) : null;
   }
@@ -95,7 +95,7 @@ final class GroupKeys implements AutoCloseable {
   }
 
   private int[] find(List<BatchColumn> keys, int rows, int most, boolean repeating) {
-    DirectGroups.Lookup lookup = (some, count) -> groups.of(BatchColumn.vectors(some), count, most);
+    DirectGroups.Lookup lookup = (some, count) -> groups.of(some, count, most);
     int[] found = direct == null || !repeating ? null : direct.of(keys, rows, lookup);
     return found != null ? found : lookup.of(keys, rows);
   }
@@ -118,25 +118,24 @@ final class GroupKeys implements AutoCloseable {
       if (numbered[key] == null
           && !TypePredicates.heldAsLongs(types.get(key))
           && keys.get(key).coded() != null) {
-        numbered[key] = new KeyNumbers(types.get(key), allocator);
+        numbered[key] = new KeyNumbers(types.get(key));
         changed = true;
       }
     }
     if (changed) {
-      groups.close();
+
       begin();
     }
   }
 
-  /** The values of the keys, a row a group; readable until the next call of any method. */
-  List<FieldVector> keys() {
-    List<FieldVector> vectors = new ArrayList<>(groups.keys());
-    for (int key = 0; key < numbered.length; key++) {
-      if (numbered[key] != null) {
-        vectors.set(key, numbered[key].decode(vectors.get(key), count()));
-      }
+  /** A copy of the keys, a row for each group. It is not counted. */
+  Block keys() {
+    List<CompactColumn> columns = new ArrayList<>();
+    for (KeyNumbers numbers : numbered) {
+      Values key = groups.key(columns.size());
+      columns.add(numbers == null ? CompactColumn.ofOwn(key) : numbers.decode(key));
     }
-    return vectors;
+    return new Block(types, columns, count());
   }
 
   int count() {
@@ -151,15 +150,6 @@ final class GroupKeys implements AutoCloseable {
     return bytes;
   }
 
-  /** The size of the keys that it holds off the heap. */
-  long keyBytes() {
-    long bytes = Batches.sizeBytes(groups.keys());
-    for (KeyNumbers numbers : numbered) {
-      bytes += numbers == null ? 0 : numbers.valueBytes();
-    }
-    return bytes;
-  }
-
   /** Forgets all groups and keeps the memory. */
   void clear() {
     groups.clear();
@@ -167,11 +157,5 @@ final class GroupKeys implements AutoCloseable {
       direct.clear();
     }
     Arrays.stream(numbered).filter(Objects::nonNull).forEach(KeyNumbers::clear);
-  }
-
-  @Override
-  public void close() {
-    groups.close();
-    Arrays.stream(numbered).filter(Objects::nonNull).forEach(KeyNumbers::close);
   }
 }

@@ -1,6 +1,9 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.RunSource;
@@ -49,7 +52,12 @@ public final class GroupRows implements Rows {
   private final List<OutputColumn> columns = new ArrayList<>();
   private Optional<GroupStates> states = Optional.empty();
   private Schema schema;
-  private VectorSchemaRoot batch;
+
+  /** Null before the first batch. */
+  private BatchMemory memory;
+
+  private ColumnBatch batch;
+  private VectorSchemaRoot vectors;
   private boolean begun;
 
   /** Whether {@link #runs} has read the input. Few groups are then in {@link #states}. */
@@ -97,6 +105,7 @@ public final class GroupRows implements Rows {
 
   @Override
   public boolean next() throws IOException {
+    releaseBatch();
     do {
       Optional<GroupStates> used = states;
       states = Optional.empty();
@@ -111,8 +120,16 @@ public final class GroupRows implements Rows {
       return false;
     }
     schema = schema == null ? Batches.schema(columns) : schema;
-    batch = Batches.of(schema, states.get().finish(), states.get().count());
+    memory = memory == null ? new BatchMemory(states.get().allocator()) : memory;
+    Block results = states.get().results();
+    batch = new ColumnBatch(schema, results.open(memory), results.rows(), new DictionaryResults());
     return true;
+  }
+
+  private void releaseBatch() {
+    batch = null;
+    vectors = null;
+    Optional.ofNullable(memory).ifPresent(BatchMemory::release);
   }
 
   private Optional<GroupStates> first(Optional<GroupStates> few) throws IOException {
@@ -134,7 +151,7 @@ public final class GroupRows implements Rows {
     if (few.count() < 2 * RUN_ROWS) {
       return Optional.empty();
     }
-    Block finished = Block.ofVectors(few.finish(), few.count());
+    Block finished = few.results();
     return Optional.of(
         new RunSource() {
           private int row;
@@ -166,12 +183,21 @@ public final class GroupRows implements Rows {
   }
 
   @Override
-  public VectorSchemaRoot batch() {
+  public ColumnBatch columnBatch(BatchMemory unused) {
     return batch;
   }
 
   @Override
+  public VectorSchemaRoot batch() {
+    if (vectors == null && batch != null) {
+      vectors = batch.toArrow();
+    }
+    return vectors;
+  }
+
+  @Override
   public void close() throws IOException {
+    releaseBatch();
     states.ifPresent(GroupStates::close);
     states = Optional.empty();
     from.close();

@@ -3,6 +3,8 @@ package io.coppice.query.exec;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.aggregate.Threads;
@@ -12,6 +14,7 @@ import io.coppice.parts.scan.BatchSink;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -43,9 +46,11 @@ public final class GroupStates implements BatchSink {
   private final BatchMemory memory;
   private final GroupOrder order = new GroupOrder();
   private final List<Aggregator> states = new ArrayList<>();
-  private final List<FieldVector> results = new ArrayList<>();
 
-  private List<FieldVector> finished;
+  /** Null until they are asked for, as are the {@link #vectors}. */
+  private Block results;
+
+  private List<FieldVector> vectors;
   private Threads threads = Threads.NONE;
   private long looseBytes = MAX_LOOSE_BYTES;
   private long compactedBytes;
@@ -70,7 +75,7 @@ public final class GroupStates implements BatchSink {
     this.allocator = parent.newChildAllocator("groups", 0, Long.MAX_VALUE);
     this.reserved = new Reserved(allocator, "GROUP BY");
     this.memory = new BatchMemory(allocator);
-    this.groups = grouping.keyed() ? new GroupKeys(grouping.keyTypes(), allocator) : null;
+    this.groups = grouping.keyed() ? new GroupKeys(grouping.keyTypes()) : null;
     for (GroupRows.Aggregate aggregate : grouping.aggregates()) {
       states.add(aggregate.function().create(allocator));
     }
@@ -152,13 +157,12 @@ public final class GroupStates implements BatchSink {
     full |= sizeBytes() > mostBytes;
   }
 
-  /** Adds rows of a partition, given as the vectors that {@link Grouping#hold} has filled. */
-  void add(List<FieldVector> inputs, int rows) {
+  /** Adds rows of a partition, given as their {@linkplain Grouping#inputs inputs}. */
+  void addInputs(List<BatchColumn> inputs, int rows) {
     try {
-      List<BatchColumn> columns = grouping.restore(BatchColumn.of(inputs, rows, memory));
-      int[] of = groups.ofScattered(grouping.keys(columns), rows, memory);
+      int[] of = groups.ofScattered(grouping.keys(inputs), rows, memory);
       for (int i = 0; i < states.size(); i++) {
-        states.get(i).addColumns(grouping.arguments(i, columns), of, rows, count());
+        states.get(i).addColumns(grouping.arguments(i, inputs), of, rows, count());
       }
       added(rows);
     } finally {
@@ -201,9 +205,9 @@ public final class GroupStates implements BatchSink {
     return count() > Math.max(FEWEST_UNREPEATED, rowCount / 2);
   }
 
-  private int[] groupsOfStates(List<FieldVector> keys, int rows) {
+  private int[] groupsOfStates(Block keys) {
     try {
-      return groups.ofScattered(BatchColumn.of(keys, rows, memory), rows, memory);
+      return groups.ofScattered(keys.open(memory), keys.rows(), memory);
     } finally {
       memory.release();
     }
@@ -216,8 +220,8 @@ public final class GroupStates implements BatchSink {
   }
 
   /** Adds the groups of other states under these keys, a row for each. */
-  void add(List<FieldVector> keys, GroupStates later) {
-    int[] of = groups == null ? Aggregator.oneGroup(1) : groupsOfStates(keys, later.count());
+  void add(Block keys, GroupStates later) {
+    int[] of = groups == null ? Aggregator.oneGroup(1) : groupsOfStates(keys);
     // What is merged needs an entry for each group, and no more.
     merge(later, Arrays.copyOf(of, later.count()));
   }
@@ -225,18 +229,17 @@ public final class GroupStates implements BatchSink {
   /**
    * Adds some groups of other states.
    *
+   * @param keys of all groups of the other
    * @param mapping -1 for each group of the other, before and afterwards
    */
-  void add(GroupStates other, int[] chosen, int[] mapping) {
-    List<FieldVector> keys = Batches.take(other.keys(), chosen, chosen.length, allocator);
+  void add(GroupStates other, Block keys, int[] chosen, int[] mapping) {
     try {
-      int[] of = groupsOfStates(keys, chosen.length);
+      int[] of = groupsOfStates(keys.take(chosen, 0, chosen.length));
       for (int i = 0; i < chosen.length; i++) {
         mapping[chosen[i]] = of[i];
       }
       merge(other, mapping);
     } finally {
-      Vectors.close(keys);
       for (int group : chosen) {
         mapping[group] = -1;
       }
@@ -322,37 +325,55 @@ public final class GroupStates implements BatchSink {
     return groups == null ? 1 : groups.count();
   }
 
-  /** The keys, a row a group. */
-  List<FieldVector> keys() {
-    return groups == null ? List.of() : groups.keys();
+  /** A copy of the keys, a row a group. It is not counted. */
+  Block keys() {
+    return groups == null ? new Block(List.of(), List.of(), 1) : groups.keys();
   }
 
   /** The keys and the results, a row a group; owned here, and the same when asked again. */
-  public List<FieldVector> finish() {
-    if (finished == null) {
-      List<FieldVector> vectors = new ArrayList<>(keys());
-      for (int i = 0; i < states.size(); i++) {
-        results.add(states.get(i).finish(grouping.aggregates().get(i).name(), count(), allocator));
+  Block results() {
+    if (results == null) {
+      List<DataType> types = new ArrayList<>(grouping.keyTypes());
+      List<CompactColumn> columns = new ArrayList<>(keys().columns());
+      for (Aggregator state : states) {
+        types.add(state.type());
+        columns.add(CompactColumn.ofOwn(state.finish(count())));
       }
-      vectors.addAll(results);
-      finished = vectors;
+      results = new Block(types, columns, count()).countedBy(allocator);
     }
-    return finished;
+    return results;
+  }
+
+  /** The keys and the results in vectors; owned here, and the same when asked again. */
+  public List<FieldVector> finish() {
+    if (vectors == null) {
+      List<OutputColumn> columns = new ArrayList<>();
+      grouping.keyTypes().forEach(type -> columns.add(new OutputColumn("key", type)));
+      grouping
+          .aggregates()
+          .forEach(one -> columns.add(new OutputColumn(one.name(), one.function().type())));
+      vectors = Batches.vectors(columns, allocator);
+      for (int i = 0; i < columns.size(); i++) {
+        results().open(i, memory).appendTo(vectors.get(i), 0);
+        Vectors.finish(vectors.get(i), count());
+      }
+      memory.release();
+    }
+    return vectors;
   }
 
   private void dropResults() {
-    Vectors.close(results);
-    results.clear();
-    finished = null;
+    Optional.ofNullable(results).ifPresent(Block::close);
+    Optional.ofNullable(vectors).ifPresent(Vectors::close);
+    results = null;
+    vectors = null;
   }
 
   @Override
   public void close() {
     dropResults();
     states.forEach(Aggregator::close);
-    if (groups != null) {
-      groups.close();
-    }
+
     memory.close();
     reserved.close();
     allocator.close();

@@ -7,8 +7,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
-import java.util.stream.IntStream;
 
 /** What a GROUP BY computes: its keys and aggregates, and the expressions they take, each once. */
 final class Grouping {
@@ -19,7 +17,7 @@ final class Grouping {
   private final List<TypedExpression> inputs = new ArrayList<>();
 
   private final int[] keyPlaces;
-  private final int keyInputCount;
+
   private final int[][] argumentPlaces;
   private final boolean byGroup;
 
@@ -27,7 +25,7 @@ final class Grouping {
     this.keys = List.copyOf(keys);
     this.aggregates = List.copyOf(aggregates);
     this.keyPlaces = places(keys);
-    this.keyInputCount = inputs.size();
+
     this.argumentPlaces = aggregates.stream().map(a -> places(a.arguments())).toArray(int[][]::new);
     this.byGroup =
         keyed()
@@ -86,57 +84,35 @@ final class Grouping {
     return aggregates;
   }
 
-  /**
-   * The inputs as partitions hold them. The keys keep their types, which their hashes depend on.
-   */
-  List<OutputColumn> heldColumns() {
-    return IntStream.range(0, inputs.size())
-        .mapToObj(i -> new OutputColumn("input", isKey(i) ? type(i) : HeldTypes.of(type(i))))
-        .toList();
+  /** The keys and the arguments of the aggregates, each once. */
+  List<OutputColumn> inputColumns() {
+    return inputs.stream().map(input -> new OutputColumn("input", input.type())).toList();
   }
 
-  /** The inputs of a batch as the {@link #heldColumns}; valid until the memory is released. */
-  List<BatchColumn> hold(ColumnBatch batch, BatchMemory memory) {
-    return convert(Batches.evaluate(inputs, batch, memory), HeldTypes::narrow);
+  /** The {@link #inputColumns} of a batch; valid until the memory is released. */
+  List<BatchColumn> inputs(ColumnBatch batch, BatchMemory memory) {
+    return Batches.evaluate(inputs, batch, memory);
   }
 
-  /** The inputs, from columns that were held. */
-  List<BatchColumn> restore(List<BatchColumn> held) {
-    return convert(held, HeldTypes::restore);
+  /** The places of the keys among the inputs. */
+  int[] keyPlaces() {
+    return keyPlaces.clone();
   }
 
-  private List<BatchColumn> convert(
-      List<BatchColumn> columns, BiFunction<BatchColumn, DataType, BatchColumn> conversion) {
-    List<BatchColumn> converted = new ArrayList<>(columns);
-    for (int i = 0; i < converted.size(); i++) {
-      converted.set(i, isKey(i) ? columns.get(i) : conversion.apply(columns.get(i), type(i)));
-    }
-    return converted;
+  /** The keys among the inputs. */
+  <T> List<T> keys(List<T> columns) {
+    return pick(columns, keyPlaces);
   }
 
-  private DataType type(int input) {
-    return inputs.get(input).type();
+  /** The arguments of an aggregate among the inputs. */
+  <T> List<T> arguments(int aggregate, List<T> columns) {
+    return pick(columns, argumentPlaces[aggregate]);
   }
 
-  /** The keys are the first inputs. */
-  private boolean isKey(int input) {
-    return input < keyInputCount;
-  }
-
-  /** The keys among the vectors of the inputs. */
-  <T> List<T> keys(List<T> vectors) {
-    return pick(vectors, keyPlaces);
-  }
-
-  /** The arguments of an aggregate among the vectors of the inputs. */
-  <T> List<T> arguments(int aggregate, List<T> vectors) {
-    return pick(vectors, argumentPlaces[aggregate]);
-  }
-
-  static <T> List<T> pick(List<T> vectors, int[] places) {
+  static <T> List<T> pick(List<T> columns, int[] places) {
     List<T> picked = new ArrayList<>(places.length);
     for (int place : places) {
-      picked.add(vectors.get(place));
+      picked.add(columns.get(place));
     }
     return picked;
   }

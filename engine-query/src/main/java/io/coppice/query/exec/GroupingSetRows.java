@@ -5,6 +5,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.RowCodes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -98,7 +99,7 @@ public final class GroupingSetRows extends ColumnRows {
   private BatchColumn defaultOf(int key) {
     DataType type = columns.get(keptCount + key).type();
     if (defaults[key] == null) {
-      defaults[key] = Batches.defaultOf(type, memory.allocator());
+      defaults[key] = DefaultValues.of(type).full(1);
     }
     return repeated(defaults[key], type);
   }

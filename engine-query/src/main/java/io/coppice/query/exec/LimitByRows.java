@@ -28,9 +28,7 @@ public final class LimitByRows extends PickRows {
     this.offset = offset;
     this.reserved = new Reserved(allocator, "LIMIT BY");
     this.groups =
-        new GroupKeys(
-            Arrays.stream(keys).mapToObj(key -> from.columns().get(key).type()).toList(),
-            allocator);
+        new GroupKeys(Arrays.stream(keys).mapToObj(key -> from.columns().get(key).type()).toList());
   }
 
   /**
@@ -80,7 +78,7 @@ public final class LimitByRows extends PickRows {
 
   @Override
   public void close() throws IOException {
-    groups.close();
+
     reserved.close();
     super.close();
   }

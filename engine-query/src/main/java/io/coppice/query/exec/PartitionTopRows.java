@@ -1,10 +1,10 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
@@ -12,12 +12,12 @@ import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -112,7 +112,7 @@ public final class PartitionTopRows extends ColumnRows {
       return input;
     }
     long rowCount = input.get().rowCount();
-    shares = new Partitions(PartitionedStates.bitsFor(rowCount / 4), resources);
+    shares = new Partitions(from.columns(), PartitionedStates.bitsFor(rowCount / 4), resources);
     try (RunReader<Thinned> reader =
         new RunReader<>(
                 input.get(),
@@ -120,7 +120,7 @@ public final class PartitionTopRows extends ColumnRows {
                 Thinned::scatter,
                 RunStages.affordable(resources.workers(), limit),
                 resources.read().cancellation())
-            .within(resources.allocator()::getHeadroom, Thinned::sizeBytes)) {
+            .within(() -> Reserved.headroom(resources.allocator()), Thinned::sizeBytes)) {
       for (Thinned next; (next = reader.next()) != null; ) {
         try (Thinned run = next) {
           while (!run.chunks.isEmpty()) {
@@ -173,14 +173,11 @@ public final class PartitionTopRows extends ColumnRows {
     }
 
     void scatter() {
-      try (Block rows = kept.take();
-          BatchMemory lender = new BatchMemory(resources.allocator())) {
+      try (Block rows = kept.take()) {
         if (rows.rows() > 0) {
-          List<FieldVector> vectors = BatchColumn.vectors(rows.open(lender));
-          List<FieldVector> keys =
-              partition.stream().map(key -> vectors.get(key.column())).toList();
-          chunks.add(
-              new Chunk.Maker(shares.bits()).of(keys, vectors, rows.rows(), resources.allocator()));
+          int[] keys = partition.stream().mapToInt(SortKey::column).toArray();
+          List<DataType> types = Arrays.stream(keys).mapToObj(rows.types()::get).toList();
+          chunks.add(new Chunk.Maker(types, shares.bits()).of(rows, keys, resources.allocator()));
         }
       }
     }
@@ -194,17 +191,14 @@ public final class PartitionTopRows extends ColumnRows {
   }
 
   private void give(int share, BatchSink sink) throws IOException {
-    try (PartitionTops kept = newTops();
-        BatchMemory lender = new BatchMemory(resources.allocator())) {
+    try (PartitionTops kept = newTops()) {
       DictionaryResults own = new DictionaryResults();
       shares.read(
           share,
-          (vectors, rows) -> {
-            if (kept.add(
-                new ColumnBatch(schema, BatchColumn.of(vectors, rows, lender), rows, own))) {
+          (columns, rows) -> {
+            if (kept.add(new ColumnBatch(schema, columns, rows, own))) {
               give(kept, sink);
             }
-            lender.release();
           });
       give(kept, sink);
     }

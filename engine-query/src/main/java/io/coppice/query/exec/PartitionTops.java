@@ -60,8 +60,7 @@ final class PartitionTops implements AutoCloseable {
         partition.isEmpty()
             ? null
             : new GroupKeys(
-                partition.stream().map(key -> columns.get(key.column()).type()).toList(),
-                allocator);
+                partition.stream().map(key -> columns.get(key.column()).type()).toList());
     this.reserved = new Reserved(allocator, "the first rows of partitions");
     this.held = new RowBuffer(columns, allocator);
   }
@@ -130,7 +129,7 @@ final class PartitionTops implements AutoCloseable {
   }
 
   private long sizeOfGroups() {
-    return groups == null ? 0 : groups.heapBytes() + groups.keyBytes();
+    return groups == null ? 0 : groups.heapBytes();
   }
 
   /** Fills {@link #words}, and gives the partition of each row; null if the order has no words. */
@@ -194,8 +193,5 @@ final class PartitionTops implements AutoCloseable {
     memory.close();
     held.close();
     reserved.close();
-    if (groups != null) {
-      groups.close();
-    }
   }
 }

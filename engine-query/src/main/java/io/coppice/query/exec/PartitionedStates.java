@@ -47,6 +47,7 @@ final class PartitionedStates implements AutoCloseable {
   /** The states of the first rows, from before there were partitions; may be null. */
   private GroupStates head;
 
+  private Block headKeys;
   private int[] headOrder;
   private int[] headStarts;
   private int[] headMapping;
@@ -68,7 +69,7 @@ final class PartitionedStates implements AutoCloseable {
     this.grouping = grouping;
     this.resources = resources;
     this.limitBytes = limitBytes;
-    this.partitions = new Partitions(bits, resources);
+    this.partitions = new Partitions(grouping.inputColumns(), bits, resources);
     this.states = new GroupStates[partitions.count()];
   }
 
@@ -82,8 +83,9 @@ final class PartitionedStates implements AutoCloseable {
   void begin(GroupStates first) {
     head = first;
     rowCount = first.count();
-    Chunk.Maker maker = new Chunk.Maker(partitions.bits());
-    headStarts = maker.sort(first.keys(), first.count());
+    Chunk.Maker maker = new Chunk.Maker(grouping.keyTypes(), partitions.bits());
+    headKeys = first.keys();
+    headStarts = maker.sort(headKeys);
     headOrder = maker.order();
     headMapping = new int[first.count()];
     Arrays.fill(headMapping, -1);
@@ -91,9 +93,9 @@ final class PartitionedStates implements AutoCloseable {
     heapBytes.addAndGet(first.heapBytes());
   }
 
-  /** Adds rows of the {@linkplain Grouping#heldColumns inputs}, which are taken over. */
+  /** Adds rows of the {@linkplain Grouping#inputs inputs}, which are taken over. */
   void add(Chunk chunk) throws IOException {
-    rowCount += chunk.rows();
+    rowCount += chunk.block().rows();
     partitions.add(chunk);
     if (partitions.due(limitBytes / 3)) {
       partitions.flush(partition -> roomForStates(), this::drain);
@@ -103,7 +105,9 @@ final class PartitionedStates implements AutoCloseable {
   private boolean roomForStates() {
     long held = stateBytes.get();
     return held + partitions.heldBytes() < limitBytes / 3 * 2
-        && !resources.threshold().exceeded(held + partitions.heldBytes(), heapBytes.get());
+        && !resources
+            .threshold()
+            .exceeded(held + partitions.heldBytes(), heapBytes.get() + partitions.heldBytes());
   }
 
   /** Adds the rows that wait in memory to the states of their partition. */
@@ -117,7 +121,7 @@ final class PartitionedStates implements AutoCloseable {
       into.use(resources.threads(), LOOSE_BYTES);
       addHead(partition, into);
     }
-    partitions.read(partition, into::add);
+    partitions.read(partition, into::addInputs);
     stateBytes.addAndGet(into.sizeBytes() - before);
     heapBytes.addAndGet(into.heapBytes() - heapBefore);
   }
@@ -127,7 +131,7 @@ final class PartitionedStates implements AutoCloseable {
       int[] chosen =
           Arrays.copyOfRange(headOrder, headStarts[partition], headStarts[partition + 1]);
       synchronized (headLock) {
-        into.add(head, chosen, headMapping);
+        into.add(head, headKeys, chosen, headMapping);
       }
     }
   }
@@ -182,8 +186,7 @@ final class PartitionedStates implements AutoCloseable {
     try {
       int count = finished.count();
       if (count > 0) {
-        Block.ofVectors(finished.finish(), count)
-            .giveTo(sink, schema, 0, count, count, resources.allocator());
+        finished.results().giveTo(sink, schema, 0, count, count, resources.allocator());
       }
     } finally {
       giveBack(finished);
@@ -203,9 +206,9 @@ final class PartitionedStates implements AutoCloseable {
         addHead(partition, into);
       }
       into.use(resources.threads(), limitBytes / 32);
-      partitions.read(partition, into::add);
+      partitions.read(partition, into::addInputs);
       if (into.count() > 0) {
-        into.finish();
+        into.results();
       }
       done = true;
       return into;

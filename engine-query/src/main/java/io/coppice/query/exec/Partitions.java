@@ -3,16 +3,15 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
-import io.coppice.parts.column.Gather;
-import io.coppice.parts.column.Vectors;
+import io.coppice.expression.vector.ColumnRanges;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntPredicate;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Rows that wait to be grouped, in partitions by the hashes of their keys. A partition gives its
@@ -30,7 +29,12 @@ final class Partitions implements AutoCloseable {
 
   /** Takes rows, which are borrowed for the call. */
   interface Sink {
-    void add(List<FieldVector> vectors, int rows) throws IOException;
+    void add(List<BatchColumn> columns, int rows) throws IOException;
+  }
+
+  /** Takes rows that are not copied yet. */
+  private interface RangeSink {
+    void add(List<ColumnRanges> columns, int rows) throws IOException;
   }
 
   /** Takes the rows of a partition out of memory. */
@@ -41,7 +45,7 @@ final class Partitions implements AutoCloseable {
   private final int bits;
   private final GroupResources resources;
   private final List<Chunk> chunks = new ArrayList<>();
-  private final Queue<List<FieldVector>> buffers = new ConcurrentLinkedQueue<>();
+  private final List<DataType> types;
   private long heldBytes;
   private long heldRows;
   private SpillFiles files;
@@ -55,7 +59,8 @@ final class Partitions implements AutoCloseable {
   private final int[] writtenCounts;
 
   /** Two to the power of {@code bits} partitions. */
-  Partitions(int bits, GroupResources resources) {
+  Partitions(List<OutputColumn> columns, int bits, GroupResources resources) {
+    this.types = Batches.types(columns);
     this.bits = bits;
     this.resources = resources;
     this.stripes = new SpillFile[Math.min(count(), 2 * resources.workers().threads())];
@@ -75,7 +80,7 @@ final class Partitions implements AutoCloseable {
   void add(Chunk chunk) {
     chunks.add(chunk);
     heldBytes += chunk.sizeBytes();
-    heldRows += chunk.rows();
+    heldRows += chunk.block().rows();
   }
 
   /** The memory of the rows that are not on disk. */
@@ -86,8 +91,8 @@ final class Partitions implements AutoCloseable {
   /** Whether it is time to flush: above so many bytes, or when other work has left too few. */
   boolean due(long mostBytes) {
     return heldBytes > Math.min(MAX_HELD_BYTES, mostBytes)
-        || heldBytes > resources.allocator().getHeadroom()
-        || resources.threshold().exceeded(2 * heldBytes, 0);
+        || heldBytes > Reserved.headroom(resources.allocator())
+        || resources.threshold().exceeded(2 * heldBytes, 2 * heldBytes);
   }
 
   /** Writes all rows to disk. */
@@ -116,14 +121,16 @@ final class Partitions implements AutoCloseable {
                 if (!spilled(p) && keeping.test(p)) {
                   drain.take(p);
                 } else {
-                  readHeld(p, (vectors, rows) -> write(partition, vectors, rows));
+                  readHeld(p, (columns, rows) -> write(partition, columns, rows));
                 }
               }
             });
     dropHeld();
   }
 
-  private void write(int partition, List<FieldVector> vectors, int rows) {
+  private void write(int partition, List<ColumnRanges> columns, int rows) {
+    List<CompactColumn> joined = new ArrayList<>();
+    columns.forEach(column -> joined.add(column.join(types.get(joined.size()))));
     int stripe = partition % stripes.length;
     if (stripes[stripe] == null) {
       stripes[stripe] = files().create();
@@ -132,7 +139,7 @@ final class Partitions implements AutoCloseable {
     if (count == written[partition].length) {
       written[partition] = Arrays.copyOf(written[partition], 2 * count + 4);
     }
-    written[partition][count] = stripes[stripe].write(Block.ofVectors(vectors, rows));
+    written[partition][count] = stripes[stripe].write(new Block(types, joined, rows));
     writtenCounts[partition]++;
   }
 
@@ -157,61 +164,56 @@ final class Partitions implements AutoCloseable {
 
   /** Gives the rows of a partition; one that has {@link #spilled} only after {@link #finish}. */
   void read(int partition, Sink sink) throws IOException {
-    for (int i = 0; i < writtenCounts[partition]; i++) {
-      SpillFile file = stripes[partition % stripes.length];
-      try (Block batch = file.read(written[partition][i]);
-          BatchMemory memory = new BatchMemory(resources.allocator())) {
-        sink.add(BatchColumn.vectors(batch.open(memory)), batch.rows());
+    try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+      for (int i = 0; i < writtenCounts[partition]; i++) {
+        try (Block batch = stripes[partition % stripes.length].read(written[partition][i])) {
+          sink.add(batch.open(memory), batch.rows());
+          memory.release();
+        }
       }
+      readHeld(
+          partition,
+          (ranges, rows) -> {
+            List<BatchColumn> columns = new ArrayList<>();
+            ranges.forEach(column -> columns.add(column.open(types.get(columns.size()), memory)));
+            sink.add(columns, rows);
+            memory.release();
+          });
     }
-    readHeld(partition, sink);
   }
 
-  private void readHeld(int partition, Sink sink) throws IOException {
+  private void readHeld(int partition, RangeSink sink) throws IOException {
     if (heldRows == 0) {
       return;
     }
     int most = (int) Math.max(1, Math.min(BATCH_ROWS, BATCH_BYTES * heldRows / heldBytes));
-    List<FieldVector> buffer = buffer();
-    try {
-      int filled = 0;
-      for (Chunk chunk : chunks) {
-        int end = chunk.start(partition) + chunk.rows(partition);
-        for (int from = chunk.start(partition); from < end; ) {
-          int rows = Math.min(end - from, most - filled);
-          for (int i = 0; i < buffer.size(); i++) {
-            Gather.appendRange(chunk.vectors().get(i), from, rows, buffer.get(i), filled);
-          }
-          from += rows;
-          filled += rows;
-          if (filled == most) {
-            give(buffer, filled, sink);
-            filled = 0;
-          }
+    List<ColumnRanges> batch = emptyRanges();
+    int filled = 0;
+    for (Chunk chunk : chunks) {
+      int end = chunk.start(partition + 1);
+      for (int from = chunk.start(partition); from < end; ) {
+        int rows = Math.min(end - from, most - filled);
+        for (int i = 0; i < batch.size(); i++) {
+          batch.get(i).add(chunk.block().column(i), from, from + rows);
+        }
+        from += rows;
+        filled += rows;
+        if (filled == most) {
+          resources.read().cancellation().check();
+          sink.add(batch, filled);
+          batch = emptyRanges();
+          filled = 0;
         }
       }
-      if (filled > 0) {
-        give(buffer, filled, sink);
-      }
-    } finally {
-      buffers.add(buffer);
+    }
+    if (filled > 0) {
+      resources.read().cancellation().check();
+      sink.add(batch, filled);
     }
   }
 
-  private void give(List<FieldVector> buffer, int rows, Sink sink) throws IOException {
-    resources.read().cancellation().check();
-    buffer.forEach(vector -> Vectors.finish(vector, rows));
-    sink.add(buffer, rows);
-    buffer.forEach(vector -> Vectors.finish(vector, 0));
-  }
-
-  private List<FieldVector> buffer() {
-    List<FieldVector> buffer = buffers.poll();
-    return buffer != null
-        ? buffer
-        : chunks.get(0).vectors().stream()
-            .map(vector -> Vectors.emptyLike(vector, resources.allocator()))
-            .toList();
+  private List<ColumnRanges> emptyRanges() {
+    return types.stream().map(type -> new ColumnRanges()).toList();
   }
 
   private void dropHeld() {
@@ -224,8 +226,7 @@ final class Partitions implements AutoCloseable {
   @Override
   public void close() throws IOException {
     dropHeld();
-    buffers.forEach(Vectors::close);
-    buffers.clear();
+
     if (files != null) {
       Closing.all(files);
     }

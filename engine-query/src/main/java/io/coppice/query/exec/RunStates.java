@@ -1,8 +1,12 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
+import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -10,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * The states of groups over the runs of a scan.
@@ -253,35 +257,72 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
     for (Optional<Copied> run = next(copies); run.isPresent(); run = next(copies)) {
       try (Copied copied = run.get();
           ScatteredRows scattered = scattering(grouping, bits, resources.allocator())) {
-        for (VectorSchemaRoot batch : copied.batches) {
-          try (Rows repeated = subtotals.repeated(batch)) {
-            while (repeated.next()) {
-              scattered.add(repeated.batch());
-              scattered.moveTo(many);
-            }
-          }
+        for (Block batch : copied.batches) {
+          repeat(copied.schema, batch, scattered);
         }
+      }
+    }
+  }
+
+  private void repeat(Schema schema, Block batch, ScatteredRows scattered) throws IOException {
+    try (BatchMemory memory = new BatchMemory(resources.allocator());
+        Rows repeated =
+            subtotals.repeated(
+                new ColumnBatch(
+                    schema, batch.open(memory), batch.rows(), new DictionaryResults()))) {
+      while (repeated.next()) {
+        scattered.addColumns(repeated.columnBatch(memory));
+        scattered.endBatch();
+        scattered.moveTo(many);
       }
     }
   }
 
   /** The batches of a run. */
   private final class Copied implements BatchSink {
-    private final List<VectorSchemaRoot> batches = new ArrayList<>();
+    private final List<Block> batches = new ArrayList<>();
+
+    /** Both are null before the first rows. */
+    private Schema schema;
+
+    private RowBuffer present;
+
+    @Override
+    public boolean takesColumns() {
+      return true;
+    }
 
     @Override
     public void add(VectorSchemaRoot batch) {
-      int[] all = IntStream.range(0, batch.getRowCount()).toArray();
-      batches.add(
-          Batches.of(
-              batch.getSchema(),
-              Batches.take(batch.getFieldVectors(), all, all.length, resources.allocator()),
-              all.length));
+      try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+        addColumns(ColumnBatch.of(batch, memory));
+      }
+      endBatch();
+    }
+
+    @Override
+    public void addColumns(ColumnBatch piece) {
+      if (present == null) {
+        schema = piece.schema();
+        present = new RowBuffer(BorrowedRows.columns(schema), resources.allocator());
+      }
+      present.append(piece.columns(), piece.rows());
+      if (present.rows() >= Scan.DEFAULT_BATCH_ROWS) {
+        endBatch();
+      }
+    }
+
+    @Override
+    public void endBatch() {
+      if (present != null && present.rows() > 0) {
+        batches.add(present.take());
+      }
     }
 
     @Override
     public void close() {
-      batches.forEach(VectorSchemaRoot::close);
+      Optional.ofNullable(present).ifPresent(RowBuffer::close);
+      batches.forEach(Block::close);
       batches.clear();
     }
   }

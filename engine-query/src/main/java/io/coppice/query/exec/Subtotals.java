@@ -1,17 +1,16 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.ColumnBuffer;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.DefaultValues;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * ROLLUP, CUBE or GROUPING SETS from the finest groups. The rows are grouped once, by all keys. The
@@ -67,8 +66,10 @@ public final class Subtotals {
   }
 
   /** A batch, which is borrowed, once for each set. */
-  Rows repeated(VectorSchemaRoot batch) {
-    return repeating.apply(new LentRows(List.of(), batch));
+  Rows repeated(ColumnBatch batch) {
+    LentRows lent = new LentRows(List.of(), null);
+    lent.lend(batch);
+    return repeating.apply(lent);
   }
 
   /** Whether the states of all sets fit into so much memory. */
@@ -80,40 +81,43 @@ public final class Subtotals {
   /** New states of the groups of all sets. */
   GroupStates of(GroupStates groups, GroupResources resources, long spareBytes) {
     GroupStates states = new GroupStates(all, allocator);
-    List<FieldVector> defaults = new ArrayList<>();
+
     boolean done = false;
     try {
       states.use(resources.threads(), spareBytes);
-      int count = groups.count();
-      for (DataType type : all.keyTypes()) {
-        FieldVector vector = ArrowMapping.field("key", type).createVector(allocator);
-        defaults.add(vector);
-        Defaults.of(type).appendMissing(vector, 0, count);
-        Vectors.finish(vector, count);
-      }
-      for (int set = 0; count > 0 && set < sets.size(); set++) {
+      Block keys = groups.keys();
+      for (int set = 0; keys.rows() > 0 && set < sets.size(); set++) {
         resources.read().refuseIfCancelled();
-        states.add(keysOf(set, groups, defaults), groups);
+        states.add(keysOf(set, keys), groups);
       }
       done = true;
       return states;
     } finally {
-      Vectors.close(defaults);
+
       if (!done) {
         states.close();
       }
     }
   }
 
-  /** The last of the defaults is overwritten with the number of the set. */
-  private List<FieldVector> keysOf(int set, GroupStates groups, List<FieldVector> defaults) {
-    List<FieldVector> keys = new ArrayList<>(defaults);
-    List<FieldVector> values = groups.keys();
-    sets.get(set).forEach(key -> keys.set(key, values.get(key)));
-    long numbers = Vectors.data(keys.get(keys.size() - 1));
-    for (int group = 0, count = groups.count(); group < count; group++) {
-      Memory.putInt(numbers + group * 4L, set + 1);
+  /** The keys of a set, defaults for the others, and the number of the set. */
+  private Block keysOf(int set, Block finestKeys) {
+    List<DataType> types = all.keyTypes();
+    List<CompactColumn> keys = new ArrayList<>();
+    for (int key = 0; key < types.size(); key++) {
+      if (sets.get(set).contains(key)) {
+        keys.add(finestKeys.column(key));
+      } else {
+        ColumnBuffer repeated = new ColumnBuffer(types.get(key));
+        repeated.add(
+            key == types.size() - 1
+                ? Values.Longs.constant(set + 1L)
+                : DefaultValues.of(types.get(key)),
+            0,
+            finestKeys.rows());
+        keys.add(repeated.take());
+      }
     }
-    return keys;
+    return new Block(types, keys, finestKeys.rows());
   }
 }

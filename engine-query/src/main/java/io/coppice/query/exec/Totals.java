@@ -96,7 +96,7 @@ public final class Totals implements AutoCloseable {
     try (BatchMemory memory = new BatchMemory(allocator)) {
       List<DataType> types = Batches.types(named.columns());
       List<BatchColumn> row = Block.defaults(types.subList(0, keyCount)).open(memory);
-      row.addAll(BatchColumn.of(all.finish(), 1, memory));
+      row.addAll(all.results().open(memory));
       Deque<Block> one = new ArrayDeque<>(List.of(Block.copyOf(types, row, 0, 1)));
       return BlockRows.of(named.columns(), one::poll, allocator);
     }

@@ -79,7 +79,7 @@ public final class KeyedCounters {
     keys.decode(array, entry + counters, to);
   }
 
-  /** Appends the key of an entry to a single list, for {@link #writeKeys}. */
+  /** Appends the key of an entry to a single list, for {@link #decodeKeys}. */
   public void copyKey(long[] array, int entry, LongArena to) {
     keys.copy(array, entry + counters, to, 0);
   }

@@ -8,15 +8,17 @@ import java.util.List;
 /** Reads the conditions of rows as sets, with the first as bit 0. Confined to one thread. */
 public final class ConditionSets {
   private final List<DataType> types;
-  private final long[] truths = new long[KeyColumns.BLOCK];
-  private final long[] sets = new long[KeyColumns.BLOCK];
+  private final long[] truths = new long[NumberVectors.BLOCK];
+  private final long[] sets = new long[NumberVectors.BLOCK];
 
   /** Each condition is a UInt8 or a Bool. */
   public ConditionSets(List<DataType> types) {
     this.types = types;
   }
 
-  /** The sets of at most {@link KeyColumns#BLOCK} rows, in an array that the next call reuses. */
+  /**
+   * The sets of at most {@link NumberVectors#BLOCK} rows, in an array that the next call reuses.
+   */
   public long[] read(List<BatchColumn> conditions, int first, int size) {
     long[] from = truths;
     long[] to = sets;

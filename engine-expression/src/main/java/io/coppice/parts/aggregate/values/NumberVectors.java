@@ -11,6 +11,9 @@ import io.coppice.parts.expression.Values;
 
 /** Numbers of up to eight bytes between arrays and columns or states. Stateless. */
 public final class NumberVectors {
+  /** Rows of a block: what is worked out for them stays in the first-level cache. */
+  public static final int BLOCK = 1024;
+
   private NumberVectors() {}
 
   /** The bits of values of up to eight bytes, those of negative zero as those of zero. */
