@@ -184,6 +184,34 @@ class TypeContractTest {
   }
 
   @Test
+  void aSortOnDiskKeepsTheValues() {
+    check(routes::sortedOnDisk);
+  }
+
+  @Test
+  void windowsKeepTheValuesAndFindTheEqualOnes() {
+    check(routes::lagged);
+    check(
+        routes::framed,
+        refused("states have no order", ErrorCode.ILLEGAL_COLUMN, holds(TypeKind.AGGREGATE)));
+  }
+
+  @Test
+  void aJoinOnDiskFindsAndKeepsTheValues() {
+    check(
+        routes::joined,
+        refused(
+            "states are not compared",
+            ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+            holds(TypeKind.AGGREGATE).and(holds(TypeKind.ARRAY, TypeKind.MAP).negate())));
+  }
+
+  @Test
+  void withFillRepeatsTheValues() {
+    check(routes::filled);
+  }
+
+  @Test
   void aSortingKeyFollowsTheOrderOfTheValues() {
 
     // Each sample needs a table of its own, so most of those in a Tuple or Map are left out.

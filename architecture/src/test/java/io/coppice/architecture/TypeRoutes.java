@@ -2,7 +2,10 @@ package io.coppice.architecture;
 
 import static io.coppice.fixtures.TypeSample.ROWS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.calcite.CoppiceSchema;
 import io.coppice.engine.Appender;
 import io.coppice.engine.Durability;
@@ -42,6 +45,8 @@ import org.apache.calcite.jdbc.CalciteConnection;
 final class TypeRoutes implements AutoCloseable {
   private static final String UNSORTED = "MergeTree ORDER BY tuple()";
 
+  private static final int COPIES = 20;
+
   private final Engine engine;
   private final Session session;
   private final Map<List<TypeSample>, String> sources = new HashMap<>();
@@ -62,7 +67,8 @@ final class TypeRoutes implements AutoCloseable {
     String name = "t" + tableCount++;
     session
         .execute(
-            "SET allow_suspicious_low_cardinality_types = 1, allow_suspicious_types_in_order_by = 1, allow_suspicious_types_in_group_by = 1")
+            "SET allow_suspicious_low_cardinality_types = 1, allow_suspicious_types_in_order_by ="
+                + " 1, allow_suspicious_types_in_group_by = 1")
         .close();
     session.execute(definition(name, samples, clause)).close();
     return name;
@@ -126,7 +132,8 @@ final class TypeRoutes implements AutoCloseable {
     return read(
         merge(
             samples,
-            "MergeTree ORDER BY id SETTINGS min_rows_for_wide_part = 5, min_bytes_for_wide_part = 0"));
+            "MergeTree ORDER BY id SETTINGS min_rows_for_wide_part = 5, min_bytes_for_wide_part"
+                + " = 0"));
   }
 
   List<List<?>> keyed(List<TypeSample> samples) throws IOException {
@@ -148,7 +155,8 @@ final class TypeRoutes implements AutoCloseable {
             samples,
             "MergeTree PARTITION BY ("
                 + key
-                + ") ORDER BY id SETTINGS allow_nullable_key = 1, allow_floating_point_partition_key = 1");
+                + ") ORDER BY id SETTINGS allow_nullable_key = 1,"
+                + " allow_floating_point_partition_key = 1");
     session
         .execute(
             "ALTER TABLE %s ADD INDEX s (%s) TYPE set(0), ADD INDEX m (%s) TYPE minmax"
@@ -178,6 +186,75 @@ final class TypeRoutes implements AutoCloseable {
       columns.addAll(query("SELECT c%d FROM %s ORDER BY 1".formatted(i, table)));
     }
     return columns;
+  }
+
+  /** The rows many times over, each time with its number {@code n}. */
+  private String repeated(List<TypeSample> samples) throws IOException {
+    return "(SELECT *, arrayJoin(range(%d)) AS n FROM %s)".formatted(COPIES, source(samples));
+  }
+
+  /** The result of a query that must write a temporary file. */
+  private List<List<?>> spilled(String sql) throws IOException {
+    String spilling =
+        sql
+            + " SETTINGS max_bytes_before_external_sort = 1, max_bytes_before_external_join = 1,"
+            + " allow_dynamic_type_in_join_keys = 1";
+    List<List<?>> columns = query(spilling);
+    assertThatThrownBy(() -> query(spilling + ", max_temporary_data_on_disk_size_for_query = 1"))
+        .isInstanceOfSatisfying(
+            EngineException.class,
+            e -> assertThat(e.code()).isEqualTo(ErrorCode.TOO_MANY_ROWS_OR_BYTES));
+    return columns;
+  }
+
+  List<List<?>> sortedOnDisk(List<TypeSample> samples) throws IOException {
+    return spilled(
+        "SELECT * EXCEPT (id, n) FROM (SELECT * FROM %s ORDER BY n DESC, id) WHERE rowNumberInAllBlocks() >= %d"
+            .formatted(repeated(samples), (COPIES - 1) * ROWS));
+  }
+
+  /** Each value comes from the copy of its row before, in a partition on disk. */
+  List<List<?>> lagged(List<TypeSample> samples) throws IOException {
+    return spilled(
+        "SELECT * EXCEPT (id, n) FROM (SELECT id, n, %s FROM %s WINDOW w AS (ORDER BY n, id)) WHERE n = %d ORDER BY id"
+            .formatted(
+                numbered("lagInFrame(c%1$d, " + ROWS + ") OVER w AS l%1$d", 0, samples.size()),
+                repeated(samples),
+                COPIES - 1));
+  }
+
+  /** Each value comes from the first row that equals it. */
+  List<List<?>> framed(List<TypeSample> samples) throws IOException {
+    List<List<?>> columns = new ArrayList<>();
+    for (int i = 0; i < samples.size(); i++) {
+      columns.addAll(
+          query(
+              "SELECT (any(tuple(c%1$d)) OVER (PARTITION BY c%1$d ORDER BY id)).1 FROM %2$s ORDER BY id"
+                  .formatted(i, source(samples))));
+    }
+    return columns;
+  }
+
+  /** The values are the keys of the join, and come from its right side. */
+  List<List<?>> joined(List<TypeSample> samples) throws IOException {
+    return spilled(
+        ("SELECT %s FROM %s AS l JOIN %s AS r ON l.id = r.id AND tuple(%s) IS NOT DISTINCT FROM"
+                + " tuple(%s) WHERE r.n + l.id - r.id = 1 ORDER BY l.id")
+            .formatted(
+                numbered("r.c%d", 0, samples.size()),
+                source(samples),
+                repeated(samples),
+                numbered("l.c%d", 0, samples.size()),
+                numbered("r.c%d", 0, samples.size())));
+  }
+
+  /** Each value is repeated into the row that is filled in behind it. */
+  List<List<?>> filled(List<TypeSample> samples) throws IOException {
+    String all = numbered("c%d", 0, samples.size());
+    return query(
+        ("SELECT %s FROM (SELECT toInt64(id) * 2 AS at, %s FROM %s ORDER BY at WITH FILL STALENESS"
+                + " 2 INTERPOLATE (%s)) WHERE at %% 2 = 1")
+            .formatted(all, all, source(samples), all));
   }
 
   List<List<?>> grouped(List<TypeSample> samples) throws IOException {

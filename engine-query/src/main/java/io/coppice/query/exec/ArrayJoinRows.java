@@ -8,6 +8,7 @@ import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.Selection;
@@ -232,7 +233,7 @@ public final class ArrayJoinRows extends ColumnRows {
 
     private BatchColumn withDefault() {
       if (defaults[number] == null) {
-        defaults[number] = Batches.defaultOf(type, memory.allocator());
+        defaults[number] = CompactColumn.defaultOf(type).values();
       }
       if (withDefault == null) {
         Values held = all.values(type);

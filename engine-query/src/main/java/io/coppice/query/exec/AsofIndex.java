@@ -20,6 +20,11 @@ import org.apache.arrow.memory.BufferAllocator;
 final class AsofIndex implements AutoCloseable {
   private static final int PIECE_ROWS = 1 << 17;
 
+  /**
+   * The last results for so many keys are remembered, since left rows often come in order of time.
+   */
+  private static final int RECENT_KEYS = 1024;
+
   private static final SortKey ASCENDING = new SortKey(0, false, false);
 
   private final JoinSpec spec;
@@ -45,6 +50,7 @@ final class AsofIndex implements AutoCloseable {
     /** The number of each row's key; -1 if the row matches nothing. */
     int[] numbers;
 
+    int rows;
     Block keys;
 
     /** For each number, how many rows have it; and later, where the next of them goes. */
@@ -85,8 +91,7 @@ final class AsofIndex implements AutoCloseable {
                 distinct.open(keyMemory),
                 keyTypes(),
                 spec.nullSafe(),
-                JoinKeys.bitsOf(keyTypes(), spec.nullSafe()),
-                null),
+                JoinKeys.bitsOf(keyTypes(), spec.nullSafe())),
             distinct.rows(),
             workers,
             cancellation);
@@ -105,15 +110,15 @@ final class AsofIndex implements AutoCloseable {
     try (BatchMemory memory = new BatchMemory(allocator)) {
       piece.numbers = groups.of(ofKeys.open(first, first + count, memory), count, memory);
       piece.places = Heap.ints(groups.count());
-      boolean gaps = present.anyAbsent();
+      boolean gaps = present.anyAbsent() || values.mayBeUnmeasured();
       for (int row = 0; row < count; row++) {
-        if (gaps && present.absent(first + row)) {
+        if (gaps && (present.absent(first + row) || values.isUnmeasured(first + row))) {
           piece.numbers[row] = -1;
         } else {
           piece.places[piece.numbers[row]]++;
         }
       }
-      piece.numbers = Arrays.copyOf(piece.numbers, count);
+      piece.rows = count;
       piece.keys = groups.keys();
     }
     return piece;
@@ -153,7 +158,7 @@ final class AsofIndex implements AutoCloseable {
   }
 
   private void list(Piece piece, int first) {
-    for (int row = 0; row < piece.numbers.length; row++) {
+    for (int row = 0; row < piece.rows; row++) {
       if (piece.numbers[row] >= 0) {
         order[piece.places[piece.numbers[row]]++] = first + row;
       }
@@ -205,27 +210,34 @@ final class AsofIndex implements AutoCloseable {
         .toArray();
   }
 
-  /**
-   * Puts the closest row for each left row into {@code found}, or {@link JoinIndex#NONE}.
-   *
-   * @param probe the keys of the left rows, absent also where their column of the inequality is
-   */
-  void find(JoinKeys probe, BatchColumn left, int rows, int[] found, Workers workers)
-      throws IOException {
+  /** Puts the number of the keys of each left row into {@code found}, or {@link JoinIndex#NONE}. */
+  void findKeys(JoinKeys probe, int rows, int[] found, Workers workers) throws IOException {
     index.find(probe, rows, found, workers);
+  }
+
+  /**
+   * Replaces the number of each left row's keys by its closest row, or by {@link JoinIndex#NONE}.
+   */
+  void findClosest(BatchColumn left, int[] found) {
+    int rows = left.rows();
     if (left.isNothing()) {
-      return; // every row is absent
+      Arrays.fill(found, 0, rows, JoinIndex.NONE);
+      return;
     }
     KeyColumn wanted = KeyColumn.of(left, by.left().type(), ASCENDING);
+    boolean gaps = wanted.mayBeUnmeasured();
+    boolean hasWords = values.hasWords(0);
     int sign = by.strict() == by.below() ? 0 : 1;
-    for (int row = 0, lastKey = JoinIndex.NONE, above = 0; row < rows; row++) {
-      int key = found[row];
+    int[] recent = new int[RECENT_KEYS];
+    for (int row = 0; row < rows; row++) {
+      int key = gaps && wanted.isUnmeasured(row) ? JoinIndex.NONE : found[row];
       if (key != JoinIndex.NONE) {
-        long word = values.hasWords(0) ? wanted.word(0, row) : 0;
-        above = firstAtLeast(sign, key, key == lastKey ? above : -1, word, wanted, row);
-        found[row] = closest(key, above);
-        lastKey = key;
+        int slot = key & RECENT_KEYS - 1;
+        recent[slot] =
+            firstAtLeast(sign, key, recent[slot], hasWords ? wanted.word(0, row) : 0, wanted, row);
+        key = closest(key, recent[slot]);
       }
+      found[row] = key;
     }
   }
 
@@ -233,12 +245,12 @@ final class AsofIndex implements AutoCloseable {
    * The first place of a key whose row is not below a left row, if {@code sign} is 0, or is above
    * it, if it is 1.
    *
-   * @param near the result for the left row before, from which it looks in growing steps; or -1
+   * @param near an earlier result, from which it looks in growing steps if that is of this key
    */
   private int firstAtLeast(int sign, int key, int near, long word, KeyColumn left, int row) {
     int low = starts[key];
     int high = starts[key + 1];
-    if (near > low && compare(near - 1, word, left, row) < sign) {
+    if (near > low && near <= high && compare(near - 1, word, left, row) < sign) {
       low = near;
       for (int step = 1; low + step <= high; step *= 2) {
         if (compare(low + step - 1, word, left, row) >= sign) {

@@ -1,14 +1,11 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -103,15 +100,6 @@ public final class Batches {
       if (!done) {
         Vectors.close(vectors);
       }
-    }
-  }
-
-  /** The default value of a type as one row, which may be kept. It is no constant. */
-  static Values defaultOf(DataType type, BufferAllocator allocator) {
-    try (FieldVector vector = ArrowMapping.field("default", type).createVector(allocator)) {
-      Defaults.of(type).appendMissing(vector, 0, 1);
-      Vectors.finish(vector, 1);
-      return ArrowValues.read(vector, type);
     }
   }
 

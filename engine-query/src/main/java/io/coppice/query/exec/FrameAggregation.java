@@ -9,12 +9,12 @@ import io.coppice.expression.vector.Selection;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * An aggregate function over the frame of each row. No function can take a row back, so
@@ -91,7 +91,9 @@ final class FrameAggregation implements AutoCloseable {
         Selection frames =
             Selection.ascending(Arrays.copyOfRange(frameOfRow, first, end), end - first);
         all.add(
-            BatchColumn.of(memory.own(results(count)), count, memory).pick(frames), 0, end - first);
+            BatchColumn.of(results(count), function.type(), count, memory).pick(frames),
+            0,
+            end - first);
       }
       reserved.growTo(all.heapBytes());
     }
@@ -107,7 +109,7 @@ final class FrameAggregation implements AutoCloseable {
     reserved.close();
   }
 
-  private FieldVector results(int count) {
+  private Values results(int count) {
     int from = frameStarts[count - 1];
     int to = frameEnds[0];
     try (Aggregator states = function.create(allocator)) {
@@ -123,7 +125,7 @@ final class FrameAggregation implements AutoCloseable {
         add(states, count, frame -> to, frame -> frameEnds[frame]);
       }
       reserved.growTo(states.heapBytes());
-      return states.finish("result", count, allocator);
+      return states.finish(count);
     }
   }
 

@@ -6,7 +6,6 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.NullFlags;
-import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.expression.Values;
@@ -28,24 +27,16 @@ final class JoinKeys {
   /** The bits of each key in a word; null if words are hashes. */
   private final int[] bits;
 
-  /**
-   * The rows that match nothing, because of a NULL, or a NaN in the inequality of ASOF; or null.
-   */
+  /** The rows that match nothing, because of a NULL; or null. */
   private final boolean[] absent;
 
   /**
    * @param types of the keys
    * @param nullSafe for each key, whether NULL equals NULL
    * @param bits as {@link #bitsOf} gives them for the keys of the build side
-   * @param excluded further rows that match nothing, or null
    */
-  JoinKeys(
-      List<BatchColumn> columns,
-      List<DataType> types,
-      List<Boolean> nullSafe,
-      int[] bits,
-      boolean[] excluded) {
-    boolean[] missing = excluded;
+  JoinKeys(List<BatchColumn> columns, List<DataType> types, List<Boolean> nullSafe, int[] bits) {
+    boolean[] missing = null;
     for (int key = 0; key < columns.size(); key++) {
       BatchColumn column = columns.get(key);
       DataType type = types.get(key);
@@ -77,42 +68,20 @@ final class JoinKeys {
         spec.keys().stream().map(key -> rows.open(key.right(), memory)).toList(),
         types,
         spec.nullSafe(),
-        bitsOf(types, spec.nullSafe()),
-        spec.closest()
-            .map(by -> unordered(rows.open(by.right(), memory), rows.types().get(by.right())))
-            .orElse(null));
+        bitsOf(types, spec.nullSafe()));
   }
 
-  /**
-   * The keys of rows of the other side.
-   *
-   * @param closest their column of the inequality of ASOF; or null
-   */
-  static JoinKeys ofLeft(JoinSpec spec, List<BatchColumn> keys, BatchColumn closest) {
+  /** The keys of rows of the other side. */
+  static JoinKeys ofLeft(JoinSpec spec, List<BatchColumn> keys) {
     return new JoinKeys(
         keys,
         spec.keys().stream().map(key -> key.left().type()).toList(),
         spec.nullSafe(),
-        bitsOf(rightTypes(spec), spec.nullSafe()),
-        closest == null ? null : unordered(closest, spec.closest().orElseThrow().left().type()));
+        bitsOf(rightTypes(spec), spec.nullSafe()));
   }
 
   static List<DataType> rightTypes(JoinSpec spec) {
     return spec.keys().stream().map(key -> spec.stored().get(key.right()).type()).toList();
-  }
-
-  /** The rows that are NULL or NaN; null if there are none. */
-  private static boolean[] unordered(BatchColumn column, DataType type) {
-    if (!type.bare().isFloat()) {
-      return column.nulls();
-    }
-    NumberBuffer floats = column.numbers(type);
-    boolean[] isNaN = new boolean[column.rows()];
-    for (int row = 0; row < isNaN.length; row++) {
-      isNaN[row] = Double.isNaN(floats.getDouble(row));
-    }
-    return NullFlags.either(
-        NullFlags.count(isNaN, isNaN.length) == 0 ? null : isNaN, column.nulls());
   }
 
   /** Whether equal words mean equal keys. */

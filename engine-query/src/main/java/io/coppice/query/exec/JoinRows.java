@@ -184,13 +184,10 @@ public final class JoinRows extends ColumnRows {
     try (BatchMemory ofKeys = new BatchMemory(allocator)) {
       TypedExpression.Batch values = new TypedExpression.Batch(left, ofKeys);
       List<BatchColumn> keys = spec.keys().stream().map(key -> key.left().column(values)).toList();
-      if (spec.closest().isEmpty()) {
-        find(keys, ofKeys);
-        return;
+      find(keys, ofKeys);
+      if (spec.closest().isPresent()) {
+        table.findClosest(spec.closest().get().left().column(values), candidates);
       }
-      BatchColumn closest = spec.closest().get().left().column(values);
-      JoinKeys probe = JoinKeys.ofLeft(spec, keys, closest);
-      table.findClosest(probe, closest, leftRows, candidates, workers);
     }
   }
 
@@ -204,7 +201,7 @@ public final class JoinRows extends ColumnRows {
       Arrays.fill(candidates, 0, leftRows, 0);
       coded.codes().addLookedUp(partners, candidates);
     } else if (keys.size() < 2 || !findKnown(keys, ofKeys)) {
-      table.find(probe(keys), leftRows, candidates, workers);
+      table.find(JoinKeys.ofLeft(spec, keys), leftRows, candidates, workers);
     }
   }
 
@@ -228,15 +225,11 @@ public final class JoinRows extends ColumnRows {
   private int[] partners(List<BatchColumn> keys, int count) {
     int[] partners = Heap.ints(count);
     try {
-      table.find(probe(keys), count, partners, Workers.NONE);
+      table.find(JoinKeys.ofLeft(spec, keys), count, partners, Workers.NONE);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return partners;
-  }
-
-  private JoinKeys probe(List<BatchColumn> keys) {
-    return JoinKeys.ofLeft(spec, keys, null);
   }
 
   private int nextPairs() throws IOException {

@@ -279,9 +279,14 @@ public final class JoinTable implements AutoCloseable {
     return pays ? Optional.of(new Compactor().withoutRuns(values)) : Optional.empty();
   }
 
-  /** Puts the first partner of each row into {@code first}, or {@link JoinIndex#NONE}. */
+  /**
+   * Puts the first partner of each row into {@code first}, or {@link JoinIndex#NONE}. For ASOF it
+   * is the number of the row's keys, until {@link #findClosest}.
+   */
   void find(JoinKeys probe, int rows, int[] first, Workers threads) throws IOException {
-    if (index == null) {
+    if (asof != null) {
+      asof.findKeys(probe, rows, first, threads);
+    } else if (index == null) {
       Arrays.fill(first, 0, rows, rows() == 0 ? JoinIndex.NONE : 0);
     } else {
       index.find(probe, rows, first, threads);
@@ -303,10 +308,11 @@ public final class JoinTable implements AutoCloseable {
     return index != null ? index.next(row) : row + 1 < rows() ? row + 1 : JoinIndex.NONE;
   }
 
-  /** As {@link #find}, for the closest partner by the left side's column of the inequality. */
-  void findClosest(JoinKeys probe, BatchColumn left, int rows, int[] found, Workers threads)
-      throws IOException {
-    asof.find(probe, left, rows, found, threads);
+  /**
+   * Turns what {@link #find} gave into the closest partners, by the left side of the inequality.
+   */
+  void findClosest(BatchColumn left, int[] found) {
+    asof.findClosest(left, found);
   }
 
   @Override

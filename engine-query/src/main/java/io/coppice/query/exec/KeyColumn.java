@@ -234,6 +234,11 @@ final class KeyColumn implements MultiKeySort.Key {
     return codes == null ? row : (int) codes.get(row);
   }
 
+  /** Whether some row may be {@link #isUnmeasured}. */
+  boolean mayBeUnmeasured() {
+    return nulls != null || kind == Kind.FLOAT;
+  }
+
   /** Whether a row is NULL or NaN, which have no distance to any value. */
   boolean isUnmeasured(int row) {
     int place = place(row);

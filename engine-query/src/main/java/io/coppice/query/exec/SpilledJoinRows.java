@@ -71,12 +71,8 @@ final class SpilledJoinRows implements AutoCloseable {
       check.run();
       try (BatchMemory memory = new BatchMemory(allocator)) {
         ColumnBatch batch = from.columnBatch(memory);
-        TypedExpression.Batch values = new TypedExpression.Batch(batch, memory);
-        JoinKeys keys =
-            JoinKeys.ofLeft(
-                spec,
-                spec.keys().stream().map(key -> key.left().column(values)).toList(),
-                spec.closest().map(by -> by.left().column(values)).orElse(null));
+        List<TypedExpression> expressions = spec.keys().stream().map(JoinSpec.Key::left).toList();
+        JoinKeys keys = JoinKeys.ofLeft(spec, Batches.evaluate(expressions, batch, memory));
         left.add(
             Block.copyOf(Batches.types(from.columns()), batch.columns(), 0, batch.rows()), keys);
       }

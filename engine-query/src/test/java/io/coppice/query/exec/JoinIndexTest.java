@@ -39,7 +39,7 @@ class JoinIndexTest {
           Stream.of(a, b)
               .map(key -> BatchColumn.of(new Values.Longs(key), PlainType.INT64, ROWS, memory))
               .toList();
-      JoinKeys keys = new JoinKeys(columns, types, List.of(false, false), null, null);
+      JoinKeys keys = new JoinKeys(columns, types, List.of(false, false), null);
       JoinIndex index = new JoinIndex(keys, BUILD_ROWS, Workers.NONE, Cancellation.current());
       int[] first = new int[ROWS];
       index.find(keys, ROWS, first, Workers.NONE);
