@@ -238,10 +238,9 @@ final class WholePart implements PartMaker {
       int count = left.rows();
       if (count > 0) {
         NestedSizes.check(columns, left.columns(), count);
-        to.add(
-            left.columns(),
-            count,
-            to.bytes(left.columns(), count, left.shared(), this::beforeDeletion));
+        try (PartAppender.Block rows = to.block(left.columns(), count)) {
+          to.add(rows, rows.bytes(left.shared(), this::beforeDeletion));
+        }
         range.add(left.columns(), count);
       }
     }

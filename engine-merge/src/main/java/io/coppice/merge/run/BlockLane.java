@@ -34,7 +34,12 @@ final class BlockLane implements AutoCloseable {
   private long heldBytes;
   private volatile boolean closed;
 
-  private record Waiting(MergedBlock block, long bytes) {}
+  private record Waiting(MergedBlock block, PartAppender.Block rows, long bytes) {
+    void close() {
+      rows.close();
+      block.close();
+    }
+  }
 
   private BlockLane(PartAppender part) {
     this.part = part;
@@ -58,8 +63,7 @@ final class BlockLane implements AutoCloseable {
       more = next.isPresent();
       try {
         if (more && !closed && failure.get() == null) {
-          MergedBlock block = next.get().block();
-          part.add(block.columns(), block.rows(), next.get().bytes());
+          part.add(next.get().rows(), next.get().bytes());
         }
       } catch (Throwable e) {
         failure.set(e);
@@ -69,10 +73,11 @@ final class BlockLane implements AutoCloseable {
   }
 
   /**
-   * Takes a block. Waits while too many are unwritten, and throws what an earlier one failed with.
+   * Takes a block, and its rows as the part has sized them. Waits while too many are unwritten, and
+   * throws what an earlier one failed with.
    */
-  void take(MergedBlock block, long bytes) throws IOException {
-    Waiting waiting = new Waiting(block, bytes);
+  void take(MergedBlock block, PartAppender.Block rows, long bytes) throws IOException {
+    Waiting waiting = new Waiting(block, rows, bytes);
     queue.add(Optional.of(waiting));
     held.add(waiting);
     heldBytes += bytes;
@@ -88,7 +93,7 @@ final class BlockLane implements AutoCloseable {
     done.acquireUninterruptibly();
     Waiting first = held.remove();
     heldBytes -= first.bytes();
-    first.block().close();
+    first.close();
   }
 
   /** Returns when all blocks are in the part, and closes this. */
@@ -107,7 +112,7 @@ final class BlockLane implements AutoCloseable {
       closed = true;
       queue.add(Optional.empty());
       done.acquireUninterruptibly(held.size() + 1);
-      held.forEach(waiting -> waiting.block().close());
+      held.forEach(Waiting::close);
       held.clear();
     }
   }

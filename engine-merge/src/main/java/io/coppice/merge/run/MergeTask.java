@@ -439,21 +439,23 @@ public final class MergeTask implements AutoCloseable {
   private void write(MergedBlock merged) throws IOException {
     PartAppender to = part.orElseThrow();
     MergedBlock block = merged.only(places);
+    PartAppender.Block sized = to.block(block.columns(), block.rows());
     boolean taken = false;
     try {
       if (block.rows() > 0) {
         rowsWritten += block.rows();
         ranges.ifPresent(all -> all.add(block.columns(), block.rows()));
-        long bytes = to.bytes(block.columns(), block.rows(), block.shared());
+        long bytes = sized.bytes(block.shared());
         if (blocks.isPresent()) {
           taken = true;
-          blocks.get().take(block, bytes);
+          blocks.get().take(block, sized, bytes);
         } else {
-          to.add(block.columns(), block.rows(), bytes);
+          to.add(sized, bytes);
         }
       }
     } finally {
       if (!taken) {
+        sized.close();
         block.close();
       }
     }

@@ -276,6 +276,73 @@ public final class PartAppender implements AutoCloseable {
    * @param bytes of all columns in memory, as granules are sized by; {@link #bytes} says it
    */
   public void add(List<FieldVector> block, int rows, long bytes) throws IOException {
+    try (Block given = block(block, rows)) {
+      add(given, bytes);
+    }
+  }
+
+  /**
+   * The next rows, whose expressions are computed once for their size and their files.
+   *
+   * @param vectors of {@link #first}, borrowed until the block is closed
+   */
+  @Internal
+  public Block block(List<FieldVector> vectors, int rows) {
+    return new Block(vectors, rows);
+  }
+
+  /** Rows with the values of their keys and indexes. Confined to one thread at a time. */
+  @Internal
+  public final class Block implements AutoCloseable {
+    private final List<FieldVector> vectors;
+    private final int rows;
+
+    /** Both are null until they are needed. The key has at least the primary elements. */
+    private TableKeys.Evaluated key;
+
+    private SkipIndexes.Inputs inputs;
+
+    private Block(List<FieldVector> vectors, int rows) {
+      this.vectors = vectors;
+      this.rows = rows;
+    }
+
+    /** As {@link PartAppender#bytes(List, int, List)}. Once, before the rows are added. */
+    public long bytes(List<SharedDictionaries> shared) {
+      return PartAppender.this.bytes(this, shared, name -> Optional.empty(), keys.sorting());
+    }
+
+    /**
+     * As {@link PartAppender#bytes(List, int, List, Function)}. Once, before the rows are added.
+     */
+    public long bytes(
+        List<SharedDictionaries> shared, Function<String, Optional<FieldVector>> before) {
+      return PartAppender.this.bytes(this, shared, before, primary);
+    }
+
+    private void compute(List<TableKeys.Key> elements) {
+      if (inputs == null) {
+        key = keys.evaluate(elements, vectors, rows, allocator);
+        inputs = built.evaluate(vectors, rows, allocator);
+      }
+    }
+
+    @Override
+    public void close() {
+      if (key != null) {
+        key.close();
+      }
+      if (inputs != null) {
+        inputs.close();
+      }
+    }
+  }
+
+  /** As {@link #add(List, int, long)}. The block is borrowed for the call. */
+  @Internal
+  public void add(Block given, long bytes) throws IOException {
+    List<FieldVector> block = given.vectors;
+    int rows = given.rows;
     Check.argument(!ended, "rows behind the end");
     if (rows == 0) {
       return;
@@ -289,16 +356,16 @@ public final class PartAppender implements AutoCloseable {
       infos.get(first.get(i)).ifPresent(info -> info.add(vector, 0, rows));
     }
     if (form.blocksAreGranules()) {
-      write(block, rows, granules.whole(rows));
+      write(given, granules.whole(rows));
       return;
     }
     if (!form.compact()) {
-      write(block, rows, granules.cut(rows, bytes));
+      write(given, granules.cut(rows, bytes));
       return;
     }
     boolean waits = granules.waits(rows, bytes, waitingRows);
     if (!waits && waitingRows == 0) {
-      write(block, rows, granules.waited(rows));
+      write(given, granules.waited(rows));
       return;
     }
     for (int i = 0; i < block.size(); i++) {
@@ -321,7 +388,9 @@ public final class PartAppender implements AutoCloseable {
    *     dictionaries it has in common with the rest of that part; empty for other blocks
    */
   public long bytes(List<FieldVector> block, int rows, List<SharedDictionaries> shared) {
-    return bytes(block, rows, shared, name -> Optional.empty(), keys.sorting());
+    try (Block given = block(block, rows)) {
+      return given.bytes(shared);
+    }
   }
 
   /**
@@ -334,16 +403,19 @@ public final class PartAppender implements AutoCloseable {
       int rows,
       List<SharedDictionaries> shared,
       Function<String, Optional<FieldVector>> before) {
-    return bytes(block, rows, shared, before, primary);
+    try (Block given = block(block, rows)) {
+      return given.bytes(shared, before);
+    }
   }
 
   private long bytes(
-      List<FieldVector> block,
-      int rows,
+      Block given,
       List<SharedDictionaries> shared,
       Function<String, Optional<FieldVector>> before,
       List<TableKeys.Key> key) {
-    long bytes = rows > 0 && !form.blocksAreGranules() ? computedBytes(block, rows, key) : 0;
+    List<FieldVector> block = given.vectors;
+    int rows = given.rows;
+    long bytes = rows > 0 && !form.blocksAreGranules() ? computedBytes(given, key) : 0;
     for (int i = 0; i < first.size() && rows > 0; i++) {
       ColumnDefinition column = definitions.get(first.get(i));
       Optional<FieldVector> whole = before.apply(column.name());
@@ -359,15 +431,13 @@ public final class PartAppender implements AutoCloseable {
     return bytes;
   }
 
-  private long computedBytes(List<FieldVector> block, int rows, List<TableKeys.Key> key) {
-    ComputedSize computed = new ComputedSize(rows);
-    try (TableKeys.Evaluated values = keys.evaluate(key, block, rows, allocator);
-        SkipIndexes.Inputs inputs = built.evaluate(block, rows, allocator)) {
-      for (int i = 0; i < key.size(); i++) {
-        computed.add(key.get(i).expression(), values.vectors().get(i));
-      }
-      computed.add(inputs.values());
+  private static long computedBytes(Block block, List<TableKeys.Key> key) {
+    block.compute(key);
+    ComputedSize computed = new ComputedSize(block.rows);
+    for (int i = 0; i < key.size(); i++) {
+      computed.add(key.get(i).expression(), block.key.vectors().get(i));
     }
+    computed.add(block.inputs.values());
     return computed.bytes();
   }
 
@@ -375,27 +445,24 @@ public final class PartAppender implements AutoCloseable {
     int rows = waitingRows;
     waiting.forEach(vector -> Vectors.finish(vector, rows));
     waitingRows = 0;
-    try {
-      write(waiting, rows, granules.waited(rows));
+    try (Block all = block(waiting, rows)) {
+      write(all, granules.waited(rows));
     } finally {
       Vectors.close(waiting);
       waiting.clear();
     }
   }
 
-  private void write(List<FieldVector> block, int rows, List<Granules.Piece> pieces)
-      throws IOException {
-    part.add(first, block, pieces);
-    try (TableKeys.Evaluated key = keys.evaluate(primary, block, rows, allocator);
-        SkipIndexes.Inputs inputs = built.evaluate(block, rows, allocator)) {
-      List<PartWriter.KeyColumn> columns = new ArrayList<>();
-      for (int i = 0; i < primary.size(); i++) {
-        columns.add(
-            new PartWriter.KeyColumn(key.vectors().get(i), primary.get(i).expression().type()));
-      }
-      part.addKeys(rows, columns, pieces);
-      part.addIndexes(inputs.values(), pieces);
+  private void write(Block block, List<Granules.Piece> pieces) throws IOException {
+    part.add(first, block.vectors, pieces);
+    block.compute(primary);
+    List<PartWriter.KeyColumn> columns = new ArrayList<>();
+    for (int i = 0; i < primary.size(); i++) {
+      columns.add(
+          new PartWriter.KeyColumn(block.key.vectors().get(i), primary.get(i).expression().type()));
     }
+    part.addKeys(block.rows, columns, pieces);
+    part.addIndexes(block.inputs.values(), pieces);
   }
 
   /** No more rows come; the columns that are left may follow. */
