@@ -3,8 +3,9 @@ package io.coppice.query.insert;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.ViewQueries.Receiver;
 import io.coppice.expression.function.lookup.KeyConversion;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
@@ -21,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Hands the result of a view's query to its target. Stateless. */
@@ -61,17 +61,18 @@ public final class TargetRows {
   public static void pass(
       Context context, Rows rows, List<ColumnDefinition> target, int keyCount, Receiver to)
       throws IOException {
-    try (Rows converted = converted(context, new UnownedRows(rows), target, keyCount)) {
+    try (Rows converted = converted(context, new UnownedRows(rows), target, keyCount);
+        BatchMemory memory = new BatchMemory(context.allocator())) {
       converted.markAsOutput();
       Schema schema = Batches.schema(converted.columns());
       while (converted.next()) {
-        VectorSchemaRoot batch = converted.batch();
-        int count = batch.getRowCount();
+        ColumnBatch batch = converted.columnBatch(memory);
+        int count = batch.rows();
         // A vector of a result is named after its expression, and an insert goes by its field.
         List<FieldVector> named = Batches.vectors(converted.columns(), context.allocator());
         try {
           for (int i = 0; i < named.size(); i++) {
-            Gather.appendRange(batch.getVector(i), 0, count, named.get(i), 0);
+            batch.columns().get(i).appendTo(named.get(i), 0);
             Vectors.finish(named.get(i), count);
           }
           if (count > 0) {
@@ -79,6 +80,7 @@ public final class TargetRows {
           }
         } finally {
           Vectors.close(named);
+          memory.release();
         }
       }
     }

@@ -13,14 +13,17 @@ import io.coppice.engine.ViewQueries;
 import io.coppice.engine.insert.JointCommits;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.resources.ViewCommitGate;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PassedRows;
+import io.coppice.parts.write.Workers;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.time.ZoneOffset;
@@ -52,6 +55,9 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * <p>A view that reads a table which the rows have passed must find them there. Its blocks are held
  * in memory, and it runs when those tables have committed.
  *
+ * <p>The views of a large block run side by side, and so are their targets prepared. The order of
+ * the commits is that of the views in any case.
+ *
  * <p>Confined to one thread at a time; its insert closes it.
  */
 public final class ViewFeed implements GatheredBlock.Observer {
@@ -62,6 +68,9 @@ public final class ViewFeed implements GatheredBlock.Observer {
       Pattern.compile(
           "distributed_(foreground|background)_insert.*|insert_distributed_.*|max_distributed_depth"
               + "|prefer_localhost_replica|use_compact_format_in_distributed_parts_names");
+
+  /** A view runs beside another only if so many times the size of the block are free for each. */
+  private static final int MIN_FREE_BLOCKS = 16;
 
   private final FeedingInsert source;
   private final InsertRoute table;
@@ -76,6 +85,10 @@ public final class ViewFeed implements GatheredBlock.Observer {
   /** The tables and views that the rows have passed, the source last. */
   private final List<TableVersion> path;
 
+  /** Of the largest block so far. */
+  private long blockValues;
+
+  private long blockBytes;
   private boolean targetsFirst;
   private InsertOptions options;
   private UnaryOperator<String> origins = UnaryOperator.identity();
@@ -96,6 +109,9 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
     /** The insert that takes the results of all blocks, if they need no tokens. */
     Optional<FeedingInsert> shared = Optional.empty();
+
+    /** The delivery that it has begun for the present block. */
+    Optional<Delivery> begun = Optional.empty();
 
     boolean failed;
 
@@ -322,14 +338,20 @@ public final class ViewFeed implements GatheredBlock.Observer {
   @Override
   public void observe(GatheredBlock gathered) throws IOException {
     Id id =
-        () -> {
-          Optional<String> given = source.token();
-          return given.isPresent()
-              ? "token-" + given.get()
-              : "hash-" + gathered.hash().get().numberHex();
+        new Id() {
+          @Override
+          public synchronized String get() throws IOException {
+            Optional<String> given = source.token();
+            return given.isPresent()
+                ? "token-" + given.get()
+                : "hash-" + gathered.hash().get().numberHex();
+          }
         };
+    VectorSchemaRoot rows = gathered.rows();
+    blockValues = Math.max(blockValues, (long) rows.getRowCount() * rows.getFieldVectors().size());
+    blockBytes = Math.max(blockBytes, BatchCopy.sizeBytes(rows));
     try (Cancellation.Binding bound = cancellation.bind()) {
-      run(new Block(gathered.rows(), gathered.number(), id), false);
+      run(new Block(rows, gathered.number(), id), false);
     }
     if (branches.stream().anyMatch(branch -> branch.late)) {
       String known = source.repeat() == FeedingInsert.Repeat.TAKEN ? "" : id.get();
@@ -342,15 +364,44 @@ public final class ViewFeed implements GatheredBlock.Observer {
   }
 
   private void run(Block block, boolean late) throws IOException {
-    for (Branch branch : branches) {
-      if (branch.late == late) {
-        attempt(branch, () -> run(branch, block));
+    try {
+      forEachBranch(
+          branch -> {
+            if (branch.late == late) {
+              attempt(branch, () -> run(branch, block));
+            }
+          });
+    } finally {
+      for (Branch branch : branches) {
+        branch.begun.ifPresent(deliveries::add);
+        branch.begun = Optional.empty();
       }
     }
   }
 
+  private interface BranchStep {
+    void run(Branch branch) throws IOException;
+  }
+
+  /** Runs a step for all views, side by side if the blocks are large and memory is ample. */
+  private void forEachBranch(BranchStep step) throws IOException {
+    EngineResources resources = table.context().resources();
+    Cancellation present = Cancellation.current();
+    // An entry of a DDL log is bound to its thread.
+    int threads = RunningEntry.current().isPresent() ? 1 : resources.config().threads();
+    new Workers(resources.workers(), threads)
+        .forValues(blockValues)
+        .atMost(Reserved.headroom(resources.allocator()) / MIN_FREE_BLOCKS / (blockBytes + 1))
+        .each(
+            branches.size(),
+            i -> {
+              try (Cancellation.Binding bound = present.bind()) {
+                step.run(branches.get(i));
+              }
+            });
+  }
+
   private void run(Branch branch, Block block) throws IOException {
-    int before = deliveries.size();
     ViewDefinitions views = table.context().views();
     views.requireColumnsKept(
         branch.view.version(), branch.named, branch.view.target().definition());
@@ -364,19 +415,19 @@ public final class ViewFeed implements GatheredBlock.Observer {
             List.of(block.rows())),
         branch.view.target().definition(),
         batch -> {
-          if (branch.shared.isEmpty() && deliveries.size() == before) {
+          if (branch.shared.isEmpty() && branch.begun.isEmpty()) {
             deliver(branch, block);
           }
-          branch.shared.orElseGet(() -> deliveries.get(before).insert()).add(batch);
+          branch.shared.orElseGet(() -> branch.begun.orElseThrow().insert()).add(batch);
         });
-    if (branch.shared.isEmpty() && deliveries.size() > before) {
-      deliveries.get(before).insert().prepare();
+    if (branch.shared.isEmpty() && branch.begun.isPresent()) {
+      branch.begun.orElseThrow().insert().prepare();
     }
   }
 
   private void deliver(Branch branch, Block block) throws IOException {
     FeedingInsert insert = begin(branch.view, path, settings, options);
-    deliveries.add(new Delivery(this, branch, block.number(), insert));
+    branch.begun = Optional.of(new Delivery(this, branch, block.number(), insert));
     insert.ofColumns(List.of()); // its rows are never known by their hash
     if (source.repeat() == FeedingInsert.Repeat.DROPPED) {
       insert.identify(token(branch, block));
@@ -433,9 +484,14 @@ public final class ViewFeed implements GatheredBlock.Observer {
   }
 
   private void prepareDeliveries() throws IOException {
-    for (Delivery delivery : deliveries) {
-      attempt(delivery.branch(), delivery.insert()::prepare);
-    }
+    forEachBranch(
+        branch -> {
+          for (Delivery delivery : deliveries) {
+            if (delivery.branch().equals(branch)) {
+              attempt(branch, delivery.insert()::prepare);
+            }
+          }
+        });
   }
 
   /** The deliveries of the tree, each before those that it feeds. */
