@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.Selection;
+import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.SimpleAggregateType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
@@ -11,37 +12,35 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 
 /** A column whose values are put through an aggregate function: a SimpleAggregateFunction. */
 final class AggregatedColumn implements FoldedColumn {
   private final int column;
-  private final String name;
+  private final DataType type;
   private final AggregateFunctions.Resolved function;
   private final BufferAllocator allocator;
   private Aggregator states;
   private int groupCount;
 
   private AggregatedColumn(
-      int column, String name, AggregateFunctions.Resolved function, BufferAllocator allocator) {
+      int column, DataType type, AggregateFunctions.Resolved function, BufferAllocator allocator) {
     this.column = column;
-    this.name = name;
+    this.type = type;
     this.function = function;
     this.allocator = allocator;
     this.states = function.create(allocator);
   }
 
   /**
-   * The column with a number and a name.
+   * The column with a number.
    *
    * @throws EngineException NOT_IMPLEMENTED for a function that is not supported
    */
-  static FoldedColumn of(
-      int column, String name, SimpleAggregateType type, BufferAllocator allocator) {
+  static FoldedColumn of(int column, SimpleAggregateType type, BufferAllocator allocator) {
     if (type.function().equals("sum") || type.function().equals("sumWithOverflow")) {
       return new SummedColumn(column, type, false, allocator);
     }
-    return new AggregatedColumn(column, name, AggregateFunctions.ofValues(type), allocator);
+    return new AggregatedColumn(column, type, AggregateFunctions.ofValues(type), allocator);
   }
 
   @Override
@@ -67,9 +66,8 @@ final class AggregatedColumn implements FoldedColumn {
 
   @Override
   public List<BatchColumn> results(int[] groups, IntPredicate wanted, BatchMemory memory) {
-    FieldVector all = memory.own(states.finish(name, groupCount, allocator));
-    return List.of(
-        BatchColumn.of(all, groupCount, memory).pick(Selection.ascending(groups, groups.length)));
+    BatchColumn all = BatchColumn.of(states.finish(groupCount), type, groupCount, memory);
+    return List.of(all.pick(Selection.ascending(groups, groups.length)));
   }
 
   @Override

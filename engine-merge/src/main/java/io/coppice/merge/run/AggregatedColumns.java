@@ -27,7 +27,7 @@ final class AggregatedColumns {
     for (int i = 0; i < columns.size(); i++) {
       ColumnDefinition column = columns.get(i);
       if (column.type() instanceof SimpleAggregateType simple && !keys.contains(column.name())) {
-        folded.add(AggregatedColumn.of(i, column.name(), simple, allocator));
+        folded.add(AggregatedColumn.of(i, simple, allocator));
       } else if (column.type() instanceof AggregateType states) {
         folded.add(new MergedStates(i, states, allocator));
       } else {

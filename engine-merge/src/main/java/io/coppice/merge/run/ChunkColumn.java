@@ -1,6 +1,5 @@
 package io.coppice.merge.run;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.compare.Comparisons;
 import io.coppice.expression.vector.BatchColumn;
@@ -9,6 +8,7 @@ import io.coppice.expression.vector.ColumnBuffer;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.StateMerger;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.column.TypeOperators.Representation;
@@ -38,7 +38,7 @@ abstract sealed class ChunkColumn {
     this.rows = rows;
   }
 
-  /** A long for each row, whose order does not contradict that of the values. */
+  /** A long for each row, whose order does not contradict the values'. The array may be longer. */
   final KeyLongs longs() {
     if (longs == null) {
       longs = makeLongs();
@@ -174,12 +174,12 @@ abstract sealed class ChunkColumn {
     @Override
     KeyLongs makeLongs() {
       long[] ofValues = longsOfValues();
-      for (int i = 0; values.nulls() != null && i < ofValues.length; i++) {
+      for (int i = 0; values.nulls() != null && i < values.size(); i++) {
         ofValues[i] = values.isNull(i) ? Long.MAX_VALUE : ofValues[i];
       }
       long[] ofRows = ofValues;
       if (codes != null) {
-        ofRows = Heap.longs(rows);
+        ofRows = lentLongs(rows);
         codes.read(0, ofRows, rows);
         for (int row = 0; row < rows; row++) {
           ofRows[row] = ofValues[(int) ofRows[row]];
@@ -195,31 +195,37 @@ abstract sealed class ChunkColumn {
       return new KeyLongs(ofRows, exact);
     }
 
+    private long[] lentLongs(int count) {
+      return memory.lendingTo(() -> NumberBuffer.forResults(NumberBuffer.INT64, count).longs);
+    }
+
     private long[] longsOfValues() {
-      long[] longs = Heap.longs(values.size());
+      int count = values.size();
+      long[] longs = lentLongs(count);
       Representation representation = operators.representation();
       if (values instanceof Values.Longs numbers) {
-        numbers.buffer().read(0, longs, longs.length);
+        numbers.buffer().read(0, longs, count);
         if (representation == Representation.UNSIGNED && operators.widthBytes() == 8) {
-          for (int i = 0; i < longs.length; i++) {
+          for (int i = 0; i < count; i++) {
             longs[i] ^= Long.MIN_VALUE;
           }
         }
       } else if (values instanceof Values.Doubles floats) {
-        Arrays.setAll(longs, i -> TypeOperators.sortKey(floats.buffer().getDouble(i)));
-      } else if (values instanceof Values.Strings strings) {
-        if (representation == Representation.BYTES) {
-          for (int i = 0; i < longs.length; i++) {
-            longs[i] = prefix(strings, i) ^ Long.MIN_VALUE;
-          }
-        } else if (representation == Representation.WIDE_UNSIGNED) { // a UUID
-          Arrays.setAll(
-              longs,
-              i ->
-                  strings.isNull(i)
-                      ? 0
-                      : Memory.getLong(strings.bytes, strings.from(i) + 8) ^ Long.MIN_VALUE);
+        for (int i = 0; i < count; i++) {
+          longs[i] = TypeOperators.sortKey(floats.buffer().getDouble(i));
         }
+      } else if (values instanceof Values.Strings strings
+          && representation == Representation.BYTES) {
+        for (int i = 0; i < count; i++) {
+          longs[i] = prefix(strings, i) ^ Long.MIN_VALUE;
+        }
+      } else if (values instanceof Values.Strings uuids && type.bare() == PlainType.UUID) {
+        for (int i = 0; i < count; i++) {
+          longs[i] =
+              uuids.isNull(i) ? 0 : Memory.getLong(uuids.bytes, uuids.from(i) + 8) ^ Long.MIN_VALUE;
+        }
+      } else {
+        Arrays.fill(longs, 0, count, 0);
       }
       return longs;
     }

@@ -34,7 +34,7 @@ final class CoalescedColumns {
       if (keys.contains(column.name()) || !named.isEmpty() && !named.contains(column.name())) {
         first.add(i);
       } else if (column.type() instanceof SimpleAggregateType simple) {
-        folded.add(AggregatedColumn.of(i, column.name(), simple, allocator));
+        folded.add(AggregatedColumn.of(i, simple, allocator));
       } else if (column.type() instanceof AggregateType states) {
         folded.add(new MergedStates(i, states, allocator));
       } else if (ArrowMapping.field("", column.type()).isNullable()) {

@@ -94,7 +94,7 @@ public final class FinalRanges {
       } else if (rows > MIN_ROWS || rows > 2 * rangeRows(group, totalRows)) {
         addSmall(small, pieces);
         smallRows = 0;
-        keys.divide(group, rangeRows(group, totalRows))
+        keys.divide(group, evened(rows, rangeRows(group, totalRows)))
             .forEach(range -> pieces.add(new Piece(range, true)));
       } else {
         small.addAll(group);
@@ -122,6 +122,14 @@ public final class FinalRanges {
       }
       to.add(new Piece(KeyRanges.whole(List.of(new Input(input.part(), ranges, 1))), false));
     }
+  }
+
+  /** A few ranges are made equal, and a power of two, so that threads end together. */
+  private static long evened(long rows, long rangeRows) {
+    long count = rows / rangeRows;
+    return count == 0 || count >= WANTED_RANGES
+        ? rangeRows
+        : rows / Math.max(2, Long.highestOneBit(count)) + 1;
   }
 
   /**

@@ -24,7 +24,8 @@ interface FoldedColumn extends AutoCloseable {
 
   /**
    * Sets the bits of those of the first {@code groupCount} groups that are worth a row for what
-   * this column has there, where rows of nothing but zeros go.
+   * this column has there, where rows of nothing but zeros go. Only a {@link SummedColumn} needs
+   * its rows for that.
    */
   void mark(BitSet worth, int groupCount);
 

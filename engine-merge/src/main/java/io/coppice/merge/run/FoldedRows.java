@@ -47,10 +47,10 @@ final class FoldedRows implements AutoCloseable {
 
   private boolean ended = true;
 
-  /** Where the last group begins. */
-  private Chunk last;
+  /** The columns that blocks have, and the sums that only tell whether a row stays. */
+  private final List<FoldedColumn> wanted = new ArrayList<>();
 
-  private int lastRow;
+  private final List<FoldedColumn> unwantedSums = new ArrayList<>();
 
   /**
    * @param definitions of the columns of chunks
@@ -68,6 +68,13 @@ final class FoldedRows implements AutoCloseable {
     this.endsAnywhere = form.cuts() == BlockForm.Cuts.ANYWHERE;
     this.memory = new BatchMemory(allocator);
     this.allocator = allocator;
+    for (FoldedColumn column : folding.columns()) {
+      if (column.columns().stream().anyMatch(form.wanted()::test)) {
+        wanted.add(column);
+      } else if (column instanceof SummedColumn) {
+        unwantedSums.add(column);
+      }
+    }
   }
 
   /**
@@ -80,32 +87,15 @@ final class FoldedRows implements AutoCloseable {
     if (waiting.rows() >= MAX_WAITING) {
       return false;
     }
-    if (ended || folding.grouping().differ(last, lastRow, chunk, row, sameKey)) {
+    if (folding.grouping().begins(chunk, row, sameKey) || ended) {
       ended = groupCount == maxRows - blockRows || (endsAnywhere && waiting.rows() >= maxRows);
       if (ended) {
         return false;
       }
       groupCount++;
-      remember(chunk, row);
     }
     waiting.add(chunk, row, groupCount - 1);
     return true;
-  }
-
-  private void remember(Chunk chunk, int row) {
-    if (last != chunk) {
-      chunk.hold();
-      forgetLast();
-      last = chunk;
-    }
-    lastRow = row;
-  }
-
-  private void forgetLast() {
-    if (last != null) {
-      last.release();
-      last = null;
-    }
   }
 
   /** No more rows come. */
@@ -118,8 +108,8 @@ final class FoldedRows implements AutoCloseable {
     int whole = ended ? groupCount : groupCount - 1;
     int[] kept = addWaiting(whole);
     List<BatchColumn> results = Arrays.asList(new BatchColumn[definitions.size()]);
-    for (FoldedColumn column : folding.columns()) {
-      if (kept.length > 0 && isWanted(column)) {
+    for (FoldedColumn column : wanted) {
+      if (kept.length > 0) {
         List<BatchColumn> own = column.results(kept, form.wanted(), memory);
         for (int i = 0; i < own.size(); i++) {
           results.set(column.columns().get(i), own.get(i));
@@ -130,29 +120,23 @@ final class FoldedRows implements AutoCloseable {
       }
       column.forget(whole);
     }
+    unwantedSums.forEach(column -> column.forget(whole));
     made = results;
     blockRows += kept.length;
     groupCount -= whole;
-  }
-
-  private boolean isWanted(FoldedColumn column) {
-    return column.columns().stream().anyMatch(form.wanted()::test);
   }
 
   /** Adds the waiting rows to the columns, and returns those of the whole groups that stay. */
   private int[] addWaiting(int whole) {
     BitSet worth = new BitSet(whole);
     worth.set(0, folding.zerosGo() ? 0 : whole);
-    List<FoldedColumn> unwantedSums = new ArrayList<>();
+    wanted.forEach(column -> column.add(waiting, groupCount));
     for (FoldedColumn column : folding.columns()) {
-      if (column instanceof SummedColumn && !isWanted(column)) {
-        unwantedSums.add(column);
-      } else {
-        column.add(waiting, groupCount);
+      if (!unwantedSums.contains(column)) {
         column.mark(worth, whole);
       }
     }
-    // Such a sum only tells whether a row stays, so it needs only the groups that are in doubt.
+    // An unwanted sum needs only the groups that are still in doubt.
     int dropped = 0;
     for (FoldedColumn column : unwantedSums) {
       if (worth.cardinality() > dropped) {
@@ -205,7 +189,7 @@ final class FoldedRows implements AutoCloseable {
   @Override
   public void close() {
     waiting.clear();
-    forgetLast();
+
     memory.close();
     Vectors.close(block);
     block.clear();

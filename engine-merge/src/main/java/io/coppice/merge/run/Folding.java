@@ -19,11 +19,11 @@ record Folding(Grouping grouping, List<FoldedColumn> columns, boolean zerosGo) {
   /** Tells where groups of rows end. */
   interface Grouping {
     /**
-     * Whether row {@code y} of {@code b} is of another group than the one that row {@code x} began.
+     * Whether the next row begins a group. A row that does may be asked about again.
      *
      * @param sameKey whether it has the key of the row before it
      */
-    boolean differ(Chunk a, int x, Chunk b, int y, boolean sameKey);
+    boolean begins(Chunk chunk, int row, boolean sameKey);
   }
 
   /**
@@ -41,7 +41,7 @@ record Folding(Grouping grouping, List<FoldedColumn> columns, boolean zerosGo) {
       BufferAllocator allocator) {
     // Without a sorting key each row is a group of its own.
     boolean apart = table.sortingKey().isEmpty();
-    Grouping equalKeys = (a, x, b, y, sameKey) -> apart || !sameKey;
+    Grouping equalKeys = (chunk, row, sameKey) -> apart || !sameKey;
     return switch (table.kind()) {
       case SUMMING ->
           Optional.of(new Folding(equalKeys, SummedColumns.of(table, columns, allocator), true));

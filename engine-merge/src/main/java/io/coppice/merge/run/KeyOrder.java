@@ -158,7 +158,7 @@ final class KeyOrder {
     for (int i = 0; i < types.length; i++) {
       longs[i] = descending[i] ? reversed(key.get(i).longs()) : key.get(i).longs();
     }
-    return new Chunk(columns, key, longs, joined(longs), rows, shared, closing);
+    return new Chunk(columns, key, longs, joined(longs, rows), rows, shared, closing);
   }
 
   private static KeyLongs reversed(KeyLongs ascending) {
@@ -180,7 +180,7 @@ final class KeyOrder {
   }
 
   /** Joins narrow integers into one long, so that two longs decide more of a long key. */
-  private List<KeyLongs> joined(KeyLongs[] longs) {
+  private List<KeyLongs> joined(KeyLongs[] longs, int rows) {
     if (longs.length <= 2) {
       return List.of(longs);
     }
@@ -190,7 +190,7 @@ final class KeyOrder {
       int bits = bits(i);
       if (joined.size() <= 2 && used + bits < Long.SIZE) {
         long[] high = joined.remove(joined.size() - 1).values();
-        joined.add(new KeyLongs(join(high, longs[i].values(), bits), true));
+        joined.add(new KeyLongs(join(high, longs[i].values(), bits, rows), true));
         used += bits;
       } else {
         joined.add(longs[i]);
@@ -210,8 +210,8 @@ final class KeyOrder {
         : Long.SIZE;
   }
 
-  private static long[] join(long[] high, long[] low, int lowBits) {
-    long[] both = new long[high.length];
+  private static long[] join(long[] high, long[] low, int lowBits, int rows) {
+    long[] both = new long[rows];
     for (int row = 0; row < both.length; row++) {
       both[row] = (high[row] << lowBits) + low[row];
     }

@@ -50,6 +50,7 @@ final class MergeWindow implements AutoCloseable {
 
   // In the order of the key.
   private int[] sorted = new int[0];
+  private int[] sortedSlices = new int[0];
   private int[] spare = new int[0];
   private boolean[] sameKey = new boolean[0];
 
@@ -84,16 +85,16 @@ final class MergeWindow implements AutoCloseable {
   }
 
   Chunk chunk(int index) {
-    return chunks[slices[sorted[index]]];
+    return chunks[sortedSlices[index]];
   }
 
   /** Where a row is in its chunk. */
   int row(int index) {
-    return rowAt(sorted[index]);
+    return sorted[index] + shifts[sortedSlices[index]];
   }
 
   int source(int index) {
-    return sources[slices[sorted[index]]];
+    return sources[sortedSlices[index]];
   }
 
   /** Whether a row has the key of the one before it, which may be in the window before. */
@@ -126,6 +127,9 @@ final class MergeWindow implements AutoCloseable {
     if (!exact) {
       settleTies(size);
     }
+    for (int i = 0; i < size; i++) {
+      sortedSlices[i] = slices[sorted[i]];
+    }
     sameKey[0] = last != null && order.compare(last, lastRow, chunk(0), row(0)) == 0;
     forgetLast();
     last = chunk(size - 1);
@@ -140,6 +144,7 @@ final class MergeWindow implements AutoCloseable {
       packed = Heap.longs(length);
       element = Heap.longs(length);
       sorted = Heap.ints(length);
+      sortedSlices = Heap.ints(length);
       spare = Heap.ints(length);
       sameKey = new boolean[length];
       runStarts = new int[Math.min(length, chunks.length) + 1];

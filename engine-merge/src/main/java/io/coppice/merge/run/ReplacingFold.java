@@ -7,11 +7,14 @@ import java.util.Optional;
  * version the last. Where rows are cleaned up, it does not remain if it is marked as deleted.
  */
 final class ReplacingFold implements RowFold {
-  private final Optional<Integer> version;
-  private final Optional<Integer> deleted;
+  /** The numbers of the columns that count, or -1. */
+  private final int version;
 
-  private final boolean cleanup;
+  private final int deleted;
+
+  /** Stays held between runs, because the next one is mostly in the same chunk. */
   private Chunk chunk;
+
   private int row;
   private int place;
   private int count;
@@ -22,15 +25,13 @@ final class ReplacingFold implements RowFold {
    */
   ReplacingFold(Optional<Integer> version, Optional<Integer> deleted, boolean cleanup) {
 
-    this.version = version;
-    this.deleted = deleted;
-
-    this.cleanup = cleanup;
+    this.version = version.orElse(-1);
+    this.deleted = cleanup ? deleted.orElse(-1) : -1;
   }
 
   @Override
   public void add(Chunk given, int at, Keeping to) {
-    if (chunk == null || version.isEmpty() || notOlder(given, at)) {
+    if (count == 0 || version < 0 || notOlder(given, at)) {
       if (chunk != given) {
         given.hold();
         close();
@@ -43,17 +44,14 @@ final class ReplacingFold implements RowFold {
   }
 
   private boolean notOlder(Chunk given, int at) {
-    int column = version.orElseThrow();
-    return given.column(column).compare(at, chunk.column(column), row) >= 0;
+    return given.column(version).compare(at, chunk.column(version), row) >= 0;
   }
 
   @Override
   public void end(Keeping to) {
-    boolean gone = cleanup && deleted.isPresent() && chunk.column(deleted.get()).integer(row) != 0;
-    if (!gone) {
+    if (deleted < 0 || chunk.column(deleted).integer(row) == 0) {
       to.keep(chunk, row, place);
     }
-    close();
     count = 0;
   }
 

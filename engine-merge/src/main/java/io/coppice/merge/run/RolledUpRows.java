@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.merge.run.GraphiteRollup.Decision;
@@ -24,7 +25,6 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.Float8Vector;
 
 /**
  * GraphiteMergeTree: rows of one metric whose times are the same once they are rounded become one.
@@ -57,6 +57,11 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
 
   /** Of the same groups, the value of the last time, which stays where there is no function. */
   private final List<Double> lastValues = new ArrayList<>();
+
+  /** The first row of the last group that has begun; null before the first. */
+  private Chunk leader;
+
+  private int leaderRow;
 
   /** The row that stands for its time in the last group, as long as others may replace it. */
   private Chunk candidate;
@@ -139,8 +144,28 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
   }
 
   @Override
-  public boolean differ(Chunk a, int x, Chunk b, int y, boolean sameKey) {
-    return !samePath(a, x, b, y) || time(a, x) != time(b, y) && rounded(a, x) != rounded(b, y);
+  public boolean begins(Chunk chunk, int row, boolean sameKey) {
+    boolean begins =
+        leader == null
+            || !samePath(leader, leaderRow, chunk, row)
+            || (time(leader, leaderRow) != time(chunk, row)
+                && rounded(leader, leaderRow) != rounded(chunk, row));
+    if (begins) {
+      leader = held(chunk, leader);
+      leaderRow = row;
+    }
+    return begins;
+  }
+
+  /** Holds a chunk in place of another. Either may be null. */
+  private static Chunk held(Chunk chunk, Chunk before) {
+    if (chunk != null) {
+      chunk.hold();
+    }
+    if (before != null) {
+      before.release();
+    }
+    return chunk;
   }
 
   private boolean samePath(Chunk a, int x, Chunk b, int y) {
@@ -173,9 +198,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
 
   private Decision decision(Chunk chunk, int row) {
     if (metric == null || !samePath(chunk, row, metric, metricRow)) {
-      chunk.hold();
-      forgetMetric();
-      metric = chunk;
+      metric = held(chunk, metric);
       metricRow = row;
       decision = rollup.decision(new String(chunk.column(path).bytes(row), StandardCharsets.UTF_8));
     }
@@ -219,9 +242,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     }
     newest.pick(group, chunk, row);
     lastValues.set(group, chunk.column(value).float64(row));
-    chunk.hold();
-    forgetCandidate();
-    candidate = chunk;
+    candidate = held(chunk, candidate);
     candidateRow = row;
   }
 
@@ -243,7 +264,7 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
       counted[countedRows] = lastValues.get(group);
       countedGroups[countedRows++] = group;
     }
-    forgetCandidate();
+    candidate = held(null, candidate);
   }
 
   /** Puts the noted values through the functions of their groups. */
@@ -283,20 +304,6 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     return resolved;
   }
 
-  private void forgetMetric() {
-    if (metric != null) {
-      metric.release();
-      metric = null;
-    }
-  }
-
-  private void forgetCandidate() {
-    if (candidate != null) {
-      candidate.release();
-      candidate = null;
-    }
-  }
-
   @Override
   public void mark(BitSet worth, int groupCount) {
     worth.set(0, groupCount);
@@ -314,12 +321,10 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     double[] values = new double[count];
     Arrays.setAll(values, i -> lastValues.get(groups[i]));
     for (Map.Entry<String, Aggregator> of : states.entrySet()) {
-      try (Float8Vector results =
-          (Float8Vector) of.getValue().finish("value", functions.size(), allocator)) {
-        for (int i = 0; i < count; i++) {
-          if (functions.get(groups[i]).equals(of.getKey())) {
-            values[i] = results.get(groups[i]);
-          }
+      NumberBuffer results = ((Values.Doubles) of.getValue().finish(functions.size())).buffer();
+      for (int i = 0; i < count; i++) {
+        if (functions.get(groups[i]).equals(of.getKey())) {
+          values[i] = results.getDouble(groups[i]);
         }
       }
     }
@@ -335,9 +340,6 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
     first.forget(groupCount);
     newest.forget(groupCount);
     int known = functions.size();
-    if (groupCount == known) {
-      forgetCandidate(); // still there if nobody has asked for the results
-    }
     for (Map.Entry<String, Aggregator> of : states.entrySet()) {
       Aggregator fresh = states(of.getKey());
       of.setValue(AggregatedColumn.moved(of.getValue(), fresh, groupCount, known));
@@ -349,8 +351,9 @@ final class RolledUpRows implements FoldedColumn, Folding.Grouping {
 
   @Override
   public void close() {
-    forgetCandidate();
-    forgetMetric();
+    candidate = held(null, candidate);
+    metric = held(null, metric);
+    leader = held(null, leader);
     first.close();
     newest.close();
     states.values().forEach(Aggregator::close);

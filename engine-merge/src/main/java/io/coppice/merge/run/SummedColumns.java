@@ -114,7 +114,7 @@ final class SummedColumns {
     } else if (!isFolded(column)) {
       picked.add(i);
     } else if (type instanceof SimpleAggregateType simple) {
-      folded.add(AggregatedColumn.of(i, column.name(), simple, allocator));
+      folded.add(AggregatedColumn.of(i, simple, allocator));
     } else if (type instanceof AggregateType states) {
       folded.add(new MergedStates(i, states, allocator));
     } else {
