@@ -4,7 +4,6 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.expression.compare.Comparisons;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ColumnBuffer;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.DataType;
@@ -159,9 +158,7 @@ abstract sealed class ChunkColumn {
      */
     OfHeap(BatchColumn column, DataType type, BatchMemory memory) {
       super(type, column.rows());
-      ColumnBuffer buffer = new ColumnBuffer(type);
-      buffer.add(column, 0, rows);
-      this.held = buffer.take();
+      this.held = CompactColumn.copyOf(column, type, 0, rows);
       this.memory = memory;
       this.values = held.values();
       this.codes = held.codes();

@@ -23,6 +23,9 @@ public final class FinalRanges {
   /** A bound costs a granule of each part, so a range has this many of each. */
   private static final int GRANULES_PER_PART = 8;
 
+  /** With fewer, the granules that are read twice cost more than the merge. */
+  private static final int MIN_GRANULES_PER_PART = 2;
+
   /** Opening a part costs about as much as reading this many rows. */
   private static final long OPENING_ROWS = 1 << 13;
 
@@ -132,10 +135,7 @@ public final class FinalRanges {
         : rows / Math.max(2, Long.highestOneBit(count)) + 1;
   }
 
-  /**
-   * A small read gets smaller ranges, so that there are enough for all threads. The more parts a
-   * row is merged with, the less it matters that granules are read twice.
-   */
+  /** A small read gets smaller ranges, so that there are enough for all threads. */
   private static long rangeRows(List<Input> group, long totalRows) {
     long ample = 0;
     long granuleOfEach = 0;
@@ -144,8 +144,7 @@ public final class FinalRanges {
       ample += Math.max(OPENING_ROWS, GRANULES_PER_PART * granuleRows);
       granuleOfEach += Math.max(OPENING_ROWS, granuleRows);
     }
-    int mergeLevels = Integer.SIZE - Integer.numberOfLeadingZeros(group.size() - 1);
-    long least = Math.max(MIN_ROWS / 4, granuleOfEach * GRANULES_PER_PART / (1 + 2L * mergeLevels));
+    long least = Math.max(MIN_ROWS / 4, MIN_GRANULES_PER_PART * granuleOfEach);
     return Math.min(Math.max(MIN_ROWS, ample), Math.max(least, totalRows / WANTED_RANGES));
   }
 }

@@ -9,7 +9,9 @@ import java.util.concurrent.ArrayBlockingQueue;
  * fresh one costs more than what is put into it: the JVM fills it with zeros, the system hands out
  * its pages one fault at a time, and it is freed only when garbage is collected.
  *
- * <p>At most {@link #KEPT_BYTES} of each size are kept, 40 MiB for the process. Thread-safe.
+ * <p>At most {@link #KEPT_BYTES} of each size are kept, 40 MiB for the process. A large heap keeps
+ * up to 24 MiB more of the smallest, of which FINAL needs two for each column of each part.
+ * Thread-safe.
  */
 final class RawBuffers {
   /** Bytes of the smallest buffer: several compressed frames of the default size. */
@@ -32,7 +34,9 @@ final class RawBuffers {
 
   private RawBuffers(int bytes) {
     this.bytes = bytes;
-    this.free = new ArrayBlockingQueue<>(KEPT_BYTES / bytes);
+    long share = bytes == SIZE_BYTES ? Runtime.getRuntime().maxMemory() / 64 : 0;
+    long keptBytes = Math.max(KEPT_BYTES, Math.min(4L * KEPT_BYTES, share));
+    this.free = new ArrayBlockingQueue<>((int) (keptBytes / bytes));
   }
 
   /**
