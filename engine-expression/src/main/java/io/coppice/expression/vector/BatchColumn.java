@@ -94,6 +94,21 @@ public final class BatchColumn {
     return columns;
   }
 
+  /** A column for each of some values, which have so many rows or are constants. */
+  public static List<BatchColumn> of(
+      List<Values> values, List<DataType> types, int rows, BatchMemory memory) {
+    List<BatchColumn> columns = new ArrayList<>(values.size());
+    for (Values one : values) {
+      columns.add(of(one, types.get(columns.size()), rows, memory));
+    }
+    return columns;
+  }
+
+  /** So many rows, one at least, that have the first of some values. They are no constant. */
+  public static BatchColumn repeating(Values one, DataType type, int rows, BatchMemory memory) {
+    return of(new CodedValues(one.full(1), RowCodes.ofOneRun(0, rows)), type, memory);
+  }
+
   /** The {@link #vector} of each column. */
   public static List<FieldVector> vectors(List<BatchColumn> columns) {
     List<FieldVector> vectors = new ArrayList<>(columns.size());
@@ -279,7 +294,7 @@ public final class BatchColumn {
     return (double) ValueSizes.ofContent(held) / Math.max(1, held.size());
   }
 
-  /** The exact size of the vectors of columns. Numbers and coded strings are not copied for it. */
+  /** The exact size of the vectors of columns. No vector is made for it. */
   public static long vectorBytes(List<BatchColumn> columns) {
     long bytes = 0;
     for (BatchColumn column : columns) {
@@ -303,6 +318,9 @@ public final class BatchColumn {
             bytes += strings.length(codes[row]);
           }
           return bytes;
+        }
+        if (!ofVector) {
+          return ValueSizes.ofVector(empty, values(type), 0, rows);
         }
       }
     }

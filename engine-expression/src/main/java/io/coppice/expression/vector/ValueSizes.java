@@ -9,6 +9,9 @@ import io.coppice.parts.expression.Values;
 import java.math.BigInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.arrow.vector.BaseFixedWidthVector;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.NullVector;
 
 /** Estimates of the heap that {@link Values} take. Stateless. */
 public final class ValueSizes {
@@ -57,6 +60,30 @@ public final class ValueSizes {
           "the arrays of one batch have more than 2^31 elements; lower max_block_size");
     }
     return (int) total;
+  }
+
+  /** The size of the rows [from, to) in an Arrow vector that is like an empty one. */
+  static long ofVector(FieldVector like, Values given, int from, int to) {
+    int rows = to - from;
+    if (rows == 0 || like instanceof BaseFixedWidthVector || like instanceof NullVector) {
+      return like.getBufferSizeFor(rows);
+    }
+    Values values = given.full(to);
+    long bytes = (rows + 7L) / 8;
+    if (values instanceof Values.Tuples tuples) {
+      for (int i = 0; i < tuples.elements.size(); i++) {
+        bytes += ofVector(like.getChildrenFromFields().get(i), tuples.elements.get(i), from, to);
+      }
+      return bytes;
+    }
+    bytes += 4 * (rows + 1L);
+    if (values instanceof Values.Lists lists) {
+      FieldVector elements = like.getChildrenFromFields().get(0);
+      return bytes + ofVector(elements, lists.elements, lists.offsets[from], lists.offsets[to]);
+    }
+    return values instanceof Values.Strings strings
+        ? bytes + strings.offsets[to] - strings.offsets[from]
+        : bytes;
   }
 
   /** An array that is about to be filled with as many numbers. */

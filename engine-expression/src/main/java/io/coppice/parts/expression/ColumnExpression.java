@@ -1,10 +1,15 @@
 package io.coppice.parts.expression;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.compile.InsertingUser;
 import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
@@ -144,6 +149,31 @@ public final class ColumnExpression {
     } catch (EngineException e) {
       throw e.within(label + place(batch, field, allocator));
     }
+  }
+
+  /** As {@link #evaluate}, for columns. The result is valid until the memory is released. */
+  @Internal
+  public BatchColumn column(ColumnBatch batch, BatchMemory memory) {
+    try {
+      return expression.column(new TypedExpression.Batch(batch, memory));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e); // no row is at fault
+      throw e.within(label + place(batch, memory.allocator()));
+    }
+  }
+
+  private String place(ColumnBatch batch, BufferAllocator allocator) {
+    for (int row = 0; row < batch.rows(); row++) {
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        ColumnBatch one = batch.pick(Selection.ascending(new int[] {row}, 1), memory);
+        try {
+          expression.column(new TypedExpression.Batch(one, memory));
+        } catch (EngineException e) {
+          return ", row " + (row + 1) + " of the batch" + values(one.toArrow());
+        }
+      }
+    }
+    return "";
   }
 
   /** The first row by which the expression fails, with the values that it has there. */

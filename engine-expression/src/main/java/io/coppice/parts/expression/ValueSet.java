@@ -14,7 +14,11 @@ import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.keys.SpilledIn;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.ArrowValues;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.Kernel;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.QueryBody;
@@ -32,6 +36,8 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -80,11 +86,26 @@ public final class ValueSet implements QueryBody {
     /** Stores rows, which are borrowed. */
     void addRows(List<FieldVector> vectors, int count);
 
+    /** As {@link #addRows}, for a column of values for each type. */
+    @Internal
+    default void addValues(List<Values> columns, List<DataType> types, int count) {
+      try (BufferAllocator allocator = new RootAllocator();
+          BatchMemory memory = new BatchMemory(allocator)) {
+        addRows(BatchColumn.vectors(BatchColumn.of(columns, types, count, memory)), count);
+      }
+    }
+
     /** Ends adding rows. */
     void finishRows();
 
     /** Lends the stored rows, batch by batch. */
     void readRows(ObjIntConsumer<List<FieldVector>> to);
+
+    /** As {@link #readRows}, as a column of values for each type. */
+    @Internal
+    default void readValues(List<DataType> types, ObjIntConsumer<List<Values>> to) {
+      readRows((vectors, count) -> to.accept(valuesOf(vectors, types, count), count));
+    }
 
     /** An empty file, which is deleted together with the others at the latest. */
     TemporaryFile createFile();
@@ -181,14 +202,21 @@ public final class ValueSet implements QueryBody {
    * @return the rows that were new members; none once the set has spilled
    */
   public synchronized int[] add(List<FieldVector> vectors, int rows) {
+    return addValues(valuesOf(vectors, columns, rows), rows);
+  }
+
+  /** As {@link #add}, for the values of each column, which are borrowed. */
+  @Internal
+  public synchronized int[] addValues(List<Values> given, int rows) {
+    List<Values> full = given.stream().map(one -> one.full(rows)).toList();
     if (spilled || isLarge(own)) {
       spilled = true;
-      overflow.addRows(vectors, rows);
-      spilledBytes += ValueSizes.of(lent(vectors, rows));
+      overflow.addValues(full, columns, rows);
+      spilledBytes += ValueSizes.ofContent(joined(full, rows));
       spilledRows += rows;
       return new int[0];
     }
-    Values values = values(vectors, rows, true);
+    Values values = ScratchArrays.unlent(() -> Concatenation.of(new Values[] {joined(full, rows)}));
     long before = own.heapBytes();
     ByteWriter scratch = new ByteWriter();
     int[] fresh = Heap.ints(rows);
@@ -208,21 +236,15 @@ public final class ValueSet implements QueryBody {
     return count == rows ? fresh : Arrays.copyOf(fresh, count);
   }
 
-  /** Rows that are not kept, so their numbers need not be widened. */
-  private Values lent(List<FieldVector> vectors, int rows) {
-    return values(vectors, rows, false);
+  private static List<Values> valuesOf(List<FieldVector> vectors, List<DataType> types, int rows) {
+    return IntStream.range(0, types.size())
+        .mapToObj(i -> ArrowValues.readNarrow(vectors.get(i), types.get(i), rows))
+        .toList();
   }
 
-  private Values values(List<FieldVector> vectors, int rows, boolean kept) {
-    List<Values> read = new ArrayList<>();
-    for (int i = 0; i < columns.size(); i++) {
-      FieldVector vector = vectors.get(i);
-      read.add(
-          kept
-              ? Values.of(vector, columns.get(i))
-              : ArrowValues.readNarrow(vector, columns.get(i), vector.getValueCount()));
-    }
-    return read.size() == 1 ? read.get(0) : new Values.Tuples(rows, read, false, null);
+  /** The only column, or tuples of all. */
+  private static Values joined(List<Values> columns, int rows) {
+    return columns.size() == 1 ? columns.get(0) : new Values.Tuples(rows, columns, false, null);
   }
 
   /** A hash table grows by doubling, and its strings must stay below 2 GiB. */
@@ -251,7 +273,7 @@ public final class ValueSet implements QueryBody {
   private synchronized KeyLookup complete() {
     if (ownIsIncomplete) {
       spill(own);
-      overflow.readRows((vectors, rows) -> own.addAll(keys(lent(vectors, rows))));
+      overflow.readValues(columns, (some, rows) -> own.addAll(keys(joined(some, rows))));
       size += finish(own);
       spilledRows = 0;
       ownIsIncomplete = false;
@@ -273,7 +295,7 @@ public final class ValueSet implements QueryBody {
   private void read(Consumer<Values> to) {
     chunks.forEach(to);
     if (spilled) {
-      overflow.readRows((vectors, rows) -> to.accept(lent(vectors, rows)));
+      overflow.readValues(columns, (some, rows) -> to.accept(joined(some, rows)));
     }
   }
 

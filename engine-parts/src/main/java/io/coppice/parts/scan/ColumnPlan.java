@@ -1,11 +1,11 @@
 package io.coppice.parts.scan;
 
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * How a scan comes by a column: from the part, or, where the part does not hold it or holds it with
@@ -55,8 +55,8 @@ record ColumnPlan(
     /** Columns it needs. */
     List<String> columns();
 
-    /** Its values for all rows of a batch of those columns, in that order; the caller owns them. */
-    FieldVector evaluate(VectorSchemaRoot batch, BufferAllocator allocator);
+    /** Its values for all rows of a batch of those columns; valid until the memory is released. */
+    BatchColumn evaluate(ColumnBatch batch, BatchMemory memory);
 
     /** Whether it is used although the part holds the column: an ALIAS. */
     boolean always();

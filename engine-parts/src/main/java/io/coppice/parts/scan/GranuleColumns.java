@@ -2,14 +2,21 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CollectedColumn;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DefaultValues;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.cache.ColumnCache;
+import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,7 +30,7 @@ import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * The columns of some granules of one part, each read when it is first asked for. For one thread.
@@ -39,12 +46,18 @@ final class GranuleColumns {
     private final Map<String, FieldVector> vectors = new HashMap<>();
     private final Set<FieldVector> inUse = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** These four are of the part that is being read. A column that is not cached has null. */
+    /** What each computed column is computed of. */
+    private final Map<String, Schema> inputs = new HashMap<>();
+
+    private final DictionaryResults results = new DictionaryResults();
+
+    /** These five are of the part that is being read. A column that is not cached has null. */
     private final Map<String, PatchedColumn> patched = new HashMap<>();
 
     private final Map<String, ColumnDecoder> decoders = new HashMap<>();
     private final Map<String, CachedColumn> cached = new HashMap<>();
     private final Map<String, Long> storedBytes = new HashMap<>();
+    private final Map<String, Values> constants = new HashMap<>();
 
     Kept(ColumnCache cache, long scan, FrameSource.Counters counters) {
       this.cache = cache;
@@ -64,6 +77,7 @@ final class GranuleColumns {
       decoders.clear();
       cached.clear();
       storedBytes.clear();
+      constants.clear();
     }
 
     @Override
@@ -134,7 +148,7 @@ final class GranuleColumns {
       if (isSizes(plan)) {
         column = sizes(plans.get(plan.sizesOf().orElseThrow()));
       } else if (isComputed(plan)) {
-        column = BatchColumn.of(compute(plan), rows, memory);
+        column = compute(plan);
       } else {
         column = cached(plan);
         column = column != null ? column : fromFiles(plan, task);
@@ -157,9 +171,7 @@ final class GranuleColumns {
       }
       read.put(plan.name(), column);
     }
-    return hasAllRows(plan)
-        ? column(plan).pick(wanted)
-        : BatchColumn.of(take(plan, wanted), wanted.count(), memory);
+    return hasAllRows(plan) ? column(plan).pick(wanted) : take(plan, wanted);
   }
 
   /**
@@ -268,9 +280,44 @@ final class GranuleColumns {
   private BatchColumn fromFiles(
       ColumnPlan plan, GranuleReader.Task of, BufferAllocator limit, Supplier<FieldVector> empty)
       throws IOException {
-    return isInFiles(plan) && of.rows() > 0 && decoder(plan).decodes()
-        ? decoder(plan).read(of, memory, limit)
-        : inVector(plan, of, empty.get());
+    int count = of.rows();
+    if (count == 0) {
+      return BatchColumn.of(DefaultValues.empty(plan.type()), plan.type(), 0, memory);
+    }
+    if (isInFiles(plan)) {
+      return decoder(plan).decodes()
+          ? decoder(plan).read(of, memory, limit)
+          : inVector(plan, of, empty.get());
+    }
+    if (plan.virtual().filter(virtual -> !virtual.ofPart(plan.name())).isPresent()) {
+      Values offsets = memory.lendingTo(() -> VirtualColumns.offsets(plan.name(), of));
+      return BatchColumn.of(offsets, plan.type(), count, memory);
+    }
+    return plan.type().isArray() && part.sibling(plan.name()).isPresent()
+        ? inVector(plan, of, empty.get())
+        : BatchColumn.repeating(constant(plan), plan.type(), count, memory);
+  }
+
+  /** The value that all rows of the part have in a column that its files lack. */
+  private Values constant(ColumnPlan plan) throws IOException {
+    Values known = kept.constants.get(plan.name());
+    if (known == null) {
+      try (FieldVector one =
+          plan.virtual().isPresent()
+              ? plan.virtual().get().value(plan.name(), task.place(), allocator)
+              : Vectors.filled(
+                  plan.type(),
+                  1,
+                  allocator,
+                  to -> Defaults.of(plan.type()).appendAbsent(to, 0, 1))) {
+        if (plan.name().equals(VirtualColumns.ROW_EXISTS) && plan.virtual().isEmpty()) {
+          VirtualColumns.fillWithOnes(one);
+        }
+        known = ScratchArrays.unlent(() -> ArrowValues.readNarrow(one, plan.type(), 1));
+      }
+      kept.constants.put(plan.name(), known);
+    }
+    return known;
   }
 
   private boolean isInFiles(ColumnPlan plan) {
@@ -283,16 +330,8 @@ final class GranuleColumns {
 
   private BatchColumn inVector(ColumnPlan plan, GranuleReader.Task of, FieldVector vector)
       throws IOException {
-    boolean stored = isInFiles(plan);
-    if (plan.virtual().isPresent() && !stored) {
-      plan.virtual().get().fill(plan.name(), of.place(), of.ranges(), of.rows(), vector, allocator);
-    } else {
-      readRanges(plan.name(), plan.type(), of, vector, 0);
-    }
+    readRanges(plan.name(), plan.type(), of, vector, 0);
     Vectors.finish(vector, of.rows());
-    if (plan.name().equals(VirtualColumns.ROW_EXISTS) && plan.virtual().isEmpty() && !stored) {
-      VirtualColumns.fillWithOnes(vector);
-    }
     return BatchColumn.of(vector, of.rows(), memory);
   }
 
@@ -383,33 +422,36 @@ final class GranuleColumns {
   }
 
   /** Some rows of a column. No other row is computed. */
-  private FieldVector take(ColumnPlan plan, Selection wanted) throws IOException {
+  private BatchColumn take(ColumnPlan plan, Selection wanted) throws IOException {
     if (has(plan.name()) || !isComputedAlone(plan)) {
-      return column(plan).pick(wanted).vector();
+      return column(plan).pick(wanted);
     }
-    List<FieldVector> inputs = new ArrayList<>();
+    List<BatchColumn> inputs = new ArrayList<>();
     for (String input : plan.computed().orElseThrow().columns()) {
       inputs.add(take(plans.get(input), wanted));
     }
     return evaluate(plan, inputs, wanted.count());
   }
 
-  private FieldVector compute(ColumnPlan plan) throws IOException {
-    List<FieldVector> inputs = new ArrayList<>();
+  private BatchColumn compute(ColumnPlan plan) throws IOException {
+    List<BatchColumn> inputs = new ArrayList<>();
     for (String column : plan.computed().orElseThrow().columns()) {
-      inputs.add(column(plans.get(column)).vector());
+      inputs.add(column(plans.get(column)));
     }
     return evaluate(plan, inputs, rows);
   }
 
-  private FieldVector evaluate(ColumnPlan plan, List<FieldVector> inputs, int count) {
+  private BatchColumn evaluate(ColumnPlan plan, List<BatchColumn> inputs, int count) {
     ColumnPlan.Computed computed = plan.computed().orElseThrow();
-    List<Field> fields = new ArrayList<>();
-    for (String name : computed.columns()) { // a vector may have another name than its column
-      Field field = inputs.get(fields.size()).getField();
-      fields.add(new Field(name, field.getFieldType(), field.getChildren()));
-    }
-    return memory.own(computed.evaluate(new VectorSchemaRoot(fields, inputs, count), allocator));
+    Schema schema =
+        kept.inputs.computeIfAbsent(
+            plan.name(),
+            any ->
+                new Schema(
+                    computed.columns().stream()
+                        .map(name -> ArrowMapping.field(name, plans.get(name).type()))
+                        .toList()));
+    return computed.evaluate(new ColumnBatch(schema, inputs, count, kept.results), memory);
   }
 
   private boolean isComputed(ColumnPlan plan) {

@@ -174,7 +174,7 @@ final class PartCursor implements AutoCloseable {
   }
 
   /** A column of the part that belongs to the same Nested. */
-  private Optional<String> sibling(String column) {
+  Optional<String> sibling(String column) {
     Optional<String> table = Encodings.nestedTable(column);
     return table.flatMap(
         t ->

@@ -213,6 +213,12 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     /** Lends the next batch until the next call; empty at the end. */
     Optional<VectorSchemaRoot> next() throws IOException;
 
+    /** As {@link #next}, as columns that are valid until the memory is released too. */
+    @Internal
+    default Optional<ColumnBatch> nextColumns(BatchMemory memory) throws IOException {
+      return next().map(batch -> ColumnBatch.of(batch, memory));
+    }
+
     @Override
     void close() throws IOException;
   }
@@ -400,15 +406,19 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   }
 
   private Optional<S> nextOf(Serial batches) throws IOException {
-    Optional<VectorSchemaRoot> batch = batches.next();
-    if (batch.isEmpty()) {
-      return Optional.empty();
+    try (BatchMemory memory = new BatchMemory(allocator)) {
+      Optional<ColumnBatch> batch = batches.nextColumns(memory);
+      return batch.isEmpty() ? Optional.empty() : Optional.of(sinkOf(batch.get()));
     }
+  }
+
+  private S sinkOf(ColumnBatch batch) throws IOException {
     S sink = sinks.get();
     try {
       sink.begin(begun++);
-      sink.add(batch.get());
-      return Optional.of(sink);
+      sink.addColumns(batch);
+      sink.endBatch();
+      return sink;
     } catch (IOException | RuntimeException | Error e) {
       sink.close();
       throw e;

@@ -3,6 +3,9 @@ package io.coppice.parts.scan;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -12,6 +15,7 @@ import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.search.TokenQueries;
 import io.coppice.parts.table.ArrowMapping;
@@ -23,9 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Field;
 
 /** Finds out how each column of a scan is come by. Confined to one thread. */
 final class ScanPlanner {
@@ -132,7 +133,6 @@ final class ScanPlanner {
             type,
             expression,
             ExpressionCompiler.of(types).in(stored ? ofDefaults : surroundings));
-    Field field = ArrowMapping.field(name, type);
     return new ColumnPlan.Computed() {
       @Override
       public List<String> columns() {
@@ -140,8 +140,15 @@ final class ScanPlanner {
       }
 
       @Override
-      public FieldVector evaluate(VectorSchemaRoot batch, BufferAllocator allocator) {
-        return compiled.evaluate(batch, field, allocator);
+      public BatchColumn evaluate(ColumnBatch batch, BatchMemory memory) {
+        BatchColumn result = compiled.column(batch, memory);
+        if (result.coded() != null) {
+          return BatchColumn.of(result.coded(), type, memory);
+        }
+        Values values = result.values(type);
+        return values.constant() && batch.rows() > 0
+            ? BatchColumn.repeating(values, type, batch.rows(), memory)
+            : BatchColumn.of(values.full(batch.rows()), type, batch.rows(), memory);
       }
 
       @Override

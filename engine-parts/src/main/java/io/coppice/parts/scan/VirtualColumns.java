@@ -1,6 +1,6 @@
 package io.coppice.parts.scan;
 
-import io.coppice.base.bytes.Memory;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -13,6 +13,7 @@ import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.format.PartitionFile;
 import io.coppice.parts.format.UuidFile;
 import io.coppice.parts.name.PartName;
@@ -172,32 +173,20 @@ public final class VirtualColumns {
    */
   record Place(LoadedPart part, int index, long startingRow) {}
 
-  /** Fills an empty vector with the values of the rows of some granules. */
-  void fill(
-      String name,
-      Place place,
-      List<GranuleRange> ranges,
-      int rows,
-      FieldVector to,
-      BufferAllocator allocator)
-      throws IOException {
-    if (!OF_ROWS.contains(name)) {
-      try (FieldVector one = value(name, place, allocator)) {
-        Gather.append(one, new int[rows], 0, rows, to, 0);
-      }
-      return;
-    }
-    Vectors.reserve(to, rows);
-    long at = rows == 0 ? 0 : Vectors.data(to);
-    for (GranuleRange range : ranges) {
+  /** The values in some granules of a column that is not {@link #ofPart}. */
+  static Values offsets(String name, GranuleReader.Task task) {
+    NumberBuffer numbers = NumberBuffer.forResults(NumberBuffer.INT64, task.rows());
+    boolean ofGranule = name.equals(GRANULE_OFFSET);
+    int at = 0;
+    for (GranuleRange range : task.ranges()) {
       for (int granule = range.from(); granule < range.to(); granule++) {
-        long first = place.part().granuleStart(granule);
-        for (int row = 0; row < place.part().rowsIn(granule); row++) {
-          Memory.putLong(at, name.equals(GRANULE_OFFSET) ? granule : first + row);
-          at += 8;
+        long first = task.part().granuleStart(granule);
+        for (int row = 0, rows = task.part().rowsIn(granule); row < rows; row++) {
+          numbers.longs[at++] = ofGranule ? granule : first + row;
         }
       }
     }
+    return new Values.Longs(numbers, null);
   }
 
   /** The one value of a part, in a vector that the caller closes. */

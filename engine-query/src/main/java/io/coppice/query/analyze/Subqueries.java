@@ -5,6 +5,8 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Login;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Subquery;
@@ -205,16 +207,13 @@ public final class Subqueries implements AutoCloseable {
       DataType type = columns.size() == 1 ? nullable(columns.get(0).type()) : tupleOf(columns);
       Expression value = null;
       while (rows.next()) {
-        if (value != null || rows.batch().getRowCount() > 1) {
+        if (value != null || rows.batchRows() > 1) {
           throw EngineException.of(
               ErrorCode.INCORRECT_RESULT_OF_SCALAR_SUBQUERY,
               "subquery %s gives more than one row where a value is expected; add LIMIT 1",
               subquery.text());
         }
-        value =
-            columns.size() == 1
-                ? QueryConstants.typed(rows.batch().getVector(0), 0, type)
-                : tuple(rows, type);
+        value = columns.size() == 1 ? QueryConstants.typed(rows, 0, type) : tuple(rows, type);
       }
       if (value == null && columns.size() > 1) {
         throw EngineException.of(
@@ -242,7 +241,7 @@ public final class Subqueries implements AutoCloseable {
   private static Expression tuple(Rows row, DataType type) {
     List<Expression> values = new ArrayList<>();
     for (OutputColumn column : row.columns()) {
-      values.add(QueryConstants.typed(row.batch().getVector(values.size()), 0, column.type()));
+      values.add(QueryConstants.typed(row, values.size(), column.type()));
     }
     return FunctionCall.of(
         "CAST",
@@ -317,8 +316,7 @@ public final class Subqueries implements AutoCloseable {
     }
     try (Rows rows = sent.open(context)) {
       return rows.next()
-          ? Optional.of(
-              QueryConstants.typed(rows.batch().getVector(0), 0, rows.columns().get(0).type()))
+          ? Optional.of(QueryConstants.typed(rows, 0, rows.columns().get(0).type()))
           : Optional.empty();
     } catch (IOException e) {
       throw failed(e);
@@ -415,7 +413,10 @@ public final class Subqueries implements AutoCloseable {
             .spillingTo(overflow());
     SetOperand operand = new SetOperand(members, columns, maxConstants.getAsLong(), subject);
     while (!context.read().checksView() && rows.next()) {
-      operand.add(rows.batch().getFieldVectors(), rows.batch().getRowCount());
+      try (BatchMemory memory = new BatchMemory(context.allocator())) {
+        ColumnBatch batch = rows.columnBatch(memory);
+        operand.add(batch.columns(), batch.rows());
+      }
       SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());
     }
     Expression set = operand.finish();

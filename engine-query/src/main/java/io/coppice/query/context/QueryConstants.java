@@ -2,6 +2,7 @@ package io.coppice.query.context;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -11,6 +12,7 @@ import io.coppice.parts.expression.ConstantText;
 import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.expression.Values;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -18,27 +20,25 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.arrow.vector.FieldVector;
 
-/** Converts between the values of vectors and constant expressions. Stateless. */
+/** Converts between the values of columns and constant expressions. Stateless. */
 public final class QueryConstants {
   private QueryConstants() {}
 
-  /** A row of a vector as an expression of exactly its type. */
-  public static Expression typed(FieldVector vector, int row, DataType type) {
-    return ConstantExpressions.typed(Values.of(vector, type), row, type);
+  /** A column of the first row of a chain's present batch, as an expression of exactly a type. */
+  public static Expression typed(Rows rows, int column, DataType type) {
+    try (BatchMemory memory = BatchMemory.ofVectors()) {
+      Values values =
+          rows.columnBatch(memory).columns().get(column).values(rows.columns().get(column).type());
+      return ConstantExpressions.typed(values.pick(new int[1], 1), 0, type);
+    }
   }
 
   /** Some rows of a batch as members of a list after IN, in which a DateTime64 is no day. */
   public static Stream<Expression> members(
-      List<OutputColumn> columns, List<FieldVector> vectors, int[] rows, SetSubject subject) {
+      List<OutputColumn> columns, List<Values> all, int[] rows, SetSubject subject) {
     List<DataType> types = columns.stream().map(OutputColumn::type).toList();
-    List<Values> all =
-        IntStream.range(0, types.size())
-            .mapToObj(i -> Values.of(vectors.get(i), types.get(i)))
-            .toList();
     return Arrays.stream(rows)
         .filter(row -> !subject.rulesOut(all, types, row))
         .mapToObj(row -> member(all, types, row, subject.mayHoldDates()));

@@ -1,12 +1,14 @@
 package io.coppice.query.context;
 
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.parts.expression.Values;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.arrow.vector.FieldVector;
+import java.util.stream.IntStream;
 
 /**
  * Makes the right side of IN from rows. Few members become a list of constants, which every index
@@ -39,15 +41,16 @@ public final class SetOperand {
     this.small = subject.takesListOf(columns);
   }
 
-  /** Adds the rows of vectors, which are borrowed. */
-  public void add(List<FieldVector> vectors, int rows) {
-    int[] fresh = members.add(vectors, rows);
+  /** Adds the rows of a batch's columns, which are borrowed. */
+  public void add(List<BatchColumn> batch, int rows) {
+    List<Values> values = valuesOf(columns, batch, rows);
+    int[] fresh = members.addValues(values, rows);
     small &=
         !members.hasSpilled()
             && members.size() <= maxConstants
             && members.heapBytes() <= MAX_CONSTANT_BYTES;
     if (small && fresh.length > 0) {
-      QueryConstants.members(columns, vectors, fresh, subject).forEach(constants::add);
+      QueryConstants.members(columns, values, fresh, subject).forEach(constants::add);
     }
   }
 
@@ -55,5 +58,13 @@ public final class SetOperand {
   public Expression finish() {
     members.finish();
     return small ? new FunctionCall("tuple", List.of(), constants, false) : members.expression();
+  }
+
+  /** The values of a batch's columns, none of them a constant. */
+  public static List<Values> valuesOf(
+      List<OutputColumn> columns, List<BatchColumn> batch, int rows) {
+    return IntStream.range(0, columns.size())
+        .mapToObj(i -> batch.get(i).values(columns.get(i).type()).full(rows))
+        .toList();
   }
 }

@@ -47,7 +47,7 @@ public final class AddedCounts implements Rows {
     for (BatchColumn column : counts.columns()) {
       Values sum =
           Loops.longs(column.values(PlainType.UINT64), PlainType.UINT64, count -> count + more);
-      sums.add(BatchColumn.of(sum, PlainType.UINT64, counts.rows(), memory));
+      sums.add(column.part(sum, PlainType.UINT64, counts.rows()));
     }
     return counts.with(counts.schema(), sums, counts.rows());
   }

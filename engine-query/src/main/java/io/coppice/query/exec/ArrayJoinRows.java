@@ -8,8 +8,8 @@ import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.Concatenation;
+import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Offsets;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
@@ -38,9 +38,6 @@ public final class ArrayJoinRows extends ColumnRows {
   private final Runnable check;
   private final Schema schema;
   private final int keptCount;
-
-  /** The default value of each array's elements; null until it is needed. */
-  private final Values[] defaults;
 
   /** For what is computed of the present batch of the input. */
   private final BatchMemory inputMemory;
@@ -87,7 +84,7 @@ public final class ArrayJoinRows extends ColumnRows {
     this.batchRows = batchRows;
     this.check = check;
     this.inputMemory = new BatchMemory(allocator);
-    this.defaults = new Values[arrays.size()];
+
     this.schema = Batches.schema(columns);
     this.keptCount = columns.size() - arrays.size();
   }
@@ -187,7 +184,7 @@ public final class ArrayJoinRows extends ColumnRows {
 
   /** The elements of one of the arrays in the present batch of the input. */
   private final class Elements {
-    private final int number;
+
     private final DataType type;
 
     /** Only its offsets are read. */
@@ -199,7 +196,7 @@ public final class ArrayJoinRows extends ColumnRows {
     private BatchColumn withDefault;
 
     Elements(int number, BatchColumn column) {
-      this.number = number;
+
       this.type = columns.get(keptCount + number).type();
       if (column.isVector()) {
         ListVector vector = (ListVector) column.vector();
@@ -232,14 +229,13 @@ public final class ArrayJoinRows extends ColumnRows {
     }
 
     private BatchColumn withDefault() {
-      if (defaults[number] == null) {
-        defaults[number] = CompactColumn.defaultOf(type).values();
-      }
       if (withDefault == null) {
         Values held = all.values(type);
         Values both =
             inputMemory.lendingTo(
-                () -> Concatenation.of(new Values[] {held.full(all.rows()), defaults[number]}));
+                () ->
+                    Concatenation.of(
+                        new Values[] {held.full(all.rows()), DefaultValues.of(type).full(1)}));
         withDefault = BatchColumn.of(both, type, both.size(), inputMemory);
       }
       return withDefault;

@@ -4,8 +4,6 @@ import io.coppice.base.check.Internal;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.TypeStructure;
-import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -72,11 +70,7 @@ public interface Rows extends AutoCloseable {
     ColumnBatch batch = columnBatch(BatchMemory.ofVectors());
     long bytes = 0;
     for (int i = 0; i < columns().size(); i++) {
-      DataType type = columns().get(i).type();
-      bytes +=
-          type.structure() == TypeStructure.SCALAR && type.widthBytes() > 0
-              ? (long) batch.rows() * type.widthBytes()
-              : InMemorySize.of(batch.columns().get(i).vector(), type, batch.rows());
+      bytes += MemorySizes.of(batch.columns().get(i), columns().get(i).type());
     }
     return bytes;
   }

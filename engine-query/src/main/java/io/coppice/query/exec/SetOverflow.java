@@ -5,11 +5,14 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.parts.expression.Values;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.FieldVector;
 
 /** The temporary files of one set of IN. The caller closes it once the set is of no more use. */
@@ -32,8 +35,19 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
 
   @Override
   public void addRows(List<FieldVector> vectors, int count) {
+    write(Block.ofVectors(vectors, count));
+  }
+
+  @Override
+  public void addValues(List<Values> columns, List<DataType> types, int count) {
+    try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+      write(Block.copyOf(types, BatchColumn.of(columns, types, count, memory), 0, count));
+    }
+  }
+
+  private void write(Block batch) {
     rows = rows == null ? files.create() : rows;
-    rows.write(Block.ofVectors(vectors, count));
+    rows.write(batch);
   }
 
   @Override
@@ -43,10 +57,25 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
 
   @Override
   public void readRows(ObjIntConsumer<List<FieldVector>> to) {
+    read((columns, count) -> to.accept(BatchColumn.vectors(columns), count));
+  }
+
+  @Override
+  public void readValues(List<DataType> types, ObjIntConsumer<List<Values>> to) {
+    read(
+        (columns, count) ->
+            to.accept(
+                IntStream.range(0, types.size())
+                    .mapToObj(i -> columns.get(i).values(types.get(i)))
+                    .toList(),
+                count));
+  }
+
+  private void read(ObjIntConsumer<List<BatchColumn>> to) {
     for (int number = 0; number < rows.batchCount(); number++) {
       try (Block batch = rows.read(number);
           BatchMemory memory = new BatchMemory(resources.allocator())) {
-        to.accept(BatchColumn.vectors(batch.open(memory)), batch.rows());
+        to.accept(batch.open(memory), batch.rows());
       } catch (IOException e) {
         throw unreadable(e);
       }

@@ -1,9 +1,11 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.keys.RowEquality;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.column.RowBytes;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.parts.expression.Values;
 import java.util.Arrays;
+import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -12,10 +14,12 @@ import org.apache.arrow.memory.BufferAllocator;
  */
 public final class TiesRows extends PickRows {
   private final int[] keys;
-  private final RowBytes bytes = new RowBytes();
+
   private long skip;
   private long left;
-  private byte[] last;
+
+  /** The keys of the last wanted row, while equal rows may follow; and else null. */
+  private List<Values> last;
 
   /**
    * @param keys numbers of the columns that the rows are in order of
@@ -43,11 +47,16 @@ public final class TiesRows extends PickRows {
       rows[count++] = row;
       left--;
       if (left == 0) {
-        last = key(batch, row);
+        int[] only = {row};
+        last =
+            keysOf(batch).stream()
+                .map(key -> ScratchArrays.unlent(() -> key.pick(only, 1)))
+                .toList();
       }
     }
+    List<Values> values = left == 0 && row < batch.rows() ? keysOf(batch) : List.of();
     for (; left == 0 && row < batch.rows(); row++) {
-      if (!Arrays.equals(last, key(batch, row))) {
+      if (!equalsLast(values, row)) {
         last = null;
         return count;
       }
@@ -57,9 +66,17 @@ public final class TiesRows extends PickRows {
   }
 
   /** Only the batches from the last wanted row on are asked for their keys. */
-  private byte[] key(ColumnBatch batch, int row) {
-    bytes.clear();
-    bytes.put(BatchColumn.vectors(Grouping.pick(batch.columns(), keys)), row);
-    return bytes.toByteArray();
+  private List<Values> keysOf(ColumnBatch batch) {
+    return Arrays.stream(keys)
+        .mapToObj(key -> batch.columns().get(key).values(from.columns().get(key).type()))
+        .toList();
+  }
+
+  private boolean equalsLast(List<Values> values, int row) {
+    boolean equal = last != null;
+    for (int i = 0; equal && i < keys.length; i++) {
+      equal = RowEquality.equal(last.get(i), 0, values.get(i), values.get(i).at(row));
+    }
+    return equal;
   }
 }

@@ -165,7 +165,7 @@ final class JoinFilters {
     SetOperand operand =
         new SetOperand(set, List.of(column), SetOperand.FEW_CONSTANTS, SetSubject.OF_SAME_TYPE);
     try (BatchMemory memory = new BatchMemory(context.allocator())) {
-      operand.add(List.of(keys.open(0, rows, column.type(), memory).vector()), rows);
+      operand.add(List.of(keys.open(0, rows, column.type(), memory)), rows);
     }
     return Optional.of(operand.finish()).filter(any -> set.size() > 0);
   }

@@ -218,6 +218,11 @@ final class Pipeline implements Source {
             }
 
             @Override
+            public Optional<ColumnBatch> nextColumns(BatchMemory memory) throws IOException {
+              return rows.next() ? Optional.of(rows.columnBatch(memory)) : Optional.empty();
+            }
+
+            @Override
             public void close() throws IOException {
               rows.close();
             }

@@ -29,8 +29,7 @@ final class TotalsRow {
       if (rows != null && rows.next()) {
         for (int i = 0; i < rows.columns().size(); i++) {
           OutputColumn column = rows.columns().get(i);
-          values.putIfAbsent(
-              column.name(), QueryConstants.typed(rows.batch().getVector(i), 0, column.type()));
+          values.putIfAbsent(column.name(), QueryConstants.typed(rows, i, column.type()));
         }
       }
     }

@@ -3,6 +3,8 @@ package io.coppice.query.resolve;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Subquery;
@@ -13,12 +15,14 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ValueSet;
+import io.coppice.parts.expression.Values;
 import io.coppice.query.analyze.NameResolver;
 import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.analyze.Subqueries;
 import io.coppice.query.analyze.TableFilters;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
+import io.coppice.query.context.SetOperand;
 import io.coppice.query.context.SetSubject;
 import io.coppice.query.context.SizeLimit;
 import io.coppice.query.exec.OutputColumn;
@@ -31,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.arrow.vector.FieldVector;
 
 /**
  * Resolves the expressions of a mutation as a SELECT on its table would, by {@link NameResolver}.
@@ -102,7 +105,8 @@ public final class MutationResolver {
     if (context.read().mayBePartial() && hasSubqueries) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "a subquery with read_overflow_mode = 'break' can be partial, and the mutation would change the wrong rows; use 'throw'");
+          "a subquery with read_overflow_mode = 'break' can be partial, and the mutation would"
+              + " change the wrong rows; use 'throw'");
     }
     return resolved;
   }
@@ -153,9 +157,10 @@ public final class MutationResolver {
           new ValueSet(
               "set", rows.columns().stream().map(OutputColumn::type).toList(), moreBytes -> {});
       while (rows.next()) {
-        List<FieldVector> vectors = rows.batch().getFieldVectors();
-        int[] fresh = distinct.add(vectors, rows.batch().getRowCount());
-        QueryConstants.members(rows.columns(), vectors, fresh, subject)
+        ColumnBatch batch = rows.columnBatch(BatchMemory.ofVectors());
+        List<Values> values = SetOperand.valuesOf(rows.columns(), batch.columns(), batch.rows());
+        int[] fresh = distinct.addValues(values, batch.rows());
+        QueryConstants.members(rows.columns(), values, fresh, subject)
             .map(this::counted)
             .forEach(members::add);
         SizeLimit.SET.check(context.settings(), members.size(), bytes);
@@ -172,7 +177,8 @@ public final class MutationResolver {
     if (bytes > MAX_REPLICATED_BYTES && (bytes > MAX_BYTES || replicated())) {
       throw EngineException.of(
           ErrorCode.SET_SIZE_LIMIT_EXCEEDED,
-          "table %s: the results of subqueries are stored in the mutation, and take more than %d bytes; change fewer rows at a time",
+          "table %s: the results of subqueries are stored in the mutation, and take more than %d"
+              + " bytes; change fewer rows at a time",
           table.text(),
           replicated() ? MAX_REPLICATED_BYTES : MAX_BYTES);
     }
