@@ -44,9 +44,13 @@ final class HashCounts extends Aggregator {
     this.form = form;
     this.values = values;
     this.states = states;
-    // A repeat turns a full set into an estimate, so pending keys must be too few to fill one.
+    // A repeat turns a full set into an estimate, so repeats are removed only from shorter lists.
     int most = form.mostInSet() > 0 ? form.mostInSet() / 8 : PendingHashes.MAX_DISTINCT;
-    this.pending = new PendingHashes(Math.min(most, PendingHashes.MAX_DISTINCT));
+    // A set is needed only for the order in which a state has its keys.
+    boolean listsAll = !states && form.mostInSet() > 2 * PendingHashes.MAX_DISTINCT;
+    this.pending =
+        new PendingHashes(
+            listsAll ? form.mostInSet() - 1 : Math.min(most, PendingHashes.MAX_DISTINCT));
     this.rows = arguments.size() > 1 || !ValueHashes.takes(arguments.get(0));
     this.hashes = new RowHashes(arguments);
   }
@@ -73,22 +77,15 @@ final class HashCounts extends Aggregator {
   private HashCounter counter(int group) {
     if (counters[group] == null) {
       counters[group] = new HashCounter(form);
-      addPending(counters[group], pending, group);
+      pending.addTo(counters[group], group);
       pending.remove(group);
     }
     return counters[group];
   }
 
-  private static HashCounter addPending(HashCounter to, PendingHashes from, int group) {
-    for (int i = 0, size = from.size(group); i < size; i++) {
-      to.add(from.get(group, i));
-    }
-    return to;
-  }
-
   private void add(int group, long key) {
     if (counters[group] != null) {
-      counter(group).add(key);
+      counters[group].add(key);
     } else if (pending.add(group, key)) {
       counter(group);
     }
@@ -119,7 +116,7 @@ final class HashCounts extends Aggregator {
     }
     long mask = form.keyBytes() >= 8 ? -1 : (1L << form.keyBytes() * 8) - 1;
     if (groups == ALL_OF_ONE && count > 0) {
-      counter(0).addAll(longs, count, mask);
+      counter(0).addAll(longs, 0, count, mask);
     } else {
       int objects = counterBytes == 0 ? 0 : counters.length; // pending keys need no order
       for (int i = 0, taken = order.sort(groups, count, objects); i < taken; i++) {
@@ -160,7 +157,7 @@ final class HashCounts extends Aggregator {
       if (theirs.counters[i] != null) {
         counter(group).merge(theirs.counters[i]);
       } else if (counters[group] != null) {
-        addPending(counters[group], theirs.pending, i);
+        theirs.pending.addTo(counters[group], i);
       } else if (pending.addAll(group, theirs.pending, i)) {
         counter(group);
       }
@@ -170,7 +167,7 @@ final class HashCounts extends Aggregator {
 
   @Override
   void save(int group, ByteWriter to) {
-    (counters[group] != null ? counters[group] : addPending(new HashCounter(form), pending, group))
+    (counters[group] != null ? counters[group] : pending.addTo(new HashCounter(form), group))
         .save(to);
   }
 
@@ -217,8 +214,10 @@ final class HashCounts extends Aggregator {
 
   private long pendingCount(int group) {
     Cancellation.spend(pending.size(group));
-    return form.countsExactly(pending.minCount(group)) && form.countsExactly(pending.count(group))
+    // Repeats count once a set is full, so they must stay in a list that could fill one.
+    return form.countsExactly(form.mostInSet() > 0 ? pending.size(group) : pending.minCount(group))
+            && form.countsExactly(pending.count(group))
         ? pending.count(group)
-        : addPending(new HashCounter(form), pending, group).size();
+        : pending.addTo(new HashCounter(form), group).size();
   }
 }

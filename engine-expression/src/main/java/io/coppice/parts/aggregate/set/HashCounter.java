@@ -35,9 +35,9 @@ public final class HashCounter {
       return new Form(keyBytes, 32, 12, 0, hashed);
     }
 
-    /** Whether so many distinct keys are counted without an estimate. */
+    /** Whether so many distinct keys are counted without an estimate, however often they come. */
     public boolean countsExactly(int keys) {
-      return keys <= Math.max(MAX_LISTED, mostInSet);
+      return keys <= Math.max(MAX_LISTED, mostInSet - 1);
     }
 
     private boolean sets() {
@@ -73,13 +73,20 @@ public final class HashCounter {
     this.form = form;
   }
 
-  /** Adds the first keys, cut by a mask. */
-  public void addAll(long[] keys, int size, long mask) {
-    int i = 0;
-    while (i < size && ranks == null) {
+  /** Begins to estimate at once if so many distinct keys are about to come. */
+  void expect(int keys) {
+    if (ranks == null && keys > Math.max(MAX_LISTED, form.mostInSet())) {
+      estimate();
+    }
+  }
+
+  /** Adds the keys [from, to), cut by a mask. */
+  public void addAll(long[] keys, int from, int to, long mask) {
+    int i = from;
+    while (i < to && ranks == null) {
       add(keys[i++] & mask);
     }
-    for (; i < size; i++) {
+    for (; i < to; i++) {
       ranks.add(form.hash(keys[i] & mask));
     }
   }
@@ -87,8 +94,12 @@ public final class HashCounter {
   public void add(long key) {
     if (ranks != null) {
       ranks.add(form.hash(key));
-      return;
+    } else {
+      addExactly(key);
     }
+  }
+
+  private void addExactly(long key) {
     if (set == null) {
       for (int i = 0; i < count; i++) {
         if (listed[i] == key) {

@@ -23,12 +23,19 @@ public final class PendingHashes {
   /** For each group, how many hashes were left when repeats were last removed. */
   private int[] distinct = new int[0];
 
+  /** For each group, how many distinct hashes it is known to have. */
+  private int[] least = new int[0];
+
+  /** Serves one group at a time, with a bit for each value of some bits of a hash. */
+  private long[] marks = new long[0];
+
   /** Serves one group at a time. A slot has one more than the place of a hash in the list. */
   private int[] table = new int[0];
 
   /**
    * Lists of up to about so many distinct hashes. A list is told to overflow before it has four
-   * times as many, or 64.
+   * times as many, or 64. Beyond {@link #MAX_DISTINCT} it lasts only while most of its hashes
+   * differ.
    */
   public PendingHashes(int maxDistinct) {
     this.maxDistinct = maxDistinct;
@@ -39,6 +46,7 @@ public final class PendingHashes {
     lists.grow(groups);
     if (groups > distinct.length) {
       distinct = Heap.copyOf(distinct, Math.max(groups, 2 * distinct.length));
+      least = Heap.copyOf(least, distinct.length);
     }
   }
 
@@ -65,19 +73,47 @@ public final class PendingHashes {
   }
 
   private boolean overflows(int group) {
-    return lists.size(group) >= Math.max(MIN_LIMIT, Math.min(2 * maxDistinct, 4 * distinct[group]))
-        && count(group) > maxDistinct;
+    int size = lists.size(group);
+    if (size < Math.max(MIN_LIMIT, Math.min(2 * maxDistinct, 4 * least[group]))) {
+      return false;
+    }
+    if (maxDistinct <= MAX_DISTINCT) {
+      return count(group) > maxDistinct;
+    }
+    least[group] = marked(group);
+    if (least[group] > size / 2 || least[group] > maxDistinct) {
+      return least[group] > maxDistinct;
+    }
+    return size > maxDistinct || count(group) > MAX_DISTINCT; // a set is better at finding repeats
+  }
+
+  /** A lower bound of the distinct hashes of a group. It costs far less than their number. */
+  private int marked(int group) {
+    int words = Math.max(2, Integer.highestOneBit(lists.size(group)) / 2);
+    marks = marks.length < words ? Heap.longs(words) : marks;
+    long[] bits = marks;
+    Arrays.fill(bits, 0, words, 0);
+    long[] array = lists.array(group);
+    for (int at = lists.start(group), end = lists.end(group); at < end; at++) {
+      bits[(int) array[at] >>> 6 & words - 1] |= 1L << array[at];
+    }
+    int count = 0;
+    for (int i = 0; i < words; i++) {
+      count += Long.bitCount(bits[i]);
+    }
+    return count;
   }
 
   /** How many distinct hashes a group is known to have, without a look at its list. */
   public int minCount(int group) {
-    return distinct[group];
+    return least[group];
   }
 
   /** How many distinct hashes a group has. */
   public int count(int group) {
     if (lists.size(group) > distinct[group]) {
       distinct[group] = removeRepeats(lists.array(group), lists.start(group), lists.size(group));
+      least[group] = distinct[group];
       lists.truncate(group, distinct[group]);
     }
     return distinct[group];
@@ -96,6 +132,7 @@ public final class PendingHashes {
       while (places[slot] != 0 && array[start + places[slot] - 1] != hash) {
         slot = slot + 1 & slots - 1;
       }
+
       if (places[slot] == 0) {
         array[start + kept] = hash;
         places[slot] = ++kept;
@@ -109,6 +146,13 @@ public final class PendingHashes {
     return lists.size(group);
   }
 
+  /** Adds the hashes of a group to a counter. */
+  public HashCounter addTo(HashCounter counter, int group) {
+    counter.expect(least[group]);
+    counter.addAll(lists.array(group), lists.start(group), lists.end(group), -1);
+    return counter;
+  }
+
   /** One hash of a group's list. */
   public long get(int group, int index) {
     return lists.array(group)[lists.start(group) + index];
@@ -118,15 +162,17 @@ public final class PendingHashes {
   public void remove(int group) {
     lists.release(group);
     distinct[group] = 0;
+    least[group] = 0;
   }
 
   /** Forgets all hashes and keeps their room. After false, the instance is of no more use. */
   public boolean clear() {
     Arrays.fill(distinct, 0);
+    Arrays.fill(least, 0);
     return lists.clear();
   }
 
   public long heapBytes() {
-    return lists.heapBytes() + 4L * distinct.length;
+    return lists.heapBytes() + 8L * distinct.length;
   }
 }
