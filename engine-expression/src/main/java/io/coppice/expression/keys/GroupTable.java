@@ -45,6 +45,7 @@ public final class GroupTable {
   private int packings;
   private LongTable longs = new LongTable();
   private RowHashes hashes;
+  private RowEquality equality;
   private BytesTable table;
   private int[] groups = new int[0];
   private int count;
@@ -61,6 +62,7 @@ public final class GroupTable {
     way = next;
     longs = new LongTable();
     hashes = next == Way.HASHED ? new RowHashes() : null;
+    equality = next == Way.HASHED ? new RowEquality() : null;
     table = next == Way.BYTES ? new BytesTable() : null;
   }
 
@@ -138,7 +140,7 @@ public final class GroupTable {
       keys.get(key).add(column.values(), column.places() == null ? fresh : places, found);
     }
     for (int key = 0; way == Way.HASHED && found < size && key < keys.size(); key++) {
-      if (!RowEquality.allEqual(given.get(key), first, size, keys.get(key).view(), groups)) {
+      if (!equality.allEqual(given.get(key), first, size, keys.get(key).view(), groups)) {
         keys.forEach(one -> one.truncate(count));
         return false;
       }

@@ -4,16 +4,20 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberPicks;
 import io.coppice.expression.vector.NumberRuns;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.Objects;
 
-/**
- * Compares values as keys: NULL equals NULL, and floats are equal when their bits are. Stateless.
- */
+/** Compares values as keys: NULL equals NULL, and floats are equal when their bits are. */
 public final class RowEquality {
-  private RowEquality() {}
+  private final long[] own = new long[RowHashes.BLOCK];
+  private final long[] others = new long[RowHashes.BLOCK];
+  private final int[] rows = new int[RowHashes.BLOCK];
+
+  /** For blocks of rows. Confined to one thread. */
+  RowEquality() {}
 
   /** Whether a row of some values equals a row of others of the same type. */
   public static boolean equal(Values x, int a, Values y, int b) {
@@ -41,14 +45,14 @@ public final class RowEquality {
   }
 
   /** Whether each of rows [first, first + size) equals the row of {@code kept} that it names. */
-  static boolean allEqual(IndexedValues column, int first, int size, Values kept, int[] named) {
+  boolean allEqual(IndexedValues column, int first, int size, Values kept, int[] named) {
     Values values = column.values();
     if (values instanceof Values.Strings strings) {
       return allEqualStrings(strings, column, first, first + size, (Values.Strings) kept, named);
     }
     if (values instanceof Values.Longs longs && values.nulls() == null && kept.nulls() == null) {
       return allEqualNumbers(
-          longs.buffer(), column, first, first + size, ((Values.Longs) kept).buffer(), named);
+          longs.buffer(), column.places(), first, size, ((Values.Longs) kept).buffer(), named);
     }
     for (int row = first; row < first + size; row++) {
       if (!equal(values, column.place(row), kept, named[row])) {
@@ -58,18 +62,20 @@ public final class RowEquality {
     return true;
   }
 
-  private static boolean allEqualNumbers(
-      NumberBuffer numbers,
-      IndexedValues column,
-      int from,
-      int to,
-      NumberBuffer kept,
-      int[] named) {
-    long differ = 0;
-    for (int row = from; row < to; row++) {
-      differ |= numbers.get(column.place(row)) ^ kept.get(named[row]);
+  private boolean allEqualNumbers(
+      NumberBuffer numbers, int[] places, int first, int size, NumberBuffer kept, int[] named) {
+    if (places == null) {
+      numbers.read(first, own, size);
+    } else {
+      read(numbers, places, first, size, own);
     }
-    return differ == 0;
+    read(kept, named, first, size, others);
+    return Arrays.equals(own, 0, size, others, 0, size);
+  }
+
+  private void read(NumberBuffer numbers, int[] places, int first, int size, long[] to) {
+    System.arraycopy(places, first, rows, 0, size);
+    NumberPicks.widen(numbers, rows, 0, size, to);
   }
 
   private static boolean allEqualStrings(
@@ -81,7 +87,7 @@ public final class RowEquality {
       int[] named) {
     boolean anyNull = strings.nulls() != null || kept.nulls() != null;
     byte[] bytes = Objects.requireNonNull(strings.bytes); // tells the JIT that it reads the heap
-    byte[] others = Objects.requireNonNull(kept.bytes);
+    byte[] theirs = Objects.requireNonNull(kept.bytes);
     long differ = 0;
     for (int row = from; row < to; row++) {
       int place = column.place(row);
@@ -96,12 +102,12 @@ public final class RowEquality {
       if (kept.offsets[group + 1] - other != size) {
         return false;
       }
-      if (size <= 16 && begin <= bytes.length - 16 && other <= others.length - 16) {
+      if (size <= 16 && begin <= bytes.length - 16 && other <= theirs.length - 16) {
         differ |=
-            (Memory.getLong(bytes, begin) ^ Memory.getLong(others, other)) & ByteScans.mask(size)
-                | (Memory.getLong(bytes, begin + 8) ^ Memory.getLong(others, other + 8))
+            (Memory.getLong(bytes, begin) ^ Memory.getLong(theirs, other)) & ByteScans.mask(size)
+                | (Memory.getLong(bytes, begin + 8) ^ Memory.getLong(theirs, other + 8))
                     & ByteScans.mask(Math.max(0, size - 8));
-      } else if (!Arrays.equals(bytes, begin, begin + size, others, other, other + size)) {
+      } else if (!Arrays.equals(bytes, begin, begin + size, theirs, other, other + size)) {
         return false;
       }
     }

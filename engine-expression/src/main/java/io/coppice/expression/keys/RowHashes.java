@@ -24,6 +24,9 @@ public final class RowHashes {
   private static final long C = 0x8EBC6AF09C88C6E3L;
   private static final long OF_NULL = 0x589965CC75374CC3L;
 
+  /** Never changed. */
+  private static final long[] ZEROS = new long[BLOCK];
+
   private final long[] hashes = new long[BLOCK];
   private final long[] column = new long[BLOCK];
 
@@ -41,9 +44,13 @@ public final class RowHashes {
   public void partitions(List<IndexedValues> keys, int rows, int bits, int[] to) {
     for (int first = 0; first < rows; first += BLOCK) {
       int size = Math.min(BLOCK, rows - first);
-      long[] found = of(keys, first, size);
+      // The last key is combined on the way, which spares a single key all other passes.
+      int last = keys.size() - 1;
+      long[] before = last > 0 ? of(keys.subList(0, last), first, size) : ZEROS;
+      long[] one = column;
+      digest(last, keys.get(last), first, size);
       for (int i = 0; i < size; i++) {
-        to[first + i] = (int) (found[i] * B >>> 64 - bits);
+        to[first + i] = (int) (combine(before[i], one[i]) * B >>> 64 - bits);
       }
     }
   }

@@ -156,14 +156,29 @@ public final class ColumnBuffer {
   }
 
   private CompactColumn join(List<CompactColumn> some) {
+    return rangesOf(some).join(type);
+  }
+
+  private static ColumnRanges rangesOf(List<CompactColumn> some) {
     ColumnRanges ranges = new ColumnRanges();
     some.forEach(piece -> ranges.add(piece, 0, piece.rows()));
-    return ranges.join(type);
+    return ranges;
+  }
+
+  /** The rows for a short look; valid until the memory is released or this is cleared. */
+  public CompactColumn lend(BatchMemory memory) {
+    return rangesOf(pieces).join(type, memory);
   }
 
   /** Hands the rows over, and is empty again. */
   public CompactColumn take() {
     CompactColumn all = join(pieces);
+    clear();
+    return all;
+  }
+
+  /** Drops all rows. */
+  public void clear() {
     pieces.clear();
     if (lender != null) {
       lender.takeBack();
@@ -174,6 +189,5 @@ public final class ColumnBuffer {
     heapBytes = 0;
     last = null;
     valueCount = 0;
-    return all;
   }
 }

@@ -37,8 +37,7 @@ public final class Reserved implements AutoCloseable {
       Heap.reserve(sizeBytes - heapBytes, sizeBytes, what);
       heapBytes = sizeBytes;
     }
-    long more = sizeBytes - reservation.getSizeLong();
-    if (more > 0 && !reservation.add(more)) {
+    if (!reserveUpTo(sizeBytes)) {
       throw EngineException.of(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
           "%s: %d bytes are needed, which the memory budget does not allow; ask for fewer groups or"
@@ -46,6 +45,16 @@ public final class Reserved implements AutoCloseable {
           what,
           sizeBytes);
     }
+  }
+
+  /** Each step is rounded up to a power of two, so a large one is taken in parts. */
+  private boolean reserveUpTo(long sizeBytes) {
+    for (long more; (more = sizeBytes - reservation.getSizeLong()) > 0; ) {
+      if (!reservation.add(more > 1 << 20 ? Long.highestOneBit(more) : more)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**

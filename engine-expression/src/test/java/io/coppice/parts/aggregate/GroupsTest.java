@@ -2,10 +2,21 @@ package io.coppice.parts.aggregate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.Seeds;
+import io.coppice.expression.keys.GroupTable;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -16,6 +27,8 @@ import org.junit.jupiter.api.Test;
 
 /** Keys keep their numbers when the table changes its layout. */
 class GroupsTest {
+  private static final int ROWS = 100;
+
   private static BigIntVector vector(BufferAllocator allocator, long... values) {
     BigIntVector vector =
         (BigIntVector) ArrowMapping.field("x", PlainType.INT64).createVector(allocator);
@@ -76,5 +89,54 @@ class GroupsTest {
         assertThat(groups.keys().get(0).toString()).isEqualTo("[9, 1, 5, 2]");
       }
     }
+  }
+
+  @Test
+  void boundsWidenFromBatchToBatchUntilTheKeysDoNotFit() {
+    Random random = new Random(Seeds.seed());
+    DataType type = new DataType.NullableType(PlainType.INT64);
+    for (int round = 0; round < 40; round++) {
+      int keyCount = 1 + random.nextInt(4);
+      long[] centres =
+          random
+              .longs(keyCount)
+              .map(any -> any % 2 == 0 ? any : Long.MAX_VALUE - any % 99)
+              .toArray();
+      GroupTable table = new GroupTable(Collections.nCopies(keyCount, type));
+      Map<List<Long>, Integer> expected = new HashMap<>();
+      for (int bits = 0; bits < Long.SIZE; bits += random.nextInt(4)) {
+        List<Values.Longs> keys = new ArrayList<>();
+        for (long centre : centres) {
+          keys.add(around(centre, bits, random));
+        }
+        List<BatchColumn> columns =
+            keys.stream()
+                .map(key -> BatchColumn.of(key, type, key.size(), BatchMemory.ofVectors()))
+                .toList();
+        int[] found = table.of(columns, ROWS);
+        int[] wanted = new int[ROWS];
+        Arrays.setAll(
+            wanted,
+            row ->
+                expected.computeIfAbsent(
+                    keys.stream().map(key -> key.isNull(row) ? null : (Long) key.get(row)).toList(),
+                    any -> expected.size()));
+        assertThat(Arrays.copyOf(found, ROWS)).isEqualTo(wanted);
+      }
+    }
+  }
+
+  /** Numbers at a few distances below so many bits from a centre. Any number lies under NULL. */
+  private static Values.Longs around(long centre, int bits, Random random) {
+    long[] numbers = new long[ROWS];
+    boolean[] nulls = new boolean[ROWS];
+    for (int row = 0; row < ROWS; row++) {
+      nulls[row] = random.nextInt(9) == 0;
+      numbers[row] =
+          nulls[row]
+              ? random.nextLong()
+              : centre + ((random.nextInt(5) - 2L) << random.nextInt(bits + 1));
+    }
+    return new Values.Longs(numbers, false, nulls);
   }
 }

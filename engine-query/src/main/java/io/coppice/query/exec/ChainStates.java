@@ -2,8 +2,11 @@ package io.coppice.query.exec;
 
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
@@ -28,11 +31,19 @@ final class ChainStates extends PartitioningStates {
   private static final int FIRST_ROUND_RUNS = 2;
   private static final int MAX_ROUND_RUNS = 256;
 
+  /** Rows that are added at once where they may be large. */
+  private static final int PIECE_ROWS = 8192;
+
   private final Rows rows;
   private final Grouping grouping;
   private final GroupResources resources;
   private final Deque<GroupStates> idle = new ConcurrentLinkedDeque<>();
   private GroupStates few;
+
+  /** Negative if the number is not known. */
+  private long expectedRows = -1;
+
+  private int bits;
 
   /** The rows are taken over. */
   ChainStates(Rows rows, Grouping grouping, GroupResources resources) {
@@ -64,33 +75,140 @@ final class ChainStates extends PartitioningStates {
         && (few.count() > MAX_GROUPS || few.sizeBytes() > limit / 4);
   }
 
-  private void beginPartitions(int bits, long limit) {
+  private void chooseBits(long limit) {
+    bits =
+        expectedRows < 0
+            ? PartitionedStates.USUAL_BITS
+            : PartitionedStates.bitsFor(expectedRows, few.inputBytes(), limit);
+  }
+
+  private void beginPartitions(long limit) {
     many = new PartitionedStates(grouping, bits, limit, resources);
     many.begin(handOver());
   }
 
   private void addBatches(long limit) throws IOException {
-    while (rows.next()) {
-      if (areMany(limit)) {
-        beginPartitions(PartitionedStates.USUAL_BITS, limit);
-        partition();
+    try (Overflowing sink = new Overflowing(limit, limit / 4);
+        BatchMemory memory = new BatchMemory(resources.allocator())) {
+      while (rows.next()) {
+        if (many == null && areMany(limit)) {
+          sink.overflow();
+        }
+        sink.addColumns(rows.columnBatch(memory));
+        memory.release();
+        sink.handOn();
+      }
+      sink.endBatch();
+      sink.handOn();
+    }
+  }
+
+  /** Whether the groups of one batch may take all memory. */
+  private boolean mayOutgrow(long limit) {
+    return limit < RunReader.UNMEASURED_RUN_BYTES && grouping.keyed() && grouping.hasLongInputs();
+  }
+
+  /** Adds rows to the few groups until those are large, and orders further rows by partitions. */
+  private final class Overflowing extends RunSink {
+    private final long limit;
+    private final long mostBytes;
+
+    /** Null until it overflows. */
+    private ScatteredRows rest;
+
+    Overflowing(long limit, long mostBytes) {
+
+      this.limit = limit;
+      this.mostBytes = mostBytes;
+    }
+
+    void overflow() {
+      chooseBits(limit);
+      rest = scattering(grouping, bits, limit, resources);
+    }
+
+    @Override
+    public void addColumns(ColumnBatch batch) throws IOException {
+      if (!mayOutgrow(limit)) {
+        (rest == null ? few : rest).addColumns(batch);
         return;
       }
-      few.add(rows);
+      for (int from = 0; from < batch.rows(); from += PIECE_ROWS) {
+        try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+          int to = Math.min(batch.rows(), from + PIECE_ROWS);
+          ColumnBatch piece =
+              to - from == batch.rows() ? batch : batch.pick(Selection.range(from, to), memory);
+          (rest == null ? few : rest).addColumns(piece);
+        }
+        if (rest == null && few.sizeBytes() > mostBytes) {
+          overflow();
+        }
+      }
+    }
+
+    @Override
+    public void endBatch() {
+      if (rest != null) {
+        rest.endBatch();
+      }
+    }
+
+    /** Gives the partitions what has overflowed. Called on the statement's thread. */
+    void handOn() throws IOException {
+      if (rest != null) {
+        if (many == null) {
+          beginPartitions(limit);
+        }
+        rest.moveTo(many);
+      }
+    }
+
+    @Override
+    public void close() {
+      if (rest != null) {
+        rest.close();
+      }
+    }
+  }
+
+  /** Aggregates the first run alone, because its size is not known. False if there is none. */
+  private boolean addSample(RunSource runs, long limit) throws IOException {
+
+    expectedRows = runs.rowCount();
+    try (RunReader<Overflowing> reader =
+        new RunReader<>(
+            runs,
+            () -> new Overflowing(limit, limit / 16),
+            Overflowing::endBatch,
+            Workers.NONE,
+            resources.read().cancellation())) {
+      reader.allow(1);
+      try (Overflowing sample = reader.next()) {
+        if (sample != null) {
+          sample.handOn();
+        }
+        return sample != null;
+      }
     }
   }
 
   private void addRuns(RunSource runs, long limit) throws IOException {
     Workers workers = RunStages.affordable(resources.workers(), limit);
-    if (mergeRuns(runs, workers, limit)) {
+    boolean sampled = mayOutgrow(limit);
+    if (sampled && !addSample(runs, limit)
+        || many == null && mergeRuns(runs, sampled, workers, limit)) {
       return;
     }
-    int bits = PartitionedStates.bitsFor(runs.rowCount());
-    beginPartitions(bits, limit);
+
+    if (many == null) {
+      expectedRows = runs.rowCount();
+      chooseBits(limit);
+      beginPartitions(limit);
+    }
     try (RunReader<ScatteredRows> reader =
         new RunReader<>(
                 runs,
-                () -> scattering(grouping, bits, resources.allocator()),
+                () -> scattering(grouping, bits, limit, resources),
                 ScatteredRows::endBatch,
                 workers,
                 resources.read().cancellation())
@@ -108,15 +226,18 @@ final class ChainStates extends PartitioningStates {
    * That is decided while no run is under way, so the run at which it happens does not depend on
    * threads.
    */
-  private boolean mergeRuns(RunSource runs, Workers workers, long limit) throws IOException {
+  private boolean mergeRuns(RunSource runs, boolean sampled, Workers workers, long limit)
+      throws IOException {
     try (RunReader<GroupStates> reader =
         new RunReader<>(
             runs, this::runStates, states -> {}, workers, resources.read().cancellation())) {
       int first = grouping.keyed() ? FIRST_ROUND_RUNS : Integer.MAX_VALUE;
       for (int round = first; ; round = Math.min(MAX_ROUND_RUNS, 8 * round)) {
-        reader.allow(round);
-        long rowsBefore = few.rowCount();
-        long groups = 0;
+        // The sample is the first run of the first round.
+        boolean continued = sampled && round == first;
+        reader.allow(continued ? round - 1 : round);
+        long rowsBefore = continued ? 0 : few.rowCount();
+        long groups = continued ? few.count() : 0;
         for (GroupStates next; (next = reader.next()) != null; ) {
           groups += next.count();
           merge(next, limit);
@@ -170,21 +291,6 @@ final class ChainStates extends PartitioningStates {
     GroupStates states = few;
     few = null;
     return states;
-  }
-
-  /** Partitions the present batch and all that follow. */
-  private void partition() throws IOException {
-    try (ScatteredRows scattered =
-            scattering(grouping, PartitionedStates.USUAL_BITS, resources.allocator());
-        BatchMemory memory = new BatchMemory(resources.allocator())) {
-      do {
-        scattered.addColumns(rows.columnBatch(memory));
-        memory.release();
-        scattered.moveTo(many);
-      } while (rows.next());
-      scattered.endBatch();
-      scattered.moveTo(many);
-    }
   }
 
   @Override

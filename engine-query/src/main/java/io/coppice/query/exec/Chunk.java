@@ -15,7 +15,8 @@ final class Chunk implements AutoCloseable {
   /** The first row of each partition, and the end. */
   private final int[] starts;
 
-  private Chunk(Block rows, int[] starts) {
+  /** The rows are taken over. */
+  Chunk(Block rows, int[] starts) {
     this.rows = rows;
     this.starts = starts;
   }
@@ -74,6 +75,10 @@ final class Chunk implements AutoCloseable {
 
   Block block() {
     return rows;
+  }
+
+  int[] starts() {
+    return starts;
   }
 
   /** The first row of a partition; the end if there is no such partition. */

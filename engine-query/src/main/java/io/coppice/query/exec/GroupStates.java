@@ -63,6 +63,7 @@ public final class GroupStates implements BatchSink {
   private boolean repeatsOften;
   private boolean full;
   private long rowCount;
+  private double inputBytes;
 
   /** States of no rows; memory is taken of an allocator that any thread may use. */
   public GroupStates(
@@ -131,16 +132,11 @@ public final class GroupStates implements BatchSink {
     endBatch();
   }
 
-  /** Adds the present batch of a chain. */
-  void add(Rows rows) {
-    addColumns(rows.columnBatch(memory));
-  }
-
   @Override
   public void addColumns(ColumnBatch piece) {
     try {
       TypedExpression.Batch values = new TypedExpression.Batch(piece, memory);
-      int[] of = groupsOf(Batches.evaluate(grouping.keys(), values), piece.rows());
+      int[] of = groupsOf(evaluate(grouping.keys(), values), piece.rows());
       if (of != null && grouping.takesRowsByGroup() && GroupOrder.pays(of, piece.rows(), count())) {
         ColumnBatch ordered = piece.pick(order.of(of, piece.rows(), count()), memory);
         values = new TypedExpression.Batch(ordered, memory);
@@ -148,13 +144,32 @@ public final class GroupStates implements BatchSink {
       }
       for (int i = 0; of != null && i < states.size(); i++) {
         List<TypedExpression> arguments = grouping.aggregates().get(i).arguments();
-        states.get(i).addColumns(Batches.evaluate(arguments, values), of, piece.rows(), count());
+        states.get(i).addColumns(evaluate(arguments, values), of, piece.rows(), count());
       }
-      added(piece.rows());
+      rowCount += piece.rows();
+      measure();
+      full |= heapBytes > mostBytes;
+      if (!full) { // else the states are dropped at once
+        reserved.growTo(heapBytes);
+      }
     } finally {
       memory.release();
     }
     full |= sizeBytes() > mostBytes;
+  }
+
+  private List<BatchColumn> evaluate(
+      List<TypedExpression> expressions, TypedExpression.Batch values) {
+    List<BatchColumn> columns = Batches.evaluate(expressions, values);
+    for (int i = 0; rowCount == 0 && groups != null && i < columns.size(); i++) {
+      inputBytes += columns.get(i).rowBytes();
+    }
+    return columns;
+  }
+
+  /** About the size of the keys and the arguments of one of the first rows. */
+  long inputBytes() {
+    return (long) inputBytes;
   }
 
   /** Adds rows of a partition, given as their {@linkplain Grouping#inputs inputs}. */
@@ -164,7 +179,8 @@ public final class GroupStates implements BatchSink {
       for (int i = 0; i < states.size(); i++) {
         states.get(i).addColumns(grouping.arguments(i, inputs), of, rows, count());
       }
-      added(rows);
+      rowCount += rows;
+      reserve();
     } finally {
       memory.release();
     }
@@ -176,11 +192,6 @@ public final class GroupStates implements BatchSink {
     int[] of = groups == null ? Aggregator.oneGroup(rows) : groups.of(keys, rows, most, memory);
     full |= count() > most;
     return count() > most ? null : of;
-  }
-
-  private void added(int rows) {
-    rowCount += rows;
-    reserve();
   }
 
   /** The trial counts the groups of whole batches that have rows. */
@@ -269,6 +280,7 @@ public final class GroupStates implements BatchSink {
     }
     rowCount = 0;
     compactedBytes = 0;
+    inputBytes = 0;
     return true;
   }
 
@@ -283,13 +295,17 @@ public final class GroupStates implements BatchSink {
   }
 
   private void reserve() {
+    measure();
+    reserved.growTo(heapBytes);
+  }
+
+  private void measure() {
     long bytes = stateBytes();
     if (bytes > looseBytes && bytes > 2 * compactedBytes) {
       compact();
       bytes = compactedBytes;
     }
     heapBytes = Math.max(heapBytes, bytes + (groups == null ? 0 : groups.heapBytes()));
-    reserved.growTo(heapBytes);
   }
 
   private long stateBytes() {

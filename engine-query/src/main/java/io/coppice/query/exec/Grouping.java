@@ -68,6 +68,13 @@ final class Grouping {
     return RunStages.allRepeatable(inputs);
   }
 
+  /** Whether the values of some input can have any size. */
+  boolean hasLongInputs() {
+    return inputs.stream()
+        .anyMatch(
+            input -> input.constantValue().isEmpty() && input.type().bare().widthBytes() == 0);
+  }
+
   boolean keyed() {
     return !keys.isEmpty();
   }

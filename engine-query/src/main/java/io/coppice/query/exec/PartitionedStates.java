@@ -26,6 +26,7 @@ final class PartitionedStates implements AutoCloseable {
   private static final int ROWS_OF_PARTITION = 1 << 15;
   private static final int FEWEST_BITS = 4;
   private static final int MAX_BITS = 10;
+  private static final int LONG_ROW_BYTES = 256;
 
   /** For rows whose number is not known. */
   static final int USUAL_BITS = 8;
@@ -77,6 +78,17 @@ final class PartitionedStates implements AutoCloseable {
   static int bitsFor(long rows) {
     int bits = 64 - Long.numberOfLeadingZeros(rows / ROWS_OF_PARTITION);
     return Math.max(FEWEST_BITS, Math.min(MAX_BITS, bits));
+  }
+
+  /** The same, or more if the rows are so long that a partition would not fit. */
+  static int bitsFor(long rows, long rowBytes, long limitBytes) {
+    int bits = bitsFor(rows);
+    while (bits < MAX_BITS
+        && rowBytes >= LONG_ROW_BYTES
+        && (rows >> bits) * rowBytes > limitBytes / 32) {
+      bits++;
+    }
+    return bits;
   }
 
   /** Takes over the states of the rows before all others. */

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import org.apache.arrow.memory.BufferAllocator;
 
 /** The states of an aggregation that partitions its rows if the groups are many. */
 abstract class PartitioningStates implements GroupRows.States {
@@ -19,8 +18,9 @@ abstract class PartitioningStates implements GroupRows.States {
   abstract GroupStates aggregate() throws IOException;
 
   /** A sink for rows of {@link #many}. Any thread may call it. */
-  final ScatteredRows scattering(Grouping grouping, int bits, BufferAllocator allocator) {
-    return new ScatteredRows(grouping, bits, makers, allocator);
+  final ScatteredRows scattering(
+      Grouping grouping, int bits, long limitBytes, GroupResources resources) {
+    return new ScatteredRows(grouping, bits, makers, limitBytes, resources);
   }
 
   @Override

@@ -93,10 +93,16 @@ final class RowBuffer implements AutoCloseable {
     return block.countedBy(allocator);
   }
 
+  /** The rows for a short look; valid until the memory is released or this is closed. */
+  Block lend(BatchMemory memory) {
+    return new Block(types, buffers().stream().map(buffer -> buffer.lend(memory)).toList(), rows);
+  }
+
   /** Drops all rows. */
   @Override
   public void close() {
     if (buffers != null) {
+      buffers.forEach(ColumnBuffer::clear);
       reserved.close();
     }
     buffers = null;

@@ -159,7 +159,10 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
       }
     }
     if (subtotals == null) {
-      partition(states.grouping(), states.repeatsOften() ? runs.rowCount() / 4 : runs.rowCount());
+      long groupCount = states.repeatsOften() ? runs.rowCount() / 4 : runs.rowCount();
+      partition(
+          states.grouping(),
+          PartitionedStates.bitsFor(groupCount, states.inputBytes(), limitBytes));
     } else {
       partitionBySets();
     }
@@ -226,13 +229,12 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
     }
   }
 
-  /** Reads all rows into partitions for about so many groups at most. */
-  private void partition(Grouping grouping, long groupCount) throws IOException {
-    int bits = PartitionedStates.bitsFor(groupCount);
+  /** Reads all rows into two to the power of {@code bits} partitions. */
+  private void partition(Grouping grouping, int bits) throws IOException {
     boolean brief = limitBytes < AMPLE_BYTES || runs.count() < 2 * PARTITIONED_BATCHES;
     Runs<ScatteredRows> anew =
         runs.again(
-            () -> scattering(grouping, bits, resources.allocator()),
+            () -> scattering(grouping, bits, limitBytes, resources),
             brief ? 1 : PARTITIONED_BATCHES);
     again = anew;
     dropIdle();
@@ -256,7 +258,7 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
     many = new PartitionedStates(grouping, bits, limitBytes, resources);
     for (Optional<Copied> run = next(copies); run.isPresent(); run = next(copies)) {
       try (Copied copied = run.get();
-          ScatteredRows scattered = scattering(grouping, bits, resources.allocator())) {
+          ScatteredRows scattered = scattering(grouping, bits, limitBytes, resources)) {
         for (Block batch : copied.batches) {
           repeat(copied.schema, batch, scattered);
         }

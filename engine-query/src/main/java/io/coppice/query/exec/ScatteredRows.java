@@ -1,38 +1,64 @@
 package io.coppice.query.exec;
 
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Scan;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
-import org.apache.arrow.memory.BufferAllocator;
+import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
-/** The batches of a run, each ordered by partitions. */
+/**
+ * The batches of a run, each ordered by partitions. A run waits until those before it are taken,
+ * and a function may make rows of any size. So what is beyond its share of the memory waits on
+ * disk.
+ */
 final class ScatteredRows implements BatchSink {
   /** A batch ends at this size, because ordering it takes as much again. */
-  private static final long MAX_BATCH_BYTES = 8 << 20;
+  private static final long MAX_BATCH_BYTES = 4 << 20;
 
   private final Grouping grouping;
   private final int bits;
   private final Deque<Chunk.Maker> makers;
-  private final BufferAllocator allocator;
-  private final Deque<Chunk> chunks = new ArrayDeque<>();
+  private final GroupResources resources;
+  private final long shareBytes;
 
   /** The rows of the present batch. */
   private final RowBuffer inputs;
 
+  private final Deque<Chunk> chunks = new ArrayDeque<>();
+  private long heldBytes;
+
+  /** For each batch on disk, where its partitions begin. These batches come behind the others. */
+  private final List<int[]> spilled = new ArrayList<>();
+
+  /** Both are null unless batches are on disk. */
+  private SpillFiles files;
+
+  private SpillFile file;
+
   /**
    * @param makers shared by the sinks of one aggregation
+   * @param limitBytes the memory of the whole aggregation
    */
-  ScatteredRows(Grouping grouping, int bits, Deque<Chunk.Maker> makers, BufferAllocator allocator) {
-    this.makers = makers;
-    this.allocator = allocator;
+  ScatteredRows(
+      Grouping grouping,
+      int bits,
+      Deque<Chunk.Maker> makers,
+      long limitBytes,
+      GroupResources resources) {
     this.grouping = grouping;
     this.bits = bits;
-    this.inputs = new RowBuffer(grouping.inputColumns(), allocator);
+    this.makers = makers;
+    this.resources = resources;
+    this.shareBytes =
+        Math.max(MAX_BATCH_BYTES, limitBytes / 4 / (resources.workers().threads() + 1));
+    this.inputs = new RowBuffer(grouping.inputColumns(), resources.allocator());
   }
 
   @Override
@@ -42,7 +68,7 @@ final class ScatteredRows implements BatchSink {
 
   @Override
   public void add(VectorSchemaRoot batch) {
-    try (BatchMemory memory = new BatchMemory(allocator)) {
+    try (BatchMemory memory = new BatchMemory(resources.allocator())) {
       addColumns(ColumnBatch.of(batch, memory));
     }
     endBatch();
@@ -51,12 +77,21 @@ final class ScatteredRows implements BatchSink {
   /** A piece has too few rows for each partition, so those of a batch are put together. */
   @Override
   public void addColumns(ColumnBatch piece) {
-    try (BatchMemory memory = new BatchMemory(allocator)) {
-      inputs.append(grouping.inputs(piece, memory), piece.rows());
-    }
-    // A join may make any number of rows of a batch.
-    if (inputs.rows() >= Scan.DEFAULT_BATCH_ROWS || inputs.sizeBytes() >= MAX_BATCH_BYTES) {
-      endBatch();
+    try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+      List<BatchColumn> columns = grouping.inputs(piece, memory);
+      double rowBytes = 1;
+      for (BatchColumn column : columns) {
+        rowBytes += column.rowBytes();
+      }
+      int step = (int) Math.max(1, MAX_BATCH_BYTES / rowBytes);
+      for (int from = 0; from < piece.rows(); from += step) {
+        inputs.append(columns, from, Math.min(piece.rows(), from + step));
+        // A join may make any number of rows of a batch.
+        if (inputs.rows() >= Scan.DEFAULT_BATCH_ROWS
+            || inputs.sizeBytes() > MAX_BATCH_BYTES * 3 / 4) {
+          endBatch();
+        }
+      }
     }
   }
 
@@ -65,22 +100,55 @@ final class ScatteredRows implements BatchSink {
     if (inputs.rows() > 0) {
       Chunk.Maker maker = makers.pollFirst();
       maker = maker == null ? new Chunk.Maker(grouping.keyTypes(), bits) : maker;
-      try (Block rows = inputs.take()) {
-        chunks.add(maker.of(rows, grouping.keyPlaces(), allocator));
+      try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+        keep(maker.of(inputs.lend(memory), grouping.keyPlaces(), resources.allocator()));
       }
+      inputs.close();
       makers.addFirst(maker);
     }
   }
 
-  /** The size of the finished batches. */
+  private void keep(Chunk chunk) {
+    if (heldBytes < shareBytes) {
+      chunks.add(chunk);
+      heldBytes += chunk.sizeBytes();
+      return;
+    }
+    try (chunk) {
+      files = files == null ? resources.files().get() : files;
+      file = file == null ? files.create() : file;
+      file.write(chunk.block());
+      spilled.add(chunk.starts());
+    }
+  }
+
+  /** The memory of the finished batches. */
   long sizeBytes() {
-    return chunks.stream().mapToLong(Chunk::sizeBytes).sum();
+    return heldBytes;
   }
 
   /** Hands the finished batches over. */
   void moveTo(PartitionedStates partitions) throws IOException {
     while (!chunks.isEmpty()) {
       partitions.add(chunks.remove());
+    }
+    heldBytes = 0;
+    if (file != null) {
+      file.finish();
+      for (int i = 0; i < spilled.size(); i++) {
+        partitions.add(new Chunk(file.read(i), spilled.get(i)));
+      }
+      dropFile();
+    }
+  }
+
+  private void dropFile() throws IOException {
+    SpillFiles used = files;
+    files = null;
+    file = null;
+    spilled.clear();
+    if (used != null) {
+      used.close();
     }
   }
 
@@ -89,5 +157,10 @@ final class ScatteredRows implements BatchSink {
     inputs.close();
     chunks.forEach(Chunk::close);
     chunks.clear();
+    try {
+      dropFile();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

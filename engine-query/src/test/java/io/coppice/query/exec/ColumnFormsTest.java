@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
+import io.coppice.expression.keys.GroupHashes;
+import io.coppice.expression.keys.GroupTable;
 import io.coppice.expression.keys.RowEquality;
 import io.coppice.expression.keys.RowHashes;
 import io.coppice.expression.vector.ArrowValues;
@@ -24,8 +26,10 @@ import io.coppice.expression.vector.RowCodes;
 import io.coppice.expression.vector.Selection;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
+import io.coppice.parts.column.RowBytes;
 import io.coppice.parts.column.TypeOperators;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
@@ -36,6 +40,7 @@ import io.coppice.query.Session;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -62,6 +67,20 @@ class ColumnFormsTest {
   private static final List<String> NAMES =
       SortingTest.COLUMNS.stream().map(column -> column.replaceAll(".* AS ", "")).toList();
 
+  /** The columns of the table, and one of each kind of type that it lacks. */
+  private static final String ALL_TYPES =
+      """
+      SELECT *, toInt16(i64), toInt32(i64), toUInt8(u16), toFloat32(f64), toBFloat16(f64), toDate32(i8),
+        toDateTime64(i8, 3), toTime64(i8, 3), toIPv4(u32), toIPv6(toIPv4(u32 % 9)), toIntervalDay(i8),
+        toDecimal32(i8, 2), toDecimal128(i8, 30), toDecimal256(i8, 70), toUInt128(i8), toUInt256(i8),
+        toInt256(i128) * i128 * i128, toFixedString(toString(u16), 8), toFixedString(toString(b), 5),
+        nullIf(i8 % 9, 3), nullIf(toString(u16 % 9), '3'), nullIf(dec, 0), nullIf(uuid, uuid), NULL, [], [NULL],
+        [lc, s], [[i8 % 2], []], map(lc IS NULL, a), (nf32, (i128, [nu256])), (toFloat64(i8 % 2), 1.)::Point,
+        if(b, lc::Dynamic, a::Dynamic), toString(u16 % 5)::Variant(String, UInt8),
+        concat('{"a":', toString(u16 % 5), '}')::JSON, initializeAggregation('sumState', u16 % 5)
+      FROM t ORDER BY id\
+      """;
+
   /** Takes a column of a batch. */
   private interface Check {
     void of(OutputColumn declared, BatchColumn column, BatchMemory memory);
@@ -71,8 +90,12 @@ class ColumnFormsTest {
    * Checks each column as a vector, flat, compact, coded, in runs, sparse, constant and selected.
    */
   private static void forEachForm(Random random, Check check) throws IOException {
+    forEachForm(random, "SELECT * FROM t ORDER BY id", check);
+  }
+
+  private static void forEachForm(Random random, String query, Check check) throws IOException {
     try (Engine engine = engine(1, table(300));
-        QueryResult result = new Session(engine).execute("SELECT * FROM t ORDER BY id")) {
+        QueryResult result = new Session(engine).execute(query)) {
       assertThat(result.next()).isTrue();
       int rows = result.batch().getRowCount();
       List<OutputColumn> columns = BorrowedRows.columns(result.batch().getSchema());
@@ -115,6 +138,69 @@ class ColumnFormsTest {
             compareWords(declared, column, new SortKey(0, i % 2 == 0, i < 2), memory, random);
           }
         });
+  }
+
+  @Test
+  void groupsAreThoseOfTheBytesOfVectors() throws IOException {
+    Random random = new Random(Seeds.seed());
+    forEachForm(
+        random,
+        ALL_TYPES,
+        (declared, column, memory) -> {
+          long[] others = random.longs(column.rows(), -1, 2).toArray();
+          BatchColumn other =
+              BatchColumn.of(new Values.Longs(others), PlainType.INT64, others.length, memory);
+          compareGroups(List.of(declared), List.of(column), memory);
+          compareGroups(
+              List.of(new OutputColumn("other", PlainType.INT64), declared),
+              List.of(other, column),
+              memory);
+        });
+  }
+
+  /** The keys come in their form and then as vectors, twice with a clearing between. */
+  private static void compareGroups(
+      List<OutputColumn> declared, List<BatchColumn> keys, BatchMemory memory) {
+    int rows = keys.get(0).rows();
+    List<DataType> types = Batches.types(declared);
+    List<BatchColumn> plain =
+        IntStream.range(0, keys.size())
+            .mapToObj(i -> plain(declared.get(i), keys.get(i), memory))
+            .toList();
+    List<ByteBuffer> all = rowBytes(plain);
+    List<ByteBuffer> distinct = all.stream().distinct().toList();
+    int[] expected = all.stream().mapToInt(distinct::indexOf).toArray();
+    GroupKeys groups = new GroupKeys(types);
+    GroupTable table = new GroupTable(types);
+    for (int round = 0; round < 2; round++) {
+      for (List<BatchColumn> form : List.of(keys, plain)) {
+        assertThat(Arrays.copyOf(groups.of(form, rows, memory), rows))
+            .as("%s", declared)
+            .isEqualTo(expected);
+        assertThat(Arrays.copyOf(table.of(form, rows), rows))
+            .as("%s", declared)
+            .isEqualTo(expected);
+        assertThat(rowBytes(groups.keys().open(memory))).as("%s", declared).isEqualTo(distinct);
+      }
+      groups.clear();
+      table.clear();
+    }
+    int[] found = new int[rows];
+    int[] wanted = new int[rows];
+    new GroupHashes(types).partitions(keys, rows, 30, found);
+    new GroupHashes(types).partitions(plain, rows, 30, wanted);
+    assertThat(found).as("%s", declared).isEqualTo(wanted);
+  }
+
+  private static List<ByteBuffer> rowBytes(List<BatchColumn> columns) {
+    RowBytes bytes = new RowBytes();
+    List<ByteBuffer> rows = new ArrayList<>();
+    for (int row = 0; row < columns.get(0).rows(); row++) {
+      bytes.clear();
+      bytes.put(BatchColumn.vectors(columns), row);
+      rows.add(ByteBuffer.wrap(bytes.toByteArray()));
+    }
+    return rows;
   }
 
   private static void compareWords(

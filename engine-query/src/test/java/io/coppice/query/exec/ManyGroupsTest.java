@@ -156,7 +156,8 @@ class ManyGroupsTest {
   void everyFunctionGivesTheSameWhateverTheThreadsAndTheMemory() throws IOException {
     List<String> functions =
         List.of(
-            "groupArray(n), uniqExact(n % 3), quantileExact(n), sum(n / 8), argMin(toString(n), -n)",
+            "groupArray(n), uniqExact(n % 3), quantileExact(n), sum(n / 8), argMin(toString(n),"
+                + " -n)",
             "anyLast(n), min(toString(n)), max(toDecimal64(n, 3)), avg(toDecimal32(n, 1))",
             "uniq(n), uniqCombined(n), uniqExact(toString(n), n % 2), uniqExact([n % 2])",
             "sumIf(n, n % 3 = 0), max(n % 2 = 0 ? NULL : n), sumDistinct(n % 4), sumCount(n)",
@@ -226,9 +227,10 @@ class ManyGroupsTest {
     Session session = new Session(three);
     for (String statement :
         List.of(
-            "CREATE TABLE low (n UInt32, a LowCardinality(Nullable(String)), b LowCardinality(String))"
-                + " ENGINE = MergeTree ORDER BY n SETTINGS index_granularity = 1000,"
-                + " min_bytes_for_wide_part = 0, min_rows_for_wide_part = 5000",
+            "CREATE TABLE low (n UInt32, a LowCardinality(Nullable(String)), b"
+                + " LowCardinality(String)) ENGINE = MergeTree ORDER BY n SETTINGS"
+                + " index_granularity = 1000, min_bytes_for_wide_part = 0, min_rows_for_wide_part ="
+                + " 5000",
             "INSERT INTO low SELECT n, k % 7 = 0 ? NULL : toString(k % 5), toString(k % 11000)"
                 + " FROM t WHERE n < 30000",
             "INSERT INTO low SELECT n, toString(k % 9), '' FROM t WHERE n < 3000",
@@ -280,6 +282,47 @@ class ManyGroupsTest {
   void rowsThatAreReadAgainCountOnce() throws IOException {
     String sql = "SELECT k FROM t GROUP BY k LIMIT 1 SETTINGS max_rows_to_read = " + ROWS;
     assertThat(lines(three, sql)).hasSize(1);
+  }
+
+  /** A run of such rows took more than all memory, before any of them could go to disk. */
+  @Test
+  @Tag("slow")
+  void longComputedValuesSpill() throws IOException {
+    String value = "concat(toString(n), repeat('x', 2000))";
+    for (String rows :
+        List.of(
+            "t",
+            "(SELECT * FROM t)",
+            CHAIN,
+            "(SELECT n FROM t UNION ALL SELECT n FROM t WHERE 0)",
+            "(SELECT number AS n FROM numbers(" + ROWS + "))")) {
+      for (String select :
+          List.of("%s AS v FROM %s GROUP BY v", "any(%s) AS v FROM %s GROUP BY n")) {
+        String sql =
+            "SELECT count(), sum(cityHash64(v)) FROM (SELECT "
+                + select.formatted(value, rows)
+                + ") SETTINGS max_memory_usage = 300000000";
+        assertThat(lines(three, sql))
+            .as(sql)
+            .isEqualTo(lines(three, "SELECT count(), sum(cityHash64(" + value + ")) FROM t"));
+      }
+    }
+  }
+
+  /** Only states have sets. A set holds 8,192 keys, and becomes an estimate at any further row. */
+  @Test
+  void uniqCombinedGivesTheResultsOfItsStates() throws IOException {
+    String rest =
+        " FROM (SELECT number % 4 AS g, intDiv(number, 4) % (g + COUNT) AS v FROM numbers(ROWS))"
+            + " GROUP BY g";
+    for (int count : List.of(200, 3000, 8190, 30_000)) {
+      for (int rows : List.of(8191, 8192, 8193, 40_000)) {
+        String sized = rest.replace("COUNT", "" + count).replace("ROWS", "" + 4 * rows);
+        assertThat(lines(one, "SELECT uniqCombined(v)" + sized))
+            .as(sized)
+            .isEqualTo(lines(one, "SELECT finalizeAggregation(uniqCombinedState(v))" + sized));
+      }
+    }
   }
 
   private static void fails(ErrorCode code, String sql) {
