@@ -287,9 +287,7 @@ final class Timings extends BlockAggregator {
   void load(int group, ByteReader from) {
     int form = from.u8();
     if (form != 3) {
-      for (int left = form == 1 ? from.u16() : NumberVectors.count(from); left > 0; left--) {
-        insert(group, from.u16(), 1);
-      }
+      loadValues(group, form == 1 ? from.u16() : NumberVectors.count(from), from);
       return;
     }
     toCounters(group);
@@ -308,6 +306,19 @@ final class Timings extends BlockAggregator {
         throw new EngineException(ErrorCode.INCORRECT_DATA, "a state of quantileTiming is damaged");
       }
       array[start + place] += from.u64();
+    }
+  }
+
+  private void loadValues(int group, int count, ByteReader from) {
+    int left = count;
+    for (; left > 0 && !counted[group]; left--) {
+      insert(group, from.u16(), 1);
+    }
+    long[] array = lists.array(group);
+    int start = lists.start(group);
+    totals[group] += left;
+    for (; left > 0; left--) {
+      array[start + Math.min(COUNTERS, counter(from.u16()))]++;
     }
   }
 

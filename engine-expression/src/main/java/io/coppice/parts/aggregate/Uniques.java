@@ -25,6 +25,9 @@ import java.util.List;
 final class Uniques extends Aggregator {
   private static final int MIN_MEAN_RUN = 16;
 
+  /** A state with more loaded hashes gets its table at once, which saving it needs anyway. */
+  private static final int MAX_PENDING_LOADED = 8;
+
   private final List<DataType> arguments;
   private final boolean states;
   private final boolean combined;
@@ -170,7 +173,7 @@ final class Uniques extends Aggregator {
   void load(int group, ByteReader from) {
     long before = hasSample(group) ? samples[group].heapBytes() : 0;
     if (states) {
-      loadInOrder(group, HashSample.read(from));
+      loadInOrder(group, from);
     } else {
       loadInAnyOrder(group, from);
     }
@@ -178,8 +181,16 @@ final class Uniques extends Aggregator {
   }
 
   /** ClickHouse makes a table of a state, and adds its hashes in the order of that table. */
-  private void loadInOrder(int group, HashSample read) {
-    if (hasSample(group) || read.isThinned()) {
+  private void loadInOrder(int group, ByteReader from) {
+    int zeroBits = HashSample.readZeroBits(from);
+    int count = HashSample.readCount(from);
+    if (count == 1 && zeroBits == 0) {
+      add(group, from.u32());
+      return;
+    }
+    HashSample read = new HashSample(count);
+    read.addStored(zeroBits, count, from);
+    if (hasSample(group) || read.isThinned() || pending.size(group) + count > MAX_PENDING_LOADED) {
       sample(group).merge(read);
     } else {
       read.forEach(hash -> add(group, hash));
