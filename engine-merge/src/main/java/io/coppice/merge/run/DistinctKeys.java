@@ -1,12 +1,13 @@
 package io.coppice.merge.run;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.compare.Comparisons;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.column.TypeOperators;
-import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.LoadedPart;
@@ -20,9 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.BaseFixedWidthVector;
-import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
  * Finds the granules of a part in which no row has the sorting key of another row of that part. A
@@ -120,8 +118,10 @@ public final class DistinctKeys {
         new GranuleRange(
             Math.max(0, chunk.from() - 1), Math.min(part.granuleCount(), chunk.to() + 1));
     try (BatchStream stream =
-        scan.over(List.of(part)).granules(Map.of(part.name(), List.of(read))).open(allocator)) {
-      BitSet repeats = stream.next() ? repeats(stream.batch()) : new BitSet();
+            scan.over(List.of(part)).granules(Map.of(part.name(), List.of(read))).open(allocator);
+        BatchMemory memory = new BatchMemory(allocator)) {
+      ColumnBatch batch = stream.nextColumns(memory);
+      BitSet repeats = batch != null ? repeats(batch, memory) : new BitSet();
       long start = part.granuleStart(read.from());
       for (int granule = chunk.from(); granule < chunk.to(); granule++) {
         int next = repeats.nextSetBit((int) (part.granuleStart(granule) - start));
@@ -132,42 +132,34 @@ public final class DistinctKeys {
   }
 
   /** The rows that have the key of the row before. */
-  private BitSet repeats(VectorSchemaRoot batch) {
+  private BitSet repeats(ColumnBatch batch, BatchMemory memory) {
     BitSet equal = new BitSet();
-    equal.set(1, batch.getRowCount());
+    equal.set(1, batch.rows());
     for (int i = key.size() - 1; i >= 0 && !equal.isEmpty(); i--) { // the last differs most often
       TypedExpression element = key.get(i);
-      if (element instanceof TypedExpression.ColumnReference column) {
-        keepEqual(batch.getVector(column.name()), element.type(), equal);
+      Values values =
+          element.column(new TypedExpression.Batch(batch, memory)).values(element.type());
+      if (values instanceof Values.Longs integers && values.nulls() == null && !values.constant()) {
+        equal.and(equalNeighbours(memory.lendingTo(integers.buffer()::asLongs), batch.rows()));
       } else {
-        try (FieldVector values = element.evaluate(batch, allocator)) {
-          keepEqual(values, element.type(), equal);
-        }
+        keepEqual(values, element.type(), equal);
       }
     }
     return equal;
   }
 
-  private static void keepEqual(FieldVector values, DataType type, BitSet rows) {
-    int width = values instanceof BaseFixedWidthVector fixed ? fixed.getTypeWidth() : 0;
-    if ((width == 4 || width == 8) && !values.getField().isNullable() && !type.bare().isFloat()) {
-      rows.and(equalWords(Vectors.data(values), width, values.getValueCount()));
-      return;
-    }
-    TypeOperators order = TypeOperators.of(type);
+  private static void keepEqual(Values values, DataType type, BitSet rows) {
     for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
-      if (order.compare(values, row - 1, values, row) != 0) {
+      if (Comparisons.compare(values, row - 1, values, row, type) != 0) {
         rows.clear(row);
       }
     }
   }
 
-  private static BitSet equalWords(long data, int width, int count) {
+  private static BitSet equalNeighbours(long[] values, int count) {
     BitSet equal = new BitSet();
     for (int row = 1; row < count; row++) {
-      if (width == 8
-          ? Memory.getLong(data + row * 8L) == Memory.getLong(data + row * 8L - 8)
-          : Memory.getInt(data + row * 4L) == Memory.getInt(data + row * 4L - 4)) {
+      if (values[row] == values[row - 1]) {
         equal.set(row);
       }
     }
