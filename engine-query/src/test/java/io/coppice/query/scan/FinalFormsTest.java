@@ -3,6 +3,8 @@ package io.coppice.query.scan;
 import static io.coppice.merge.run.GraphiteRollup.Metrics.ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
@@ -210,6 +212,27 @@ class FinalFormsTest {
       }
       db.run("OPTIMIZE TABLE t FINAL");
       assertThat(db.run("SELECT id FROM t")).as(what).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void tooLittleMemoryIsRefusedAndLeavesNothingBehind() throws IOException {
+    for (String engine : List.of("ReplacingMergeTree", "SummingMergeTree")) {
+      fill(engine, COLUMNS, "(Path, Time)", 6, 3000);
+      String query = "SELECT * FROM t FINAL SETTINGS use_columns_cache = 0, max_memory_usage = ";
+      List<String> rows = List.of();
+      int refused = 0;
+      for (long limit = 100_000 + random.nextInt(50_000); rows.isEmpty(); limit += limit / 3) {
+        try {
+          rows = db.run(query + limit);
+        } catch (EngineException e) {
+          assertThat(e.code()).as("seed %d", seed).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+          refused++;
+        }
+        assertThat(db.engine.allocator().getAllocatedMemory()).as("seed %d", seed).isZero();
+      }
+      assertThat(refused).isPositive();
+      assertThat(rows).isEqualTo(db.run(query + 0));
     }
   }
 
