@@ -24,6 +24,9 @@ public record GatheredBlock(VectorSchemaRoot rows, long number, Hashing hash) {
   /** Gets the blocks of an insert one after another, on any thread. */
   public interface Observer {
     void observe(GatheredBlock block) throws IOException;
+
+    /** May be told, between blocks, that one more follows at most. */
+    default void expectEnd() {}
   }
 
   static GatheredBlock of(List<FieldVector> columns, int rows, long number, Hashing hash) {

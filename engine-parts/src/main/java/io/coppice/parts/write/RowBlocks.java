@@ -106,6 +106,8 @@ public final class RowBlocks implements AutoCloseable {
   /** Hands over the last block. */
   public void finish() throws IOException {
     try {
+      gatherer.endWriting();
+      observer.expectEnd();
       gatherer.finish();
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "gathering rows to insert");

@@ -222,7 +222,7 @@ class FinalFormsTest {
       String query = "SELECT * FROM t FINAL SETTINGS use_columns_cache = 0, max_memory_usage = ";
       List<String> rows = List.of();
       int refused = 0;
-      for (long limit = 100_000 + random.nextInt(50_000); rows.isEmpty(); limit += limit / 3) {
+      for (long limit = 100_000L + random.nextInt(50_000); rows.isEmpty(); limit += limit / 3) {
         try {
           rows = db.run(query + limit);
         } catch (EngineException e) {

@@ -37,7 +37,22 @@ public abstract class PartlessInsert extends FeedingInsert {
       Surroundings surroundings,
       BufferAllocator allocator) {
     blocks =
-        new RowBlocks(table, settings.blocks(), settings.with(surroundings), allocator, this::pass);
+        new RowBlocks(
+            table,
+            settings.blocks(),
+            settings.with(surroundings),
+            allocator,
+            new GatheredBlock.Observer() {
+              @Override
+              public void observe(GatheredBlock block) throws IOException {
+                pass(block);
+              }
+
+              @Override
+              public void expectEnd() {
+                observer.expectEnd();
+              }
+            });
   }
 
   /** Takes a block of all stored columns, which is borrowed for the call. */

@@ -89,6 +89,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
   private long blockValues;
 
   private long blockBytes;
+  private boolean isEnding;
   private boolean targetsFirst;
   private InsertOptions options;
   private UnaryOperator<String> origins = UnaryOperator.identity();
@@ -363,6 +364,12 @@ public final class ViewFeed implements GatheredBlock.Observer {
     }
   }
 
+  /** The target of a view can then be prepared while the other views still run. */
+  @Override
+  public void expectEnd() {
+    isEnding = true;
+  }
+
   private void run(Block block, boolean late) throws IOException {
     try {
       forEachBranch(
@@ -422,6 +429,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
         });
     if (branch.shared.isEmpty() && branch.begun.isPresent()) {
       branch.begun.orElseThrow().insert().prepare();
+    } else if (isEnding && !branch.late && branch.shared.isPresent()) {
+      branch.shared.get().prepare();
     }
   }
 
