@@ -20,6 +20,9 @@ final class States extends Encoding {
   private final Substream stream;
   private final StateLayout layout;
 
+  /** What the states that were decoded last let it expect. */
+  private long lastRowBytes = 16;
+
   States(Substream stream, StateLayout layout) {
     this.stream = stream;
     this.layout = layout;
@@ -68,6 +71,37 @@ final class States extends Encoding {
       }
       row += n;
     }
+  }
+
+  @Override
+  public boolean decodes() {
+    return true;
+  }
+
+  @Override
+  public <T> T decode(Sources sources, int rows, Decoding<T> to) throws IOException {
+    if (rows == 0) {
+      return to.empty();
+    }
+    int size = layout.sizeBytes();
+    DecodedBytes data =
+        new DecodedBytes(
+            sources.at(stream), to, (size > 0 ? size : lastRowBytes) * rows, stream.name());
+    int[] offsets = SizeStreams.firstOffsets(rows);
+    for (int row = 0; row < rows; ) {
+      offsets = SizeStreams.withRoom(offsets, row, rows);
+      if (size > 0) {
+        data.pass((offsets.length - 1L - row) * size);
+        for (; row < offsets.length - 1; row++) {
+          offsets[row + 1] = offsets[row] + size;
+        }
+      } else {
+        layout.pass(data);
+        offsets[++row] = data.size();
+      }
+    }
+    lastRowBytes = data.expectedRowBytes(rows);
+    return to.strings(data.array(), offsets);
   }
 
   @Override

@@ -24,16 +24,11 @@ final class Strings extends Encoding {
 
   private static final long TRUSTED_BYTES = 1L << 26;
 
-  /** With so much room behind decoded strings, the last ones too are read as whole words. */
-  private static final int SLACK_BYTES = 32;
-
-  private static final long MAX_DECODED_BYTES = Vectors.MOST_BYTES - SLACK_BYTES;
-
   private final Optional<Substream> sizes;
   private final Substream bytes;
   private byte[] chunk = new byte[0];
 
-  /** A little more than the mean size of the strings that were decoded last from one stream. */
+  /** What the strings that were decoded last from one stream let it expect. */
   private long lastRowBytes = 16;
 
   Strings(Optional<Substream> sizes, Substream bytes) {
@@ -185,53 +180,23 @@ final class Strings extends Encoding {
             rows,
             (size, end) ->
                 sizeSource.checkedCount(size, Vectors.MOST_BYTES - end, "bytes of a string"));
-    sizeSource.checkedCount(offsets[rows], MAX_DECODED_BYTES, "bytes of strings");
-    byte[] data = to.bytes(withSlack(Math.min(offsets[rows], Decoding.TRUSTED_BYTES)));
-    return to.strings(
-        append(sources.at(bytes), offsets[rows], data, 0, offsets[rows], to), offsets);
+    DecodedBytes data = new DecodedBytes(sources.at(bytes), to, offsets[rows], bytes.name());
+    data.pass(offsets[rows]);
+    return to.strings(data.array(), offsets);
   }
 
   private <T> T decodeOneStream(Source source, int rows, Decoding<T> to) throws IOException {
     int[] offsets = SizeStreams.firstOffsets(rows);
-    byte[] data = to.bytes(withSlack(Math.min(lastRowBytes * rows, Decoding.TRUSTED_BYTES)));
+    DecodedBytes data = new DecodedBytes(source, to, lastRowBytes * rows, bytes.name());
     for (int row = 0; row < rows; row++) {
       offsets = SizeStreams.withRoom(offsets, row, rows);
       // Those that are quickly had, then one of any kind.
-      row += source.readShortStrings(offsets.length - 2 - row, offsets, row, data);
-      int size = source.readCount(MAX_DECODED_BYTES - offsets[row], "bytes of a string");
-      data = append(source, size, data, offsets[row], MAX_DECODED_BYTES, to);
-      offsets[row + 1] = offsets[row] + size;
+      row += data.readShortStrings(offsets.length - 2 - row, offsets, row);
+      data.pass(source.readCount(Vectors.MOST_BYTES - data.size(), "bytes of a string"));
+      offsets[row + 1] = data.size();
     }
-    lastRowBytes = offsets[rows] * 9L / 8 / rows + 1;
-    return to.strings(data, offsets);
-  }
-
-  /**
-   * Reads bytes behind the first {@code at} of an array, and returns that or a larger one. It grows
-   * in steps, so that wrong sizes meet the end of the data before that of the memory.
-   *
-   * @param maxBytes that the array will ever need
-   */
-  private static byte[] append(
-      Source source, int sizeBytes, byte[] array, int at, long maxBytes, Decoding<?> to)
-      throws IOException {
-    byte[] data = array;
-    for (int filled = at, end = at + sizeBytes; filled < end; ) {
-      if (data.length < withSlack(filled + 1L)) {
-        long wanted = Math.max(2L * filled, Math.min(end, Decoding.TRUSTED_BYTES));
-        byte[] larger = to.bytes(withSlack(Math.min(wanted, maxBytes)));
-        System.arraycopy(data, 0, larger, 0, filled);
-        data = larger;
-      }
-      int count = data.length >= withSlack(end) ? end - filled : data.length - SLACK_BYTES - filled;
-      source.read(data, filled, count);
-      filled += count;
-    }
-    return data;
-  }
-
-  private static int withSlack(long sizeBytes) {
-    return (int) sizeBytes + SLACK_BYTES;
+    lastRowBytes = data.expectedRowBytes(rows);
+    return to.strings(data.array(), offsets);
   }
 
   @Override

@@ -76,6 +76,9 @@ class HeapDecodingTest {
         "Array(UInt8) | arrayResize([toUInt8(id)], 60000, 7) | with_types",
         "Array(Nullable(String)) | arrayResize([toString(id), NULL], 60000, 'a') | with_types",
         "Array(String) | arrayResize([toString(id)], 60000, 'a') | basic",
+        "AggregateFunction(groupArray, UInt32) | arrayReduce('groupArrayState', arrayResize([id],"
+            + " 60000, 7)) | with_types",
+        "AggregateFunction(sum, UInt32) | initializeAggregation('sumState', id) | with_types",
         "Array(LowCardinality(String)) | arrayResize([toString(id)], 60000, 'a') | with_types"
       })
   void moreValuesThanAreTrustedAreDecodedInSteps(String type, String value, String version)

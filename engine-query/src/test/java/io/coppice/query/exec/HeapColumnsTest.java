@@ -82,6 +82,9 @@ class HeapColumnsTest {
               FROM numbers(80000)\
               """);
     }
+    run(
+        "CREATE TABLE states ENGINE = AggregatingMergeTree ORDER BY n AS SELECT n, sumState(k) AS"
+            + " total, uniqState(s) AS names FROM t GROUP BY n");
     run("CREATE VIEW w AS SELECT n + 1 AS n, s FROM t");
     run(
         "CREATE TABLE pro (k UInt32, s String, PROJECTION by_s (SELECT * ORDER BY s)) ENGINE ="

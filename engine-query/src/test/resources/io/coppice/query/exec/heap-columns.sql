@@ -43,6 +43,7 @@ SELECT sum(n), max(length(s)) FROM r FINAL
 WITH RECURSIVE c AS (SELECT k + 0 AS i FROM t WHERE k = 1 UNION ALL SELECT i + 1 FROM c WHERE i < 5) SELECT sum(i) FROM c
 SELECT count() FROM t WHERE k < 50000
 SELECT max(s), sum(n) FROM w
+SELECT sumMerge(total), uniqMerge(names) FROM states WHERE n % 3 = 1
 SELECT sum(k) FROM pro WHERE s = 's77'
 SELECT n, lc, count() FROM t GROUP BY GROUPING SETS ((n), (lc))
 SELECT s FROM t QUALIFY row_number() OVER (PARTITION BY n ORDER BY f) <= 2
