@@ -28,7 +28,7 @@ class InnerLoopsTest {
   private static final Set<String> CLASSES =
       Set.of(
           """
-          SizeStreams NumberWidths NumberMemory NumberPicks NumberTests NumberFolds NumberLoops StringLoops
+          NumberWidths NumberMemory NumberPicks NumberTests NumberFolds NumberLoops StringLoops
           Widths DoubleDeltaBody DirectGroups GroupOrder LongTable RadixSort PairSet
           Counts LongSums DoubleSums LongExtremes DoubleExtremes RankSelection\
           """
@@ -41,7 +41,7 @@ class InnerLoopsTest {
       Pattern.compile(
           """
           (Counts|Long.*|Double.*)\\.(absorb|write)|NumberWidths\\.copy|NumberMemory\\.(read|store)\
-          |SizeStreams\\.read|DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
+          |DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
           |LongTable\\.(rebuild|finish)|PairSet\\.merge|RadixSort\\.sortPacked\
           """);
 

@@ -158,6 +158,16 @@ public final class BatchColumn {
     return kept;
   }
 
+  /** The values in arrays of a lender, if they have yet to be picked from others; else null. */
+  Values pickedInto(ScratchArrays lender, DataType as) {
+    if (source == null || values != null || ofVector || isCoded()) {
+      return null;
+    }
+    shorten();
+    Values all = source.values(as);
+    return lender.lendingTo(() -> all.pick(selection.rows(), rows));
+  }
+
   /** Selects from the first column that has its rows, so that no step between is copied. */
   private void shorten() {
     while (source.source != null

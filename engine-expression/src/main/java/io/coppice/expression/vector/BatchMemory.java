@@ -14,11 +14,21 @@ import org.apache.arrow.vector.FieldVector;
  */
 public final class BatchMemory implements AutoCloseable {
   private final BufferAllocator allocator;
-  private final ScratchArrays scratch = new ScratchArrays();
+  private final ScratchArrays scratch;
   private final List<FieldVector> vectors = new ArrayList<>();
 
   public BatchMemory(BufferAllocator allocator) {
+    this(allocator, new ScratchArrays());
+  }
+
+  private BatchMemory(BufferAllocator allocator, ScratchArrays scratch) {
     this.allocator = allocator;
+    this.scratch = scratch;
+  }
+
+  /** Memory for batches that one thread fills and another releases. It keeps their arrays. */
+  public static BatchMemory keeping(BufferAllocator allocator) {
+    return new BatchMemory(allocator, ScratchArrays.keeping());
   }
 
   /** Memory for a look at columns that asks for no other form of an Arrow vector. */

@@ -39,6 +39,8 @@ public final class ColumnBuffer {
   /** Lends the arrays of pieces, which are narrowed when they are joined; null for one piece. */
   private final ScratchArrays lender;
 
+  private boolean onlyLends;
+
   public ColumnBuffer(DataType type) {
     this(type, new ScratchArrays());
   }
@@ -48,8 +50,15 @@ public final class ColumnBuffer {
     this.lender = lender;
   }
 
+  /** A buffer whose pieces lie in a memory. Its rows are only for {@link #lend}. */
+  public static ColumnBuffer in(BatchMemory memory, DataType type) {
+    ColumnBuffer buffer = new ColumnBuffer(type, memory.scratch());
+    buffer.onlyLends = true;
+    return buffer;
+  }
+
   /** A buffer that copies each piece to its final form, so that a single one is copied once. */
-  static ColumnBuffer ofOnePiece(DataType type) {
+  public static ColumnBuffer ofOnePiece(DataType type) {
     return new ColumnBuffer(type, null);
   }
 
@@ -75,11 +84,29 @@ public final class ColumnBuffer {
       addCodes(strings, coded.codes().numbers(), from, to);
       return;
     }
+    Values picked =
+        onlyLends && to - from == column.rows() ? column.pickedInto(lender, type) : null;
+    if (picked != null) {
+      addPiece(new CompactColumn(picked, null, true));
+      return;
+    }
     CompactColumn kept = column.kept();
     if (kept != null) {
       add(kept, from, to);
     } else {
       add(column.values(type), from, to);
+    }
+  }
+
+  /** Adds all rows of a column that is no constant and lies {@link #in} the buffer's memory. */
+  public void adopt(BatchColumn column) {
+    CodedValues coded = column.coded();
+    if (coded != null
+        && coded.dictionary() instanceof Values.Strings strings
+        && takes(strings, column.rows())) {
+      addCodes(strings, coded.codes().numbers(), 0, column.rows());
+    } else {
+      addPiece(new CompactColumn(column.values(type), null, true));
     }
   }
 

@@ -24,6 +24,9 @@ public final class ScratchArrays {
    */
   private static final long MAX_LENT_BYTES = 8 << 20;
 
+  /** The same for a lender that is {@link #keeping} its arrays. */
+  private static final long MAX_KEPT_BYTES = 64 << 20;
+
   /** The most free arrays of one kind that a thread keeps. */
   private static final int MAX_FREE = 64;
 
@@ -39,6 +42,9 @@ public final class ScratchArrays {
   private final List<Loan> lent = new ArrayList<>();
   private long lentBytes;
 
+  /** The free arrays of each kind, if it keeps them instead of the thread; and else null. */
+  private List<List<Loan>> own;
+
   private record Kind<T>(int number, Class<T> type, int widthBytes, IntFunction<T> allocation) {}
 
   private record Loan(int kind, Object array, int length) {}
@@ -52,11 +58,25 @@ public final class ScratchArrays {
     List<Loan> free(int kind) {
       List<List<Loan>> all = free.get();
       if (all == null) {
-        all = Stream.<List<Loan>>generate(ArrayList::new).limit(KINDS).toList();
+        all = noLoans();
         free = new WeakReference<>(all);
       }
       return all.get(kind);
     }
+  }
+
+  /**
+   * A lender for batches that one thread fills and another releases. It keeps the arrays of its
+   * last batch itself.
+   */
+  static ScratchArrays keeping() {
+    ScratchArrays scratch = new ScratchArrays();
+    scratch.own = noLoans();
+    return scratch;
+  }
+
+  private static List<List<Loan>> noLoans() {
+    return Stream.<List<Loan>>generate(ArrayList::new).limit(KINDS).toList();
   }
 
   /** Computes something with arrays that are lent by this. */
@@ -86,15 +106,26 @@ public final class ScratchArrays {
       return;
     }
     OfThread thread = THREAD.get();
+    if (own != null) {
+      own.forEach(List::clear);
+    }
     for (int i = lent.size() - 1; i >= 0; i--) { // the next batch asks in the same order
-      List<Loan> free = thread.free(lent.get(i).kind);
-      if (free.size() == MAX_FREE) {
+      List<Loan> free = free(lent.get(i).kind, thread);
+      if (own == null && free.size() == MAX_FREE) {
         free.remove(0);
       }
       free.add(lent.get(i));
     }
     lent.clear();
     lentBytes = 0;
+  }
+
+  private List<Loan> free(int kind, OfThread thread) {
+    return own != null ? own.get(kind) : thread.free(kind);
+  }
+
+  private boolean mayLend(long sizeBytes) {
+    return lentBytes + sizeBytes <= (own != null ? MAX_KEPT_BYTES : MAX_LENT_BYTES);
   }
 
   public static byte[] bytes(int length) {
@@ -121,10 +152,10 @@ public final class ScratchArrays {
   private static <T> T array(Kind<T> kind, int length) {
     OfThread thread = length < MIN_LENGTH ? null : THREAD.get();
     ScratchArrays scratch = thread == null ? null : thread.active;
-    if (scratch == null || scratch.lentBytes + (long) length * kind.widthBytes > MAX_LENT_BYTES) {
+    if (scratch == null || !scratch.mayLend((long) length * kind.widthBytes)) {
       return kind.allocation.apply(length);
     }
-    List<Loan> free = thread.free(kind.number);
+    List<Loan> free = scratch.free(kind.number, thread);
     int place = free.size() - 1;
     while (place >= 0
         && (free.get(place).length < length || free.get(place).length > 8L * length)) {

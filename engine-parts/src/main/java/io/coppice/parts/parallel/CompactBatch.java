@@ -11,12 +11,16 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Reserved;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
- * A batch of {@link CompactColumn}s on its way to another operator, which can keep them without a
- * copy. Its heap counts against an allocator. Confined to one thread at a time.
+ * A batch of {@link CompactColumn}s on its way to another operator. Its heap counts against an
+ * allocator. Confined to one thread at a time.
  */
 public final class CompactBatch implements OwnedBatch {
   private final Schema schema;
@@ -24,18 +28,74 @@ public final class CompactBatch implements OwnedBatch {
   private final BufferAllocator allocator;
   private final List<ColumnBuffer> buffers;
 
+  /** The memory of a batch that {@link Lender} has made, and where it goes back to; else null. */
+  private BatchMemory lent;
+
+  private Lender lender;
+
   /** Both are null until it is finished. */
   private List<CompactColumn> columns;
 
   private Reserved reserved;
   private int rows;
 
-  /** A batch of no rows, with a type for each field. */
+  /**
+   * Makes batches that use the arrays of closed ones again, which costs much less than new arrays
+   * of their size. An operator that holds their rows copies them. Thread-safe.
+   */
+  public static final class Lender {
+    private final Queue<BatchMemory> spare = new ConcurrentLinkedQueue<>();
+    private final BufferAllocator allocator;
+
+    public Lender(BufferAllocator allocator) {
+      this.allocator = allocator;
+    }
+
+    /** A batch of no rows, with a type for each field. */
+    public CompactBatch batch(Schema schema, List<DataType> types) {
+      BatchMemory memory =
+          Objects.requireNonNullElseGet(spare.poll(), () -> BatchMemory.keeping(allocator));
+      CompactBatch batch =
+          new CompactBatch(schema, types, allocator, type -> ColumnBuffer.in(memory, type));
+      batch.lent = memory;
+      batch.lender = this;
+      return batch;
+    }
+  }
+
+  /** A batch of no rows, with a type for each field. An operator can hold it without a copy. */
   public CompactBatch(Schema schema, List<DataType> types, BufferAllocator allocator) {
+    this(schema, types, allocator, ColumnBuffer::new);
+  }
+
+  /** As the constructor, for a batch that gets a single piece. */
+  public static CompactBatch ofOnePiece(
+      Schema schema, List<DataType> types, BufferAllocator allocator) {
+    return new CompactBatch(schema, types, allocator, ColumnBuffer::ofOnePiece);
+  }
+
+  private CompactBatch(
+      Schema schema,
+      List<DataType> types,
+      BufferAllocator allocator,
+      Function<DataType, ColumnBuffer> buffer) {
     this.schema = schema;
     this.types = types;
     this.allocator = allocator;
-    this.buffers = types.stream().map(ColumnBuffer::new).toList();
+    this.buffers = types.stream().map(buffer).toList();
+  }
+
+  /** The memory of a batch that a {@link Lender} has made. */
+  public BatchMemory memory() {
+    return lent;
+  }
+
+  /** As {@link #add} without a copy, for a piece that was made in the {@link #memory}. */
+  public void adopt(ColumnBatch piece) {
+    for (int i = 0; i < buffers.size(); i++) {
+      buffers.get(i).adopt(piece.columns().get(i));
+    }
+    rows += piece.rows();
   }
 
   @Override
@@ -49,7 +109,8 @@ public final class CompactBatch implements OwnedBatch {
   @Override
   public void finish(int count) {
     if (columns == null) {
-      columns = buffers.stream().map(ColumnBuffer::take).toList();
+      columns =
+          buffers.stream().map(buffer -> lent == null ? buffer.take() : buffer.lend(lent)).toList();
       reserved = Reserved.ofBlock(allocator, "a batch of rows", sizeBytes());
     }
     rows = count;
@@ -78,6 +139,11 @@ public final class CompactBatch implements OwnedBatch {
   public void close() {
     if (reserved != null) {
       reserved.close();
+    }
+    if (lent != null) {
+      lent.release();
+      lender.spare.add(lent);
+      lent = null;
     }
   }
 }

@@ -28,14 +28,20 @@ public interface BatchStream extends AutoCloseable {
   VectorSchemaRoot batch();
 
   /**
-   * Moves to the next batch and gives its columns, for an operator; null at the end. A caller uses
-   * just one of this, {@link #nextOutput} and {@link #next}.
+   * Moves to the next batch and gives its columns, which an operator can hold without a copy; null
+   * at the end. A caller keeps to one way of moving on.
    *
    * @param memory the caller's, which it releases before the next call
    */
   @Internal
   default ColumnBatch nextColumns(BatchMemory memory) throws IOException {
     return next() ? ColumnBatch.of(batch(), memory) : null;
+  }
+
+  /** As {@link #nextColumns}, for an operator that holds no rows, or copies them. */
+  @Internal
+  default ColumnBatch nextLent(BatchMemory memory) throws IOException {
+    return nextColumns(memory);
   }
 
   /**

@@ -278,16 +278,41 @@ final class GranuleReader implements AutoCloseable {
     }
   }
 
-  /** The rows of a task that pass, on the heap. The caller closes them. */
+  /** The rows of a task that pass, for an operator that holds them. The caller closes them. */
   CompactBatch compact(Task task, Schema schema, BufferAllocator counting) throws IOException {
-    List<DataType> types =
-        schema.getFields().stream().map(field -> plans.get(field.getName()).type()).toList();
-    CompactBatch batch = new CompactBatch(schema, types, counting);
-    for (Task piece : pieces(task)) {
+    List<Task> pieces = pieces(task);
+    CompactBatch batch =
+        pieces.size() == 1
+            ? CompactBatch.ofOnePiece(schema, types(schema), counting)
+            : new CompactBatch(schema, types(schema), counting);
+    for (Task piece : pieces) {
       read(piece, schema, batch::add);
     }
     batch.finish(batch.rows());
     return batch;
+  }
+
+  /** As {@link #compact}, in lent arrays. Unless rows are selected, they are decoded there. */
+  CompactBatch lend(Task task, Schema schema, CompactBatch.Lender lender) throws IOException {
+    CompactBatch batch = lender.batch(schema, types(schema));
+    try {
+      for (Task piece : pieces(task)) {
+        if (selects(task)) {
+          read(piece, schema, batch::add);
+        } else {
+          read(prefetch, piece, schema, batch.memory(), rows -> batch.adopt(rows.batch(schema)));
+        }
+      }
+      batch.finish(batch.rows());
+      return batch;
+    } catch (IOException | RuntimeException | Error e) {
+      batch.close();
+      throw e;
+    }
+  }
+
+  private List<DataType> types(Schema schema) {
+    return schema.getFields().stream().map(field -> plans.get(field.getName()).type()).toList();
   }
 
   private boolean selects(Task task) {
@@ -314,7 +339,7 @@ final class GranuleReader implements AutoCloseable {
     int filled = 0;
     for (Task piece : pieces) {
       int at = filled;
-      filled += read(prefetch, piece, schema, rows -> rows.appendTo(schema, to, at));
+      filled += read(prefetch, piece, schema, memory, rows -> rows.appendTo(schema, to, at));
     }
     to.finish(filled);
     return to;
@@ -327,13 +352,13 @@ final class GranuleReader implements AutoCloseable {
 
   /** Gives the rows of a task that pass, if there are any, as the columns of a schema. */
   void read(Task task, Schema schema, Sink to) throws IOException {
-    read(prefetch, task, schema, rows -> to.add(rows.batch(schema)));
+    read(prefetch, task, schema, memory, rows -> to.add(rows.batch(schema)));
   }
 
   /** As {@link #read(Task, Schema, Sink)}, for granules that do not follow the scan's order. */
   void readAlone(Task task, Schema schema, Sink to) throws IOException {
     try (ScanPrefetch alone = ScanPrefetch.of(List.of(task), plans, marks).orElse(null)) {
-      read(Optional.ofNullable(alone), task, schema, rows -> to.add(rows.batch(schema)));
+      read(Optional.ofNullable(alone), task, schema, memory, rows -> to.add(rows.batch(schema)));
     }
   }
 
@@ -395,11 +420,16 @@ final class GranuleReader implements AutoCloseable {
     }
   }
 
-  /** Returns how many rows have passed. */
-  private int read(Optional<ScanPrefetch> ahead, Task task, Schema schema, Output output)
+  /**
+   * Returns how many rows have passed.
+   *
+   * @param into the memory of the columns; that of the reader is released afterwards
+   */
+  private int read(
+      Optional<ScanPrefetch> ahead, Task task, Schema schema, BatchMemory into, Output output)
       throws IOException {
     if (ahead.isEmpty() || !task.part().remote()) {
-      return read(task, schema, any -> {}, output);
+      return read(task, schema, into, any -> {}, output);
     }
     Set<String> wanted = new LinkedHashSet<>();
     schema.getFields().forEach(field -> wanted.add(field.getName()));
@@ -417,16 +447,18 @@ final class GranuleReader implements AutoCloseable {
     try (Cancellation.Binding bound = cancellation.orElseThrow().bind()) {
       ahead.get().begin(task, new ScanPrefetch.Columns(first, bySize), rest, decompressor);
       try {
-        return read(task, schema, left -> ahead.get().passed(left, rest, decompressor), output);
+        return read(
+            task, schema, into, left -> ahead.get().passed(left, rest, decompressor), output);
       } finally {
         ahead.get().end(task);
       }
     }
   }
 
-  private int read(Task task, Schema schema, Passing passing, Output output) throws IOException {
+  private int read(Task task, Schema schema, BatchMemory into, Passing passing, Output output)
+      throws IOException {
     PartCursor part = cursor(task.part());
-    GranuleColumns batch = new GranuleColumns(part, task, plans, kept, memory);
+    GranuleColumns batch = new GranuleColumns(part, task, plans, kept, into);
     GranuleColumns rest = batch;
     rowsRead += batch.rows;
     boolean masked = masking && part.part().masked();
@@ -447,7 +479,7 @@ final class GranuleReader implements AutoCloseable {
         ofAsked = count == batch.rows ? null : Selection.ascending(selected, count);
         ofRest = ofAsked;
         if (left.rows() < batch.rows) {
-          rest = new GranuleColumns(part, left, plans, kept, memory);
+          rest = new GranuleColumns(part, left, plans, kept, into);
           ofRest = count == rest.rows ? null : Selection.ascending(restSelected, count);
         }
       }

@@ -7,6 +7,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.OwnedBatch;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.parallel.CompactBatch;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.write.Workers;
@@ -30,6 +31,7 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  */
 final class ParallelBatches implements BatchStream {
   private final BufferAllocator allocator;
+  private final CompactBatch.Lender lender;
   private final AutoCloseable lease;
   private final Schema schema;
   private final Supplier<GranuleReader> readers;
@@ -64,6 +66,7 @@ final class ParallelBatches implements BatchStream {
       ScanReport chosen,
       long limit) {
     this.allocator = allocator;
+    this.lender = new CompactBatch.Lender(allocator);
     this.lease = lease;
     this.schema = schema;
     this.readers = readers;
@@ -139,6 +142,13 @@ final class ParallelBatches implements BatchStream {
   @Override
   public ColumnBatch nextColumns(BatchMemory memory) throws IOException {
     return advance((reader, task) -> reader.compact(task, schema, allocator))
+        .map(batch -> batch.open(memory, results))
+        .orElse(null);
+  }
+
+  @Override
+  public ColumnBatch nextLent(BatchMemory memory) throws IOException {
+    return advance((reader, task) -> reader.lend(task, schema, lender))
         .map(batch -> batch.open(memory, results))
         .orElse(null);
   }

@@ -22,6 +22,7 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
 /** A scan on the calling thread. Batches in Arrow fill one set of vectors again and again. */
 final class SerialBatches implements BatchStream {
   private final BufferAllocator allocator;
+  private final CompactBatch.Lender lender;
   private final AutoCloseable lease;
   private final GranuleReader reader;
   private final Iterator<GranuleReader.Task> tasks;
@@ -52,6 +53,7 @@ final class SerialBatches implements BatchStream {
       boolean stepping) {
     this.stepping = stepping;
     this.allocator = allocator;
+    this.lender = new CompactBatch.Lender(allocator);
     this.lease = lease;
     this.reader = reader;
     this.tasks = tasks;
@@ -79,6 +81,12 @@ final class SerialBatches implements BatchStream {
   @Override
   public ColumnBatch nextColumns(BatchMemory memory) throws IOException {
     OwnedBatch batch = read(task -> held = reader.compact(task, schema(), allocator));
+    return batch == null ? null : batch.open(memory, results);
+  }
+
+  @Override
+  public ColumnBatch nextLent(BatchMemory memory) throws IOException {
+    OwnedBatch batch = read(task -> held = reader.lend(task, schema(), lender));
     return batch == null ? null : batch.open(memory, results);
   }
 

@@ -61,6 +61,7 @@ class HeapDecodingTest {
           Scan scan = condition.isEmpty() ? all : all.where(condition);
           assertThat(Samples.rowsOnHeap(scan, allocator))
               .as("seed %d, %s, %s, %s", seed, columns, settings, condition)
+              .isEqualTo(Samples.rowsOnHeap(scan, true, allocator))
               .isEqualTo(Samples.rows(scan, allocator));
         }
       }

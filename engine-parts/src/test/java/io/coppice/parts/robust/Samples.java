@@ -84,11 +84,17 @@ public final class Samples {
 
   /** As {@link #rows(Scan, BufferAllocator)}, through the columns that an operator gets. */
   static byte[] rowsOnHeap(Scan scan, BufferAllocator allocator) throws IOException {
+    return rowsOnHeap(scan, false, allocator);
+  }
+
+  static byte[] rowsOnHeap(Scan scan, boolean lent, BufferAllocator allocator) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (BatchStream batches = scan.open(allocator);
         NativeWriter writer = new NativeWriter(Channels.newChannel(out), allocator);
         BatchMemory memory = new BatchMemory(allocator)) {
-      for (ColumnBatch batch; (batch = batches.nextColumns(memory)) != null; memory.release()) {
+      for (ColumnBatch batch;
+          (batch = lent ? batches.nextLent(memory) : batches.nextColumns(memory)) != null;
+          memory.release()) {
         writer.write(batch.toArrow());
       }
     }

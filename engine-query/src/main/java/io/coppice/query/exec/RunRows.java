@@ -37,6 +37,7 @@ public final class RunRows extends ColumnRows {
   private final Rows from;
   private final boolean mayEndEarly;
   private final Schema schema;
+  private final CompactBatch.Lender lender;
   private final Workers workers;
   private final ReadProgress read;
   private final DictionaryResults results = new DictionaryResults();
@@ -67,6 +68,7 @@ public final class RunRows extends ColumnRows {
     this.from = from;
     this.mayEndEarly = mayEndEarly;
     this.schema = Batches.schema(from.columns());
+    this.lender = new CompactBatch.Lender(allocator);
     this.workers = workers;
     this.read = read;
   }
@@ -149,7 +151,7 @@ public final class RunRows extends ColumnRows {
   private OwnedBatch emptyBatch() {
     List<DataType> types = columns().stream().map(OutputColumn::type).toList();
     if (!isOutput) {
-      return new CompactBatch(schema, types, memory.allocator());
+      return lender.batch(schema, types);
     }
     CollectedBatch vectors =
         new CollectedBatch(schema, Batches.vectors(columns(), memory.allocator()), types::get);

@@ -74,14 +74,20 @@ public final class ScanRows extends ColumnRows {
     if (counter.exhausted()) {
       return null;
     }
-    ColumnBatch batch;
-    if (memory.allocator() != null) {
-      batch = isOutput ? stream.nextOutput(memory) : stream.nextColumns(memory);
-    } else {
-      batch = stream.next() ? ColumnBatch.of(stream.batch(), memory) : null;
-    }
+    ColumnBatch batch = read();
     count(stream.report());
     return batch;
+  }
+
+  private ColumnBatch read() throws IOException {
+    if (memory.allocator() == null) {
+      return stream.next() ? ColumnBatch.of(stream.batch(), memory) : null;
+    }
+    if (isOutput) {
+      return stream.nextOutput(memory);
+    }
+    // An operator that holds the rows of a whole table takes them in runs.
+    return divided != null ? stream.nextLent(memory) : stream.nextColumns(memory);
   }
 
   private void count(ScanReport report) {
