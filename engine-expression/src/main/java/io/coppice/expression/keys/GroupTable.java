@@ -234,7 +234,7 @@ public final class GroupTable {
     packings = 0;
   }
 
-  /** The values of one key, a row for each group, in arrays that the caller may keep. */
+  /** The values of one key, a row for each group, in arrays that may be lent. */
   public Values key(int index) {
     return keys.get(index).copy();
   }

@@ -1,7 +1,5 @@
 package io.coppice.expression.keys;
 
-import io.coppice.base.bytes.Memory;
-import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberPicks;
@@ -104,9 +102,8 @@ public final class RowEquality {
       }
       if (size <= 16 && begin <= bytes.length - 16 && other <= theirs.length - 16) {
         differ |=
-            (Memory.getLong(bytes, begin) ^ Memory.getLong(theirs, other)) & ByteScans.mask(size)
-                | (Memory.getLong(bytes, begin + 8) ^ Memory.getLong(theirs, other + 8))
-                    & ByteScans.mask(Math.max(0, size - 8));
+            RowHashes.lowWord(bytes, begin, size) ^ RowHashes.lowWord(theirs, other, size)
+                | RowHashes.highWord(bytes, begin, size) ^ RowHashes.highWord(theirs, other, size);
       } else if (!Arrays.equals(bytes, begin, begin + size, theirs, other, other + size)) {
         return false;
       }

@@ -2,6 +2,7 @@ package io.coppice.expression.keys;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
@@ -9,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 
 /**
  * 64-bit hashes of the keys of rows, column by column. Keys that are equal by {@link RowEquality}
@@ -23,6 +25,10 @@ public final class RowHashes {
   private static final long B = 0xE7037ED1A0B428DBL;
   private static final long C = 0x8EBC6AF09C88C6E3L;
   private static final long OF_NULL = 0x589965CC75374CC3L;
+
+  /** At 8 + n, a mask of the lowest n bytes of a word. */
+  private static final long[] MASKS =
+      IntStream.rangeClosed(-8, 16).mapToLong(n -> ByteScans.mask(Math.max(0, n))).toArray();
 
   /** Never changed. */
   private static final long[] ZEROS = new long[BLOCK];
@@ -122,9 +128,26 @@ public final class RowHashes {
   }
 
   private static void digestStrings(byte[] bytes, int[] offsets, int first, int size, long[] to) {
+    int lastShort = bytes.length - 16;
     for (int i = 0; i < size; i++) {
-      to[i] = digest(bytes, offsets[first + i], offsets[first + i + 1] - offsets[first + i]);
+      int from = offsets[first + i];
+      int length = offsets[first + i + 1] - from;
+      to[i] =
+          (from | length | 16 - length | lastShort - from) >= 0
+              ? fold(
+                  lowWord(bytes, from, length) ^ A, highWord(bytes, from, length) ^ length * C + B)
+              : digest(bytes, from, length);
     }
+  }
+
+  /** The first word of a string of up to 16 bytes, of which 16 may be read. */
+  static long lowWord(byte[] bytes, int from, int size) {
+    return Memory.getLong(bytes, from) & MASKS[Long.BYTES + size];
+  }
+
+  /** The second word of such a string. */
+  static long highWord(byte[] bytes, int from, int size) {
+    return Memory.getLong(bytes, from + Long.BYTES) & MASKS[size];
   }
 
   /** A word for one value. An integer is its own. */

@@ -40,7 +40,15 @@ public final class CompactColumn {
     return new CompactColumn(values, null);
   }
 
-  /** The same for rows that are given as places in such values. Strings may keep those as codes. */
+  /** The same for arrays that are lent, so that a holder copies them. */
+  public static CompactColumn ofLent(Values values) {
+    return new CompactColumn(values, null, true);
+  }
+
+  /**
+   * As {@link #ofOwn(Values)}, for rows that are given as places in such values. Strings may keep
+   * those as codes.
+   */
   public static CompactColumn ofOwn(Values values, Values.Longs places) {
     CodedValues coded =
         new CodedValues(values, ScratchArrays.unlent(() -> RowCodes.of(places.buffer())));

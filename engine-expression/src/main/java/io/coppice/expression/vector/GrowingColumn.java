@@ -134,15 +134,14 @@ public abstract class GrowingColumn {
     return view;
   }
 
-  /** All rows in arrays of their own. */
+  /** A copy of all rows, in arrays that {@link ScratchArrays} may lend. */
   public final Values copy() {
-    List<Concatenation.Range> all = List.of(new Concatenation.Range(view(), 0, size));
-    return ScratchArrays.unlent(() -> Concatenation.narrow(all));
+    return Concatenation.narrow(List.of(new Concatenation.Range(view(), 0, size)));
   }
 
-  /** The first {@code count} of some rows, in arrays of their own. */
+  /** The same of the first {@code count} of some rows. */
   public final Values pick(int[] rows, int count) {
-    return ScratchArrays.unlent(() -> view().pick(rows, count));
+    return view().pick(rows, count);
   }
 
   /** Forgets all rows and keeps the memory. */
@@ -198,7 +197,10 @@ public abstract class GrowingColumn {
   abstract long valueBytes();
 
   private static final class OfNumbers extends GrowingColumn {
+    private static final int CHUNK_ROWS = 1024;
+
     private final int layout;
+    private long[] chunk = new long[0];
     private NumberBuffer numbers;
 
     OfNumbers(DataType declared) {
@@ -217,15 +219,24 @@ public abstract class GrowingColumn {
 
     @Override
     void copy(Values from, int[] rows, int count) {
-      if (count < MIN_CAPACITY) {
+      if (count < MIN_CAPACITY || !(from instanceof Values.Longs longs)) {
         for (int i = 0; i < count; i++) {
           put(size + i, from, rows[i]);
         }
         return;
       }
-      NumberBuffer source =
-          from instanceof Values.Longs longs ? longs.buffer() : ((Values.Doubles) from).buffer();
-      NumberWidths.copy(NumberPicks.of(source, rows, count), 0, numbers, size, count);
+      int most = Math.min(count, CHUNK_ROWS);
+      chunk = chunk.length < most ? new long[Math.min(2 * most, CHUNK_ROWS)] : chunk;
+      for (int first = 0; first < count; first += CHUNK_ROWS) {
+        int some = Math.min(CHUNK_ROWS, count - first);
+        NumberPicks.widen(
+            longs.buffer(),
+            first == 0 ? rows : Arrays.copyOfRange(rows, first, first + some),
+            0,
+            some,
+            chunk);
+        NumberWidths.write(chunk, numbers, size + first, some);
+      }
     }
 
     void put(int row, Values from, int place) {

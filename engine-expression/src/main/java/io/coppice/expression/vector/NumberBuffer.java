@@ -195,9 +195,11 @@ public final class NumberBuffer {
     return doubles != null ? doubles : Loops.copy(this, forResults(FLOAT64, size)).doubles;
   }
 
-  /** The first numbers in a new array of a layout. Those that do not fit are cut or rounded. */
+  /**
+   * The first numbers in an array {@link #forResults}. Those that do not fit are cut or rounded.
+   */
   public NumberBuffer first(int count, int otherLayout) {
-    NumberBuffer copy = allocate(otherLayout, count);
+    NumberBuffer copy = forResults(otherLayout, count);
     NumberWidths.copy(this, 0, copy, 0, count);
     return copy;
   }

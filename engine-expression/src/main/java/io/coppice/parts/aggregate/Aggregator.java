@@ -190,11 +190,14 @@ public abstract class Aggregator implements AutoCloseable {
     }
   }
 
-  /** The results of groups [0, {@code groupCount}), in arrays that the caller may keep. */
+  /**
+   * The results of groups [0, {@code groupCount}), in arrays that {@link ScratchArrays} may lend.
+   * They do not change with the states.
+   */
   @Internal
   public final Values finish(int groupCount) {
     grow(groupCount);
-    return ScratchArrays.unlent(() -> results(groupCount));
+    return results(groupCount);
   }
 
   /** Memory that the states take besides that of the allocator they were made with. */

@@ -13,6 +13,7 @@ import io.coppice.parts.aggregate.values.ArrayElement;
 import io.coppice.parts.aggregate.values.MemoryBytes;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
+import java.util.Arrays;
 import java.util.List;
 
 /** {@code groupArray}: the values of a group in the order of the rows, at most so many. */
@@ -147,5 +148,13 @@ final class GroupArrays extends Aggregator {
   Values results(int groups) {
     arrange(groups);
     return Results.arrays(ends, store.pick(order, used));
+  }
+
+  @Override
+  public boolean clear() {
+    Arrays.fill(counts, 0);
+    used = 0;
+    store.clear();
+    return true;
   }
 }

@@ -5,6 +5,7 @@ import io.coppice.expression.keys.GroupTable;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.TypePredicates;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -130,10 +132,20 @@ final class GroupKeys {
 
   /** A copy of the keys, a row for each group. It is not counted. */
   Block keys() {
+    return ScratchArrays.unlent(() -> keys(CompactColumn::ofOwn));
+  }
+
+  /** The same, valid until the memory is released. */
+  Block keys(BatchMemory memory) {
+    return memory.lendingTo(() -> keys(CompactColumn::ofLent));
+  }
+
+  private Block keys(Function<Values, CompactColumn> wrap) {
     List<CompactColumn> columns = new ArrayList<>();
     for (KeyNumbers numbers : numbered) {
-      Values key = groups.key(columns.size());
-      columns.add(numbers == null ? CompactColumn.ofOwn(key) : numbers.decode(key));
+      int key = columns.size();
+      columns.add(
+          numbers == null ? wrap.apply(groups.key(key)) : numbers.decode(() -> groups.key(key)));
     }
     return new Block(types, columns, count());
   }

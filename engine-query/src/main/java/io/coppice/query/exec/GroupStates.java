@@ -44,6 +44,7 @@ public final class GroupStates implements BatchSink {
   private final GroupKeys groups;
   private final Reserved reserved;
   private final BatchMemory memory;
+  private final BatchMemory resultMemory = BatchMemory.ofVectors();
   private final GroupOrder order = new GroupOrder();
   private final List<Aggregator> states = new ArrayList<>();
 
@@ -226,7 +227,7 @@ public final class GroupStates implements BatchSink {
 
   /** Adds the groups of rows that come behind; {@code later} stays as it is. */
   public void add(GroupStates later) {
-    add(later.keys(), later);
+    add(later.keys(memory), later);
     rowCount += later.rowCount;
   }
 
@@ -346,14 +347,18 @@ public final class GroupStates implements BatchSink {
     return groups == null ? new Block(List.of(), List.of(), 1) : groups.keys();
   }
 
+  private Block keys(BatchMemory lender) {
+    return groups == null ? keys() : groups.keys(lender);
+  }
+
   /** The keys and the results, a row a group; owned here, and the same when asked again. */
   Block results() {
     if (results == null) {
       List<DataType> types = new ArrayList<>(grouping.keyTypes());
-      List<CompactColumn> columns = new ArrayList<>(keys().columns());
+      List<CompactColumn> columns = new ArrayList<>(keys(resultMemory).columns());
       for (Aggregator state : states) {
         types.add(state.type());
-        columns.add(CompactColumn.ofOwn(state.finish(count())));
+        columns.add(CompactColumn.ofLent(resultMemory.lendingTo(() -> state.finish(count()))));
       }
       results = new Block(types, columns, count()).countedBy(allocator);
     }
@@ -383,6 +388,7 @@ public final class GroupStates implements BatchSink {
     Optional.ofNullable(vectors).ifPresent(Vectors::close);
     results = null;
     vectors = null;
+    resultMemory.release();
   }
 
   @Override

@@ -9,10 +9,12 @@ import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Numbers the values of one key of GROUP BY, so that rows are grouped by integers. A dictionary is
@@ -57,9 +59,10 @@ final class KeyNumbers {
     return new Values.Longs(NumberBuffer.of(numbers, count).within(new Bounds(0, most)), null);
   }
 
-  /** The values of numbers, which are taken over. */
-  CompactColumn decode(Values numbers) {
-    return CompactColumn.ofOwn(values.key(0), (Values.Longs) numbers);
+  /** The values of numbers, in arrays of their own. */
+  CompactColumn decode(Supplier<Values> numbers) {
+    return ScratchArrays.unlent(
+        () -> CompactColumn.ofOwn(values.key(0), (Values.Longs) numbers.get()));
   }
 
   long heapBytes() {

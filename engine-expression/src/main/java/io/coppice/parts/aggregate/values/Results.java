@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 
-/** Makes the results of aggregate functions, each in arrays of its own. Stateless. */
+/** Makes the results of aggregate functions, each as a copy. Stateless. */
 public final class Results {
   private Results() {}
 
