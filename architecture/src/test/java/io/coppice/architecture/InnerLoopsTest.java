@@ -40,7 +40,7 @@ class InnerLoopsTest {
   private static final Pattern NOT_OVER_ROWS =
       Pattern.compile(
           """
-          (Counts|Long.*|Double.*)\\.(absorb|write)|NumberWidths\\.copy|NumberMemory\\.(read|store)\
+          (Counts|Long.*|Double.*)\\.(absorb|results)|NumberWidths\\.copy|NumberMemory\\.(read|store)\
           |DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
           |LongTable\\.(rebuild|finish)|PairSet\\.merge|RadixSort\\.sortPacked\
           """);

@@ -13,6 +13,7 @@ import static io.coppice.expression.vector.NumberBuffer.UINT16;
 import static io.coppice.expression.vector.NumberBuffer.UINT32;
 import static io.coppice.expression.vector.NumberBuffer.UINT8;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.expression.scalar.Bits;
 import java.util.Arrays;
 import java.util.Objects;
@@ -139,8 +140,16 @@ final class NumberWidths {
     }
   }
 
+  /** Reads eight at once, because a branch for each flag would often be mispredicted. */
   private static void readFlags(boolean[] from, int at, long[] to, int count) {
-    for (int i = 0; i < count; i++) {
+    int i = 0;
+    for (; i <= count - Long.BYTES; i += Long.BYTES) {
+      long eight = Memory.getLong(from, at + i);
+      for (int k = 0; k < Long.BYTES; k++) {
+        to[i + k] = eight >>> Byte.SIZE * k & 1;
+      }
+    }
+    for (; i < count; i++) {
       to[i] = from[at + i] ? 1 : 0;
     }
   }

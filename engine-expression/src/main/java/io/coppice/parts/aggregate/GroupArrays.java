@@ -52,27 +52,33 @@ final class GroupArrays extends Aggregator {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
+    int count = admit(groups, rows);
+    if (count > 0) {
+      BatchColumn from = columns.get(0);
+      store.add(
+          (count == from.rows() ? from : from.pick(Selection.ascending(picked, count)))
+              .indexedValues(elementType),
+          count);
+    }
+  }
+
+  /** Counts the rows for which their groups have room, and lists them in {@link #picked}. */
+  private int admit(int[] groups, int rows) {
     if (picked.length < rows) {
       picked = Heap.ints(rows);
     }
     reserve(used + rows);
-    int n = 0;
+    int count = 0;
     for (int row = 0; row < rows; row++) {
       int group = groups[row];
       if (group >= 0 && counts[group] < most) {
         counts[group]++;
-        groupOf[used + n] = group;
-        picked[n++] = row;
+        groupOf[used + count] = group;
+        picked[count++] = row;
       }
     }
-    if (n > 0) {
-      BatchColumn from = columns.get(0);
-      store.add(
-          (n == from.rows() ? from : from.pick(Selection.ascending(picked, n)))
-              .indexedValues(elementType),
-          n);
-    }
-    used += n;
+    used += count;
+    return count;
   }
 
   private void reserve(int elements) {
@@ -83,17 +89,22 @@ final class GroupArrays extends Aggregator {
 
   @Override
   void absorb(Aggregator other, int[] groups) {
-    ((GroupArrays) other).addTo(this, groups);
+    GroupArrays theirs = (GroupArrays) other;
+    int count = admit(theirs.mapped(groups), theirs.used);
+    store.add(theirs.store.view(), picked, count);
   }
 
   /** Gives all values to a function as rows, in the groups that theirs are mapped to. */
   void addTo(Aggregator other, int[] groups) {
+    other.takeKept(List.of(store.copy()), List.of(elementType), mapped(groups), used);
+  }
 
+  private int[] mapped(int[] groups) {
     int[] mapped = Heap.ints(used);
     for (int row = 0; row < used; row++) {
       mapped[row] = groups[groupOf[row]];
     }
-    other.takeKept(List.of(store.copy()), List.of(elementType), mapped, used);
+    return mapped;
   }
 
   @Override

@@ -2,7 +2,7 @@
  * Reads, hashes and serializes the arguments of aggregate functions and the keys of groups. It uses
  * no other package of aggregation. Start with {@link
  * io.coppice.parts.aggregate.values.NumberVectors} and {@link
- * io.coppice.parts.aggregate.values.NumberVectors}.
+ * io.coppice.parts.aggregate.values.Results}.
  *
  * <p>Internal package.
  */
