@@ -48,6 +48,10 @@ public final class RowHashes {
    * @param bits there are two to the power of this many partitions, two at least
    */
   public void partitions(List<IndexedValues> keys, int rows, int bits, int[] to) {
+    if (keys.isEmpty()) {
+      Arrays.fill(to, 0, rows, 0);
+      return;
+    }
     for (int first = 0; first < rows; first += BLOCK) {
       int size = Math.min(BLOCK, rows - first);
       // The last key is combined on the way, which spares a single key all other passes.

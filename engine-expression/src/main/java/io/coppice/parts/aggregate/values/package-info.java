@@ -1,6 +1,6 @@
 /**
- * Reads, hashes and serializes the arguments of aggregate functions and the keys of groups. It uses
- * no other package of aggregation. Start with {@link
+ * Reads, hashes and serializes the arguments of aggregate functions, and makes their results. It
+ * uses no other package of aggregation. Start with {@link
  * io.coppice.parts.aggregate.values.NumberVectors} and {@link
  * io.coppice.parts.aggregate.values.Results}.
  *
