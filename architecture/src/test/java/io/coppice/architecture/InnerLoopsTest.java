@@ -29,7 +29,7 @@ class InnerLoopsTest {
       Set.of(
           """
           NumberWidths NumberMemory NumberPicks NumberTests NumberFolds NumberLoops StringLoops
-          Widths DoubleDeltaBody DirectGroups GroupOrder LongTable RadixSort PairSet
+          Widths PackedKeys DoubleDeltaBody DirectGroups GroupOrder LongTable RadixSort PairSet
           Counts LongSums DoubleSums LongExtremes DoubleExtremes RankSelection\
           """
               .split("\\s+"));
@@ -40,9 +40,9 @@ class InnerLoopsTest {
   private static final Pattern NOT_OVER_ROWS =
       Pattern.compile(
           """
-          (Counts|Long.*|Double.*)\\.(absorb|results)|NumberWidths\\.copy|NumberMemory\\.(read|store)\
+          (Counts|Long.*|Double.*)\\.(absorb|results)|NumberWidths\\.copy|NumberMemory\\.(read|store|loadLowWords)\
           |DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
-          |LongTable\\.(rebuild|finish)|PairSet\\.merge|RadixSort\\.sortPacked\
+          |LongTable\\.(rebuild|finish)|PairSet\\.merge|RadixSort\\.sortPacked|PackedKeys\\.(of|pack|widen|share|bounds)\
           """);
 
   /** Runs the warm-up. It is loaded beside the classes that count. */

@@ -63,6 +63,7 @@ SELECT toStartOfDay(time) AS d, max(ms), argMax(u32, ms) FROM keys GROUP BY d;
 SELECT l, avg(s), sum(t), max(d), min(f), max(a) FROM (SELECT u32, sum(dec) AS s, sum(dec * u8) AS t, max(day) AS d, min(f64) AS f, argMax(low, time) AS l, any(u16) AS a FROM facts GROUP BY u32) GROUP BY l;
 SELECT intDiv(sorted * 40 + u8, 4) AS k, count() AS c, sum(u16), sum(dec), max(u32), minIf(time, u8 = 1), max(f64), uniq(u16) FROM facts GROUP BY k ORDER BY c DESC LIMIT 10;
 SELECT text, count() AS c FROM facts GROUP BY text ORDER BY c DESC, text LIMIT 10;
+SELECT max(c) FROM (SELECT f32, maybe, toFixedString(substring(word, 1, 2), 2) AS code, f64 > 40 AS high, count() AS c FROM facts GROUP BY f32, maybe, code, high);
 SELECT c, count() FROM (SELECT u64, count() AS c, sum(u8) FROM keys GROUP BY u64) GROUP BY c;
 SELECT u64, u32, u8, word, count() AS c, avg(u8), max(dec) * 2 AS d, argMax(text, u32) FROM facts GROUP BY u64, u32, u8, word ORDER BY d DESC, c LIMIT 10;
 
