@@ -161,8 +161,11 @@ final class Timings extends BlockAggregator {
       long[] kept = Arrays.copyOfRange(lists.array(group), lists.start(group), lists.end(group));
       lists.reset(group, COUNTERS + 1);
       counted[group] = true;
+      totals[group] += kept.length;
+      long[] array = lists.array(group);
+      int start = lists.start(group);
       for (long value : kept) {
-        insert(group, value, 1);
+        array[start + Math.min(COUNTERS, counter(value))]++;
       }
     }
   }
@@ -310,14 +313,19 @@ final class Timings extends BlockAggregator {
   }
 
   private void loadValues(int group, int count, ByteReader from) {
-    int left = count;
-    for (; left > 0 && !counted[group]; left--) {
-      insert(group, from.u16(), 1);
+    if (!counted[group] && count <= MAX_KEPT - lists.size(group)) {
+      int at = lists.extend(group, count);
+      long[] array = lists.array(group);
+      for (int i = 0; i < count; i++) {
+        array[at + i] = from.u16();
+      }
+      return;
     }
+    toCounters(group);
     long[] array = lists.array(group);
     int start = lists.start(group);
-    totals[group] += left;
-    for (; left > 0; left--) {
+    totals[group] += count;
+    for (int i = 0; i < count; i++) {
       array[start + Math.min(COUNTERS, counter(from.u16()))]++;
     }
   }

@@ -102,6 +102,19 @@ final class MergeWindow implements AutoCloseable {
     return sameKey[index];
   }
 
+  /**
+   * How many rows from one on follow each other in one chunk, each before a row with another key.
+   * The last row of the window does not count.
+   */
+  int loneRows(int from) {
+    int end = from;
+    int limit = size() - 1;
+    while (end < limit && sortedSlices[end] == sortedSlices[from] && !sameKey[end + 1]) {
+      end++;
+    }
+    return end - from;
+  }
+
   private int rowAt(int position) {
     return position + shifts[slices[position]];
   }

@@ -43,6 +43,11 @@ final class ReplacingFold implements RowFold {
     count++;
   }
 
+  @Override
+  public boolean keepsLoneRows() {
+    return deleted < 0;
+  }
+
   private boolean notOlder(Chunk given, int at) {
     return given.column(version).compare(at, chunk.column(version), row) >= 0;
   }

@@ -29,6 +29,11 @@ interface RowFold extends AutoCloseable {
   /** The run is at its end: tells what else remains, and forgets the run. */
   void end(Keeping to);
 
+  /** Whether each run of one row remains, so that it need not be given. */
+  default boolean keepsLoneRows() {
+    return false;
+  }
+
   @Override
   void close();
 

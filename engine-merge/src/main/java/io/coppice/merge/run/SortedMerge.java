@@ -166,6 +166,7 @@ final class SortedMerge implements AutoCloseable {
 
   private Optional<MergedBlock> folded(RowFold folding) throws IOException {
     boolean anywhere = form.cuts() == BlockForm.Cuts.ANYWHERE;
+    boolean passesLone = anywhere && trails.isEmpty() && folding.keepsLoneRows();
     int stepRows = anywhere ? form.maxRows() : STEP_ROWS;
     for (int looked = 0; full.isEmpty() && hasRow(); looked++) {
       int source = window.source(next);
@@ -182,6 +183,17 @@ final class SortedMerge implements AutoCloseable {
       if (looked >= stepRows) {
         return Optional.of(
             anywhere && gathered.rows() > 0 ? gathered.take() : new MergedBlock(List.of(), 0));
+      }
+      int lone = passesLone && runRows == 0 ? window.loneRows(next) : 0;
+      if (lone > 0) {
+        if (gathered.full()) {
+          return Optional.of(gathered.take());
+        }
+        int count = gathered.room(window.chunk(next), lone);
+        gathered.add(window.chunk(next), window.row(next), count);
+        next += count;
+        looked += count - 1;
+        continue;
       }
       folding.add(window.chunk(next), window.row(next), keeping);
       remember(source);

@@ -47,6 +47,11 @@ final class VersionedCollapsingFold implements RowFold {
     count++;
   }
 
+  @Override
+  public boolean keepsLoneRows() {
+    return true;
+  }
+
   private void keepFirst(Keeping to) {
     Waiting first = waiting.removeFirst();
     try {
