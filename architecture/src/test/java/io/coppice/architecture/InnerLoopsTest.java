@@ -29,6 +29,7 @@ class InnerLoopsTest {
       Set.of(
           """
           NumberWidths NumberMemory NumberPicks NumberTests NumberFolds NumberLoops StringLoops
+          SizeStreams
           Widths PackedKeys DoubleDeltaBody DirectGroups GroupOrder LongTable RadixSort PairSet
           Counts LongSums DoubleSums LongExtremes DoubleExtremes RankSelection\
           """
@@ -41,7 +42,7 @@ class InnerLoopsTest {
       Pattern.compile(
           """
           (Counts|Long.*|Double.*)\\.(absorb|results)|NumberWidths\\.copy|NumberMemory\\.(read|store|loadLowWords)\
-          |DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
+          |SizeStreams\\.read|DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
           |LongTable\\.(rebuild|finish)|PairSet\\.merge|RadixSort\\.sortPacked|PackedKeys\\.(of|pack|widen|share|bounds)\
           """);
 
