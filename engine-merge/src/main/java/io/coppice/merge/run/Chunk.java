@@ -1,10 +1,8 @@
 package io.coppice.merge.run;
 
-import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.write.KeyLongs;
 import java.util.List;
-import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * Rows of one granule or batch of a source: columns, and the sorting key's elements with a long for
@@ -21,10 +19,6 @@ final class Chunk {
   private final int rows;
   private final List<SharedDictionaries> shared;
   private final Runnable closing;
-
-  /** Null unless heap columns are counted. */
-  private Reserved reserved;
-
   private int holds = 1;
   private int start;
   private int end;
@@ -156,17 +150,6 @@ final class Chunk {
     place = among;
   }
 
-  /** Counts its heap columns if it is still held, because their source no longer does. */
-  void countColumns(BufferAllocator allocator) {
-    long sizeBytes = 0;
-    for (ChunkColumn column : columns) {
-      sizeBytes += column instanceof ChunkColumn.OfHeap heap ? heap.held.heapBytes() : 0;
-    }
-    if (holds > 0 && sizeBytes > 0) {
-      reserved = Reserved.ofBlock(allocator, "the rows that FINAL merges", sizeBytes);
-    }
-  }
-
   void hold() {
     holds++;
   }
@@ -175,9 +158,6 @@ final class Chunk {
     holds--;
     if (holds == 0) {
       closing.run();
-      if (reserved != null) {
-        reserved.close();
-      }
     }
   }
 }

@@ -300,9 +300,6 @@ public final class FinalRead implements BatchStream {
     private final boolean onHeap;
     private boolean ended;
 
-    /** The chunk of the stream's present batch. */
-    private Optional<Chunk> given = Optional.empty();
-
     PartRows(int part, boolean onHeap) {
       this.stream = parts.streams().get(part);
       this.apart = CollapsingFold.keepsApart(table, parts.parts().get(part));
@@ -316,8 +313,6 @@ public final class FinalRead implements BatchStream {
 
     @Override
     public Optional<Chunk> next() throws IOException {
-      given.ifPresent(chunk -> chunk.countColumns(allocator));
-      given = Optional.empty();
       while (!ended) {
         Optional<Chunk> chunk = onHeap ? readColumns() : readVectors();
         boolean kept = false;
@@ -329,7 +324,6 @@ public final class FinalRead implements BatchStream {
           }
         }
         if (kept) {
-          given = chunk;
           return chunk;
         }
       }

@@ -101,8 +101,7 @@ final class KeyOrder {
   }
 
   /**
-   * A chunk of heap columns. They share the arrays of the batch where they can, so only the key
-   * counts against the allocator until {@link Chunk#countColumns}.
+   * A chunk of heap columns, which counts against the allocator.
    *
    * @param batch borrowed, with rows
    * @param scratch for computed keys; the caller releases it
@@ -113,10 +112,13 @@ final class KeyOrder {
       BatchMemory scratch,
       BufferAllocator allocator) {
     BatchMemory memory = new BatchMemory(allocator);
-    long sizeBytes = (long) types.length * Long.BYTES * batch.rows();
+    long sizeBytes = (types.length + 1L) * Long.BYTES * batch.rows();
     List<ChunkColumn> columns = new ArrayList<>();
     for (BatchColumn given : batch.columns()) {
-      columns.add(new ChunkColumn.OfHeap(given, definitions.get(columns.size()).type(), memory));
+      ChunkColumn.OfHeap column =
+          new ChunkColumn.OfHeap(given, definitions.get(columns.size()).type(), memory);
+      columns.add(column);
+      sizeBytes += column.held.heapBytes();
     }
     List<ChunkColumn> key = new ArrayList<>();
     for (TableKeys.Key element : keys.sorting()) {
@@ -129,7 +131,7 @@ final class KeyOrder {
         sizeBytes += computed.held.heapBytes();
       }
     }
-    Reserved reserved = Reserved.ofBlock(allocator, "the keys that FINAL merges", sizeBytes);
+    Reserved reserved = Reserved.ofBlock(allocator, "the rows that FINAL merges", sizeBytes);
     try {
       return chunk(
           columns,
