@@ -20,6 +20,9 @@ import java.util.List;
 
 /** {@code uniqCombined}, {@code uniqCombined64} and {@code uniqHLL12}: a counter for each group. */
 final class HashCounts extends Aggregator {
+  /** Fewer rows of a group in a batch are not worth a loop of their own. */
+  private static final int MIN_ROWS_OF_GROUP = 32;
+
   private final List<DataType> arguments;
   private final HashCounter.Form form;
   private final boolean rows;
@@ -35,6 +38,8 @@ final class HashCounts extends Aggregator {
   private final PendingHashes pending;
   private long[] longs = new long[0];
   private final RowsByGroup order = new RowsByGroup();
+  private long[] grouped = new long[0];
+  private int groupCount;
   private long counterBytes;
 
   private HashCounts(
@@ -68,6 +73,7 @@ final class HashCounts extends Aggregator {
   @Override
   void grow(int groups) {
     pending.grow(groups);
+    groupCount = Math.max(groupCount, groups);
     if (groups > counters.length) {
       counters = Heap.copyOf(counters, capacity(counters.length, groups));
     }
@@ -117,6 +123,8 @@ final class HashCounts extends Aggregator {
     long mask = form.keyBytes() >= 8 ? -1 : (1L << form.keyBytes() * 8) - 1;
     if (groups == ALL_OF_ONE && count > 0) {
       counter(0).addAll(longs, 0, count, mask);
+    } else if (counterBytes > 0 && groupCount <= count / MIN_ROWS_OF_GROUP) {
+      addByGroup(groups, count, mask);
     } else {
       int objects = counterBytes == 0 ? 0 : counters.length; // pending keys need no order
       for (int i = 0, taken = order.sort(groups, count, objects); i < taken; i++) {
@@ -126,6 +134,48 @@ final class HashCounts extends Aggregator {
     }
     if (isRecountDue(count, counters.length)) {
       count();
+    }
+  }
+
+  /**
+   * Puts the keys of each group together, in their order, so that its counter takes them at once.
+   */
+  private void addByGroup(int[] groups, int count, long mask) {
+    int first = 0;
+    for (int end;
+        first < count
+            && (end = BlockAggregator.endOfRun(groups, first, count)) - first >= MIN_ROWS_OF_GROUP;
+        first = end) {
+      if (groups[first] >= 0) {
+        addAll(groups[first], longs, first, end, mask);
+      }
+    }
+    grouped = grouped.length < count ? Heap.longs(count) : grouped;
+    long[] from = longs;
+    long[] keys = grouped;
+    int[] next =
+        new int[groupCount + 2]; // by group plus one; the rows that are left out come first
+    for (int row = first; row < count; row++) {
+      next[groups[row] + 2]++;
+    }
+    for (int place = 1; place < next.length; place++) {
+      next[place] += next[place - 1];
+    }
+    for (int row = first; row < count; row++) {
+      keys[next[groups[row] + 1]++] = from[row];
+    }
+    for (int group = 0; group < groupCount; group++) {
+      addAll(group, keys, next[group], next[group + 1], mask);
+    }
+  }
+
+  private void addAll(int group, long[] keys, int from, int to, long mask) {
+    int at = from;
+    while (at < to && counters[group] == null) {
+      add(group, keys[at++] & mask);
+    }
+    if (at < to) {
+      counters[group].addAll(keys, at, to, mask);
     }
   }
 
@@ -184,6 +234,7 @@ final class HashCounts extends Aggregator {
   public boolean clear() {
     Arrays.fill(counters, null);
     counterBytes = 0;
+    groupCount = 0;
     return pending.clear();
   }
 

@@ -85,6 +85,7 @@ public final class HashCounter {
     int i = from;
     while (i < to && ranks == null) {
       add(keys[i++] & mask);
+      i = set == null ? i : set.addAll(0, keys, i, to, mask, form.mostInSet());
     }
     for (; i < to; i++) {
       ranks.add(form.hash(keys[i] & mask));

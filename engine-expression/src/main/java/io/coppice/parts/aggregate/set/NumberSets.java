@@ -120,6 +120,39 @@ public final class NumberSets {
     added(group, mask + 1);
   }
 
+  /**
+   * Adds the keys [from, to) of one word, cut by a mask, until the group has {@code most}. Returns
+   * the index of the first that it has not taken.
+   */
+  int addAll(int group, long[] keys, int from, int to, long keyMask, int most) {
+    int next = from;
+    while (next < to && size(group) < most) {
+      next = skipKnown(group, keys, next, to, keyMask);
+      if (next < to) {
+        add(group, keys[next++] & keyMask);
+      }
+    }
+    return next;
+  }
+
+  /** The index of the first key that is new, or that is zero. */
+  private int skipKnown(int group, long[] keys, int from, int to, long keyMask) {
+    int mask = slots(group) - 1;
+    long[] cells = tables.array(group);
+    int start = tables.start(group);
+    for (int i = from; i < to; i++) {
+      long value = keys[i] & keyMask;
+      int slot = hashOfWord(value) & mask;
+      while (cells[start + slot] != value && cells[start + slot] != 0) {
+        slot = slot + 1 & mask;
+      }
+      if (cells[start + slot] == 0) {
+        return i;
+      }
+    }
+    return to;
+  }
+
   /** Adds the key at an index of an array. */
   public void add(int group, long[] from, int at) {
     if (words == 1 || isFree(from, at)) {
