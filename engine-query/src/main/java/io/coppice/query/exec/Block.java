@@ -8,14 +8,12 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
@@ -77,15 +75,6 @@ final class Block implements AutoCloseable {
       ColumnBatch batch = chain.columnBatch(memory);
       return copyOf(Batches.types(chain.columns()), batch.columns(), 0, batch.rows())
           .countedBy(allocator);
-    }
-  }
-
-  /** A copy of vectors whose fields name their types, which is not counted. */
-  static Block ofVectors(List<FieldVector> vectors, int rows) {
-    try (BatchMemory memory = BatchMemory.ofVectors()) {
-      List<DataType> types =
-          vectors.stream().map(one -> ArrowMapping.typeOf(one.getField())).toList();
-      return copyOf(types, BatchColumn.of(vectors, rows, memory), 0, rows);
     }
   }
 

@@ -40,7 +40,7 @@ abstract class BlockRows extends ColumnRows {
   abstract Block nextBlock() throws IOException;
 
   @Override
-  public final List<OutputColumn> columns() {
+  public List<OutputColumn> columns() {
     return columns;
   }
 

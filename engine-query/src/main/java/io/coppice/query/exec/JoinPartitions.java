@@ -126,7 +126,7 @@ final class JoinPartitions implements AutoCloseable {
   Rows open(int partition, int from, int to) {
     Iterator<Integer> numbers = batches.get(partition).subList(from, to).iterator();
     return BlockRows.of(
-        columns, () -> numbers.hasNext() ? file.read(numbers.next()) : null, allocator);
+        columns, () -> numbers.hasNext() ? file.readBlock(numbers.next()) : null, allocator);
   }
 
   @Override

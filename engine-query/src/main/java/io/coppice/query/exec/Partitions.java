@@ -166,7 +166,7 @@ final class Partitions implements AutoCloseable {
   void read(int partition, Sink sink) throws IOException {
     try (BatchMemory memory = new BatchMemory(resources.allocator())) {
       for (int i = 0; i < writtenCounts[partition]; i++) {
-        try (Block batch = stripes[partition % stripes.length].read(written[partition][i])) {
+        try (Block batch = stripes[partition % stripes.length].readBlock(written[partition][i])) {
           sink.add(batch.open(memory), batch.rows());
           memory.release();
         }

@@ -136,7 +136,7 @@ final class ScatteredRows implements BatchSink {
     if (file != null) {
       file.finish();
       for (int i = 0; i < spilled.size(); i++) {
-        partitions.add(new Chunk(file.read(i), spilled.get(i)));
+        partitions.add(new Chunk(file.readBlock(i), spilled.get(i)));
       }
       dropFile();
     }

@@ -129,7 +129,7 @@ public final class SemiJoinRows extends ColumnRows {
       }
       joinRound();
     }
-    try (Block read = held.read(batchesGiven++)) {
+    try (Block read = held.readBlock(batchesGiven++)) {
       int rows = read.rows();
       List<BatchColumn> all = read.open(0, rows, memory);
       all.add(BatchColumn.of(marks(rows), columns.get(all.size()).type(), rows, memory));

@@ -35,19 +35,19 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
 
   @Override
   public void addRows(List<FieldVector> vectors, int count) {
-    write(Block.ofVectors(vectors, count));
+    rowFile().write(vectors, count);
   }
 
   @Override
   public void addValues(List<Values> columns, List<DataType> types, int count) {
     try (BatchMemory memory = new BatchMemory(resources.allocator())) {
-      write(Block.copyOf(types, BatchColumn.of(columns, types, count, memory), 0, count));
+      rowFile().write(Block.copyOf(types, BatchColumn.of(columns, types, count, memory), 0, count));
     }
   }
 
-  private void write(Block batch) {
+  private SpillFile rowFile() {
     rows = rows == null ? files.create() : rows;
-    rows.write(batch);
+    return rows;
   }
 
   @Override
@@ -73,7 +73,7 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
 
   private void read(ObjIntConsumer<List<BatchColumn>> to) {
     for (int number = 0; number < rows.batchCount(); number++) {
-      try (Block batch = rows.read(number);
+      try (Block batch = rows.readBlock(number);
           BatchMemory memory = new BatchMemory(resources.allocator())) {
         to.accept(batch.open(memory), batch.rows());
       } catch (IOException e) {

@@ -98,7 +98,7 @@ public final class SharedRows implements AutoCloseable {
       if (spilled == null || number - blocks.size() == spilled.batchCount()) {
         return null;
       }
-      try (Block read = spilled.read(number++ - blocks.size())) {
+      try (Block read = spilled.readBlock(number++ - blocks.size())) {
         return read.only(places).countedBy(resources.allocator());
       }
     }

@@ -88,7 +88,7 @@ final class SortedRun implements AutoCloseable {
     if (file == null || blocksRead == file.batchCount()) {
       return blocks.poll();
     }
-    return file.read(blocksRead++);
+    return file.readBlock(blocksRead++);
   }
 
   @Override

@@ -7,9 +7,12 @@ import io.coppice.base.disk.WritableFile;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBytes;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.compress.Compressor;
 import io.coppice.parts.compress.Decompressor;
@@ -17,12 +20,15 @@ import io.coppice.parts.compress.DirectBytes;
 import io.coppice.parts.compress.FrameHeader;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
+import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.types.pojo.Field;
 
 /**
  * A temporary file of blocks, all with the same columns. It is written once, then its blocks are
@@ -38,6 +44,14 @@ public final class SpillFile implements AutoCloseable {
   private static final int VERSION = 2;
   private static final int FRAME_BYTES = 256 << 10;
 
+  /** The vectors of a batch that was read back. The caller closes it. */
+  public record Batch(List<FieldVector> vectors, int rows) implements AutoCloseable {
+    @Override
+    public void close() {
+      Vectors.close(vectors);
+    }
+  }
+
   private final SpillFiles owner;
   private final Disk disk;
   private final String path;
@@ -45,6 +59,9 @@ public final class SpillFile implements AutoCloseable {
   private final List<Long> ends = new ArrayList<>();
 
   private List<DataType> types;
+
+  /** Null unless vectors were written. */
+  private List<Field> fields;
 
   private WritableFile output;
   private ReadableFile input;
@@ -92,6 +109,19 @@ public final class SpillFile implements AutoCloseable {
     }
     ends.add(sizeBytes);
     return ends.size() - 1;
+  }
+
+  /**
+   * Appends the first rows of finished vectors, which are borrowed, as a block.
+   *
+   * @return the number of the block, from 0
+   */
+  public int write(List<FieldVector> vectors, int rows) {
+    fields = vectors.stream().map(FieldVector::getField).toList();
+    try (BatchMemory memory = BatchMemory.ofVectors()) {
+      List<DataType> all = fields.stream().map(ArrowMapping::typeOf).toList();
+      return write(Block.copyOf(all, BatchColumn.of(vectors, rows, memory), 0, rows));
+    }
   }
 
   private void store(DirectBytes frames) throws IOException {
@@ -164,7 +194,7 @@ public final class SpillFile implements AutoCloseable {
    * @throws EngineException CHECKSUM_DOESNT_MATCH or CANNOT_READ_ALL_DATA if the file was damaged,
    *     or the error of a cancelled statement
    */
-  Block read(int number) throws IOException {
+  Block readBlock(int number) throws IOException {
     owner.checkCancelled();
     long start = number == 0 ? 0 : ends.get(number - 1);
     int size = Math.toIntExact(ends.get(number) - start);
@@ -182,6 +212,24 @@ public final class SpillFile implements AutoCloseable {
       }
     }
     return new Block(types, columns, rows).countedBy(allocator);
+  }
+
+  /** Reads a block back that was written as vectors. */
+  public Batch read(int number) throws IOException {
+    List<FieldVector> vectors = new ArrayList<>();
+    try (Block block = readBlock(number);
+        BatchMemory memory = new BatchMemory(allocator)) {
+      for (BatchColumn column : block.open(memory)) {
+        FieldVector vector = fields.get(vectors.size()).createVector(allocator);
+        vectors.add(vector);
+        column.appendTo(vector, 0);
+        Vectors.finish(vector, block.rows());
+      }
+      return new Batch(vectors, block.rows());
+    } catch (RuntimeException | Error e) {
+      Vectors.close(vectors);
+      throw e;
+    }
   }
 
   /** The frames of one block, in memory. Each is verified before any of its bytes is given. */

@@ -145,7 +145,7 @@ final class WindowInput implements AutoCloseable {
 
   private Piece read(int number) {
     try {
-      return piece(firsts.get(number), file.read(number));
+      return piece(firsts.get(number), file.readBlock(number));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

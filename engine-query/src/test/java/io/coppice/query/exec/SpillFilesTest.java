@@ -9,11 +9,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
-import io.coppice.expression.vector.BatchColumn;
-import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.type.DataType;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
@@ -45,11 +41,7 @@ class SpillFilesTest {
     List<String> written = new ArrayList<>();
     try (QueryResult result = new Session(engine).execute(sql)) {
       while (result.next()) {
-        try (BatchMemory memory = new BatchMemory(engine.allocator())) {
-          ColumnBatch batch = ColumnBatch.of(result.batch(), memory);
-          List<DataType> types = Batches.types(BorrowedRows.columns(batch.schema()));
-          file.write(Block.copyOf(types, batch.columns(), 0, batch.rows()));
-        }
+        file.write(result.batch().getFieldVectors(), result.batch().getRowCount());
         written.add(text(result.batch().getFieldVectors(), result.batch().getRowCount()));
       }
     }
@@ -65,13 +57,6 @@ class SpillFilesTest {
       }
     }
     return text.toString();
-  }
-
-  private static String text(Engine engine, SpillFile file, int number) throws IOException {
-    try (Block block = file.read(number);
-        BatchMemory memory = new BatchMemory(engine.allocator())) {
-      return text(BatchColumn.vectors(block.open(memory)), block.rows());
-    }
   }
 
   private List<Path> temporaryFiles() throws IOException {
@@ -99,7 +84,9 @@ class SpillFilesTest {
         List<String> written = write(engine, sql, file);
         assertThat(file.batchCount()).isEqualTo(3);
         for (int number : new int[] {2, 0, 1, 0}) {
-          assertThat(text(engine, file, number)).isEqualTo(written.get(number));
+          try (SpillFile.Batch batch = file.read(number)) {
+            assertThat(text(batch.vectors(), batch.rows())).isEqualTo(written.get(number));
+          }
         }
         assertThat(temporaryFiles()).isNotEmpty();
       }
@@ -165,7 +152,9 @@ class SpillFilesTest {
         SpillFiles files = files(engine, Map.of())) {
       SpillFile file = files.create();
       List<String> written = write(engine, "SELECT 7", file);
-      assertThat(List.of(text(engine, file, 0))).isEqualTo(written);
+      try (SpillFile.Batch batch = file.read(0)) {
+        assertThat(List.of(text(batch.vectors(), batch.rows()))).isEqualTo(written);
+      }
       assertThat(directory.resolve("tmp")).doesNotExist();
     }
   }
