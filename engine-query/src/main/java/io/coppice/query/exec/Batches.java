@@ -66,17 +66,6 @@ public final class Batches {
     return bytes;
   }
 
-  /** New vectors with the buffers of others, which are empty afterwards. The caller closes them. */
-  static List<FieldVector> moved(List<FieldVector> vectors, BufferAllocator allocator) {
-    List<FieldVector> moved = new ArrayList<>();
-    for (FieldVector vector : vectors) {
-      FieldVector kept = Vectors.emptyLike(vector, allocator);
-      vector.makeTransferPair(kept).transfer();
-      moved.add(kept);
-    }
-    return moved;
-  }
-
   static List<DataType> types(List<OutputColumn> columns) {
     return columns.stream().map(OutputColumn::type).toList();
   }
