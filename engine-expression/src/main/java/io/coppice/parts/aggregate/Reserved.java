@@ -69,7 +69,8 @@ public final class Reserved implements AutoCloseable {
     try {
       Heap.reserve(sizeBytes, allocator.getAllocatedMemory() + sizeBytes, what);
       reserved.heapBytes = sizeBytes;
-      reserved.growTo(Long.highestOneBit(sizeBytes)); // each step is rounded up to a power of two
+      reserved.growTo(Long.highestOneBit(sizeBytes)); // so that a small block is rounded up less
+
       reserved.growTo(sizeBytes);
       return reserved;
     } catch (RuntimeException e) {

@@ -28,7 +28,6 @@ import java.util.List;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
-import org.apache.arrow.vector.types.pojo.Field;
 
 /**
  * A temporary file of blocks, all with the same columns. It is written once, then its blocks are
@@ -60,8 +59,8 @@ public final class SpillFile implements AutoCloseable {
 
   private List<DataType> types;
 
-  /** Null unless vectors were written. */
-  private List<Field> fields;
+  /** An empty vector of each column, if vectors were written. They hold no memory. */
+  private List<FieldVector> patterns;
 
   private WritableFile output;
   private ReadableFile input;
@@ -117,9 +116,10 @@ public final class SpillFile implements AutoCloseable {
    * @return the number of the block, from 0
    */
   public int write(List<FieldVector> vectors, int rows) {
-    fields = vectors.stream().map(FieldVector::getField).toList();
+    patterns = vectors.stream().map(vector -> Vectors.emptyLike(vector, allocator)).toList();
     try (BatchMemory memory = BatchMemory.ofVectors()) {
-      List<DataType> all = fields.stream().map(ArrowMapping::typeOf).toList();
+      List<DataType> all =
+          vectors.stream().map(vector -> ArrowMapping.typeOf(vector.getField())).toList();
       return write(Block.copyOf(all, BatchColumn.of(vectors, rows, memory), 0, rows));
     }
   }
@@ -220,7 +220,7 @@ public final class SpillFile implements AutoCloseable {
     try (Block block = readBlock(number);
         BatchMemory memory = new BatchMemory(allocator)) {
       for (BatchColumn column : block.open(memory)) {
-        FieldVector vector = fields.get(vectors.size()).createVector(allocator);
+        FieldVector vector = Vectors.emptyLike(patterns.get(vectors.size()), allocator);
         vectors.add(vector);
         column.appendTo(vector, 0);
         Vectors.finish(vector, block.rows());

@@ -296,7 +296,8 @@ class QueryTest {
     session.execute("SET max_bytes_ratio_before_external_group_by = 0").close();
     for (String query :
         List.of(
-            "SELECT id * 3 AS k, count(), sum(id) FROM wide GROUP BY k ORDER BY k LIMIT 1",
+            "SELECT intHash64(id) AS k, sum(cityHash64(id)) FROM wide GROUP BY k ORDER BY k LIMIT"
+                + " 1",
             "SELECT uniqExact(id * 7000000007) FROM wide")) {
       assertThatThrownBy(() -> tsv(query))
           .as(query)

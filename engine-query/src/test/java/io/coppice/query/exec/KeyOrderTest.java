@@ -113,9 +113,9 @@ class KeyOrderTest {
         for (int part = 0; part < 3; part++) {
           session
               .execute(
-                  ("INSERT INTO t SELECT number * %1$d %% 17, toString(number * %1$d %% 53), number * %1$d %% 201,"
-                          + " if(number %% 4 = 0, NULL, number %% 7), [nan, -0., 0., 1.5][number %% 4 + 1],"
-                          + " toString(number %% 11) FROM numbers(%2$d)")
+                  ("INSERT INTO t SELECT number * %1$d %% 17, toString(number * %1$d %% 53), number"
+                          + " * %1$d %% 201, if(number %% 4 = 0, NULL, number %% 7), [nan, -0., 0.,"
+                          + " 1.5][number %% 4 + 1], toString(number %% 11) FROM numbers(%2$d)")
                       .formatted(1 + random.nextInt(5000), 1 + random.nextInt(25_000)))
               .close();
         }
@@ -145,7 +145,9 @@ class KeyOrderTest {
           .execute("CREATE TABLE t (a UInt8, k UInt64) ENGINE = MergeTree ORDER BY (a, k)")
           .close();
       session
-          .execute("INSERT INTO t SELECT number % 2, intDiv(number, 4) FROM numbers(1000000)")
+          .execute(
+              "INSERT INTO t SELECT number % 2, intDiv(number, 4) * 1000000000 FROM"
+                  + " numbers(1000000)")
           .close();
       String groups = "SELECT count(), sum(c) FROM (SELECT count() AS c FROM t GROUP BY %s)";
       String small = ", max_memory_usage = 8000000, max_bytes_ratio_before_external_group_by = 0";
@@ -168,9 +170,9 @@ class KeyOrderTest {
                       + IN_ORDER
                       + ", max_bytes_before_external_group_by = 1000000"))
           .isEqualTo("500000\t1000000");
-      String first = "SELECT k, count(), sum(throwIf(k > 200000)) FROM t GROUP BY a, k LIMIT 2";
+      String first = "SELECT k, count(), sum(throwIf(k > 2e14)) FROM t GROUP BY a, k LIMIT 2";
       assertThat(Texts.tsv(session, engine.allocator(), first + IN_ORDER))
-          .isEqualTo("0\t2\t0\n1\t2\t0");
+          .isEqualTo("0\t2\t0\n1000000000\t2\t0");
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }
   }
