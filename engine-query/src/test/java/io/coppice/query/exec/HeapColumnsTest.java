@@ -46,7 +46,7 @@ class HeapColumnsTest {
           "Compressor.*",
           "Decompressor.*",
           "SpillFile.refill",
-          "SpillFile.read",
+          "SpillFile.readBlock",
           "LowCardinality.openChunk",
           "PartPruning.*",
           "KeyPrefixes.*",
