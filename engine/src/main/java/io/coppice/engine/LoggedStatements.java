@@ -244,7 +244,8 @@ public final class LoggedStatements {
     if (!subjects(statement).stream().allMatch(Tables.in(database))) {
       throw refused(
           ErrorCode.NOT_IMPLEMENTED,
-          "a statement cannot also rename or drop tables of another database; copy the rows with INSERT SELECT");
+          "a statement cannot also rename or drop tables of another database; copy the rows with"
+              + " INSERT SELECT");
     }
     DatabaseReplica replica = databases.replica(database);
     replica.prepare(limit(sender));
@@ -321,7 +322,8 @@ public final class LoggedStatements {
       if (!ClusterKeys.DATABASE_REPLICATED_ALWAYS_DETACH_PERMANENTLY.in(settings)) {
         throw refused(
             ErrorCode.INCORRECT_QUERY,
-            "DETACH needs PERMANENTLY, or database_replicated_always_detach_permanently = 1; SYSTEM RESTART REPLICA restarts a table");
+            "DETACH needs PERMANENTLY, or database_replicated_always_detach_permanently = 1; SYSTEM"
+                + " RESTART REPLICA restarts a table");
       }
       return List.of(
           new Detach(false, detach.name(), detach.ifExists(), true, detach.sync(), detach.kind()));
@@ -340,7 +342,8 @@ public final class LoggedStatements {
     if (given.view().flatMap(CreateTable.Source.View::refresh).isPresent()) {
       throw refused(
           ErrorCode.NOT_IMPLEMENTED,
-          "REFRESH is not supported, because each replica would run it; create the view in another database of one server");
+          "REFRESH is not supported, because each replica would run it; create the view in another"
+              + " database of one server");
     }
     CreateTable create = withAllowedArguments(given, settings);
     String engineName =
@@ -355,14 +358,15 @@ public final class LoggedStatements {
                         : Optional.empty())
             .map(Definition::name)
             .orElse(
-                create.orderBy().isPresent()
-                        || create.primaryKey().isPresent() && create.dictionary().isEmpty()
+                create.dictionary().isEmpty()
+                        && create.view().map(CreateTable.Source.View::hasInnerTable).orElse(true)
                     ? "MergeTree"
                     : "");
     if (engineName.startsWith(Replication.ENGINE_PREFIX) && writesRows(create)) {
       throw refused(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "AS SELECT and POPULATE are not supported for a replicated table, because each replica would add the rows; create it empty, then INSERT SELECT");
+          "AS SELECT and POPULATE are not supported for a replicated table, because each replica"
+              + " would add the rows; create it empty, then INSERT SELECT");
     }
     if (ClusterKeys.DATABASE_REPLICATED_ALLOW_ONLY_REPLICATED_ENGINE.in(settings)
         && engineName.matches("(?!Replicated).*MergeTree|\\w*Log|Set|Join")) {
@@ -376,7 +380,8 @@ public final class LoggedStatements {
             || create.view().flatMap(CreateTable.Source.View::innerUuid).isPresent())) {
       throw refused(
           ErrorCode.BAD_ARGUMENTS,
-          "a table takes no UUID; leave it out, or set database_replicated_allow_explicit_uuid = 1");
+          "a table takes no UUID; leave it out, or set database_replicated_allow_explicit_uuid ="
+              + " 1");
     }
     UUID uuid =
         create
@@ -420,13 +425,15 @@ public final class LoggedStatements {
     if (allowed == 0) {
       throw refused(
           ErrorCode.BAD_ARGUMENTS,
-          "a replicated table takes no path and replica name; leave them out, or set database_replicated_allow_replicated_engine_arguments = 1");
+          "a replicated table takes no path and replica name; leave them out, or set"
+              + " database_replicated_allow_replicated_engine_arguments = 1");
     }
     Pattern ofServer = Pattern.compile("\\{(?!(?:uuid|database|table)})");
     if (!ofServer.matcher(path.value()).find() || !ofServer.matcher(replica.value()).find()) {
       throw refused(
           ErrorCode.INCORRECT_QUERY,
-          "the path and the replica name of a table need macros, such as {shard} and {replica}, that tell the servers apart");
+          "the path and the replica name of a table need macros, such as {shard} and {replica},"
+              + " that tell the servers apart");
     }
     return create;
   }

@@ -215,6 +215,32 @@ public record CreateTable(
         mustExist);
   }
 
+  /** The same with a sorting key. */
+  @Internal
+  public CreateTable with(SortingKey key) {
+    return new CreateTable(
+        attach,
+        orReplace,
+        ifNotExists,
+        database,
+        table,
+        uuid,
+        columns,
+        indexes,
+        projections,
+        constraints,
+        engine,
+        partitionBy,
+        primaryKey,
+        Optional.of(key),
+        sampleBy,
+        ttl,
+        settings,
+        comment,
+        source,
+        mustExist);
+  }
+
   /** The same in another database. */
   public CreateTable in(String newDatabase) {
     return with(Optional.of(newDatabase), columns, engine, settings, source);

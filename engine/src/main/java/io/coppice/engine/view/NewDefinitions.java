@@ -53,11 +53,8 @@ public final class NewDefinitions {
     }
     if (whole.engine().isEmpty()) {
       if (whole.orderBy().isEmpty() && whole.primaryKey().isEmpty()) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "table %s names neither an engine nor ORDER BY; a MergeTree table has ORDER BY, or"
-                + " ORDER BY tuple()",
-            create.table());
+        whole =
+            whole.with(new CreateTable.SortingKey(Expression.FunctionCall.of("tuple"), List.of()));
       }
       whole = whole.with(new Definition("MergeTree", List.of()));
     }
