@@ -16,6 +16,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.BackupLocation;
 import java.io.BufferedInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -83,7 +84,8 @@ public record Locations(
             .anyMatch(c -> c < ' ' || Character.getType(c) == Character.SURROGATE)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s: expected File('path'), Disk('name', 'path') or S3('url'[, 'key', 'secret']), in UTF-8 without control characters",
+          "%s: expected File('path'), Disk('name', 'path') or S3('url'[, 'key', 'secret']), in"
+              + " UTF-8 without control characters",
           location);
     }
     return path.replaceFirst("(?<=.)/+$", "");
@@ -137,7 +139,9 @@ public record Locations(
   private static FileStore local(Path directory, boolean durable) {
     Path existing = existingAncestor(directory);
     return new DirectoryStore(
-        new LocalDisk(existing), existing.relativize(directory).toString(), durable);
+        new LocalDisk(existing),
+        existing.relativize(directory).toString().replace(File.separatorChar, '/'),
+        durable);
   }
 
   private FileStore onDisk(BackupLocation location, String directory, boolean durable) {

@@ -18,6 +18,9 @@ import java.util.function.Predicate;
  * deleted. After a crash only that is certain to be there which was synced: contents by {@link
  * WritableFile#sync()}, names (creations, renames, links, deletions) by {@link #syncDirectory}.
  *
+ * <p>On Windows, a directory cannot be renamed while a file in it is open, an open file cannot be
+ * replaced, and a deleted file may keep its name until it is closed. Close files first.
+ *
  * <p>Thread-safe. Every method may throw {@link java.nio.file.NoSuchFileException} when what it
  * works on is absent, {@link java.nio.file.FileAlreadyExistsException} when what it makes is there
  * already, and {@link IOException} for weather.
@@ -139,6 +142,11 @@ public interface Disk {
    */
   default Disk beside(String path) throws IOException {
     return this;
+  }
+
+  /** Which names this disk accepts, and whether it tells case apart. */
+  default NameRules nameRules() {
+    return NameRules.CASE_SENSITIVE;
   }
 
   /** A disk whose root is {@code directory} of this one. */

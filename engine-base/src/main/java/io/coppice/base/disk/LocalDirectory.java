@@ -54,7 +54,7 @@ final class LocalDirectory implements OpenDirectory {
     for (Path file : stream) {
       Path name = file.getFileName();
       String text = name.toString();
-      if (!wanted.test(text)) {
+      if (isForeign(text) || !wanted.test(text)) {
         continue;
       }
       try {
@@ -67,6 +67,15 @@ final class LocalDirectory implements OpenDirectory {
     }
     found.sort(Comparator.comparing(Disk.Entry::name));
     return found;
+  }
+
+  /** Files of the Finder, of macOS's tar and of the Explorer, and what a crash left of a sync. */
+  private static boolean isForeign(String name) {
+    return name.startsWith(".")
+        ? name.equals(".DS_Store")
+            || name.startsWith("._")
+            || name.startsWith(WindowsFiles.SYNC_PREFIX)
+        : name.equals("desktop.ini") || name.equals("Thumbs.db");
   }
 
   private BasicFileAttributes attributes(Path name, Path file) throws IOException {

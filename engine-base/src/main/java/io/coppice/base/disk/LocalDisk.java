@@ -19,22 +19,30 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
  * Files of the machine, below a directory. An interrupt fails no operation and closes no file.
+ * Lists leave out the files that desktops put into any directory, such as {@code .DS_Store}.
  * Thread-safe; holds nothing that needs closing.
  */
 public final class LocalDisk implements Disk {
-  private static final boolean ONLY_SLASHES = File.separatorChar == '/';
-
   private final Path root;
+  private final NameProbe names;
+  private final boolean windows;
 
   /** The directory need not exist yet; {@link #createDirectories} of {@code ""} makes it. */
   public LocalDisk(Path root) {
-    this.root = root.toAbsolutePath().normalize();
+    this(root.toAbsolutePath().normalize(), new NameProbe(root.toAbsolutePath().normalize()));
+  }
+
+  private LocalDisk(Path root, NameProbe names) {
+    this.root = root;
+    this.names = names;
+    this.windows = WindowsFiles.holds(root);
   }
 
   /** The directory that paths are relative to, absolute. */
@@ -42,10 +50,23 @@ public final class LocalDisk implements Disk {
     return root;
   }
 
-  private Path at(String path) {
-    Path resolved = root.resolve(DiskPath.check(path));
-    // Not implied by the check where the system knows more separators than '/'.
-    if (!ONLY_SLASHES || !isOfMachine(root)) {
+  private Path at(String path) throws FileSystemException {
+    Optional<String> objection = objection(path);
+    if (objection.isPresent()) {
+      throw new FileSystemException(describe(path), null, objection.get());
+    }
+    return resolve(path);
+  }
+
+  private Optional<String> objection(String path) {
+    DiskPath.check(path);
+    return windows ? NameRules.WINDOWS.objection(path) : Optional.empty();
+  }
+
+  private Path resolve(String path) {
+    Path resolved = root.resolve(path);
+    // Not implied by the checks where a file system knows more separators than '/'.
+    if (!isOfMachine(root)) {
       Check.argument(resolved.normalize().startsWith(root), "path \"%s\" leaves the root", path);
     }
     return resolved;
@@ -56,7 +77,7 @@ public final class LocalDisk implements Disk {
     return path.getFileSystem().equals(FileSystems.getDefault());
   }
 
-  private Path below(String path) {
+  private Path below(String path) throws FileSystemException {
     return at(DiskPath.checkBelow(path));
   }
 
@@ -79,7 +100,8 @@ public final class LocalDisk implements Disk {
     if (attributes.isDirectory()) { // Linux opens directories too, and fails only when reading
       throw new FileSystemException(file.toString(), null, "is a directory");
     }
-    if (attributes.isOther()) {
+    // Windows says this also of files that are deduplicated, or in a cloud folder.
+    if (attributes.isOther() && !WindowsFiles.holds(file)) {
       throw new FileSystemException(
           file.toString(), null, "is not a regular file but a pipe, socket or device");
     }
@@ -125,7 +147,7 @@ public final class LocalDisk implements Disk {
 
   @Override
   public boolean exists(String path) {
-    return Files.exists(at(path));
+    return objection(path).isEmpty() && Files.exists(resolve(path));
   }
 
   @Override
@@ -171,7 +193,7 @@ public final class LocalDisk implements Disk {
         : Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
       throw new FileAlreadyExistsException(target.toString());
     }
-    Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+    move(source, target);
   }
 
   @Override
@@ -182,7 +204,11 @@ public final class LocalDisk implements Disk {
       throw new FileSystemException(
           source.toString(), target.toString(), "only files replace files");
     }
-    Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+    move(source, target);
+  }
+
+  private static void move(Path source, Path target) throws IOException {
+    WindowsFiles.retrying(source, () -> Files.move(source, target, StandardCopyOption.ATOMIC_MOVE));
   }
 
   @Override
@@ -231,7 +257,7 @@ public final class LocalDisk implements Disk {
 
   @Override
   public void delete(String path) throws IOException {
-    Files.delete(below(path));
+    WindowsFiles.delete(below(path));
   }
 
   @Override
@@ -246,8 +272,20 @@ public final class LocalDisk implements Disk {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
               throws IOException {
-            Files.deleteIfExists(file);
+            try {
+              WindowsFiles.delete(file);
+            } catch (NoSuchFileException e) {
+              return visitFileFailed(file, e);
+            }
             return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
+            // The walk would follow a junction of Windows, which is deleted like a link.
+            return attributes.isOther() && path.toFile().delete()
+                ? FileVisitResult.SKIP_SUBTREE
+                : FileVisitResult.CONTINUE;
           }
 
           @Override
@@ -263,7 +301,7 @@ public final class LocalDisk implements Disk {
             if (e != null) {
               throw e;
             }
-            Files.deleteIfExists(path);
+            WindowsFiles.deleteEmptied(path);
             return FileVisitResult.CONTINUE;
           }
         });
@@ -291,6 +329,10 @@ public final class LocalDisk implements Disk {
     Path path = at(directory);
     if (!Files.isDirectory(path) && Files.exists(path)) {
       throw new FileSystemException(path.toString(), null, "is not a directory");
+    }
+    if (windows) {
+      WindowsFiles.syncDirectory(path);
+      return;
     }
     try (UninterruptibleFile channel = UninterruptibleFile.open(path, StandardOpenOption.READ)) {
       channel.sync();
@@ -320,13 +362,22 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
+  public NameRules nameRules() {
+    return names.rules();
+  }
+
+  @Override
   public Disk within(String directory) {
-    return new LocalDisk(at(directory));
+    return objection(directory).isPresent()
+        ? new SubDisk(this, directory) // fails when it is used
+        : new LocalDisk(resolve(directory), names);
   }
 
   @Override
   public String describe(String path) {
-    return path.isEmpty() ? root.toString() : root + "/" + path;
+    return path.isEmpty()
+        ? root.toString()
+        : root + (windows ? "\\" + path.replace('/', '\\') : "/" + path);
   }
 
   @Override

@@ -145,6 +145,11 @@ public final class ReadOnlyDisk implements Disk {
   }
 
   @Override
+  public NameRules nameRules() {
+    return disk.nameRules();
+  }
+
+  @Override
   public Disk within(String directory) {
     return new ReadOnlyDisk(disk.within(directory));
   }

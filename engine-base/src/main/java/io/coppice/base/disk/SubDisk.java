@@ -127,6 +127,11 @@ public final class SubDisk implements Disk {
   }
 
   @Override
+  public NameRules nameRules() {
+    return disk.nameRules();
+  }
+
+  @Override
   public Disk within(String path) {
     return new SubDisk(disk, at(path));
   }

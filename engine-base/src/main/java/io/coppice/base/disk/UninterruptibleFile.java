@@ -25,13 +25,16 @@ import java.util.concurrent.TimeUnit;
  * commit, the code that undoes it, and every other user of the channel. It does not close an {@link
  * AsynchronousFileChannel}. On Unix that class hands each blocking system call to an executor. The
  * executor here runs the call on the calling thread, which is safe because no completion handler is
- * ever passed.
+ * ever passed. On Windows an executor would cost each file a completion port and a thread, so all
+ * files share those of the JDK.
  *
  * <p>Thread-safe.
  */
 @Internal
 public final class UninterruptibleFile implements Closeable {
   private static final ExecutorService CALLING_THREAD = new CallingThread();
+
+  private static final long LOCK_OFFSET = 1 << 30;
 
   private final AsynchronousFileChannel channel;
 
@@ -42,7 +45,8 @@ public final class UninterruptibleFile implements Closeable {
   /** Opens a file with the options of a {@code FileChannel}, except APPEND. */
   public static UninterruptibleFile open(Path path, OpenOption... options) throws IOException {
     return new UninterruptibleFile(
-        AsynchronousFileChannel.open(path, Set.of(options), CALLING_THREAD));
+        AsynchronousFileChannel.open(
+            path, Set.of(options), WindowsFiles.holds(path) ? null : CALLING_THREAD));
   }
 
   /** A read that opens its own channel and can be repeated. */
@@ -92,9 +96,12 @@ public final class UninterruptibleFile implements Closeable {
     channel.force(true);
   }
 
-  /** Locks the whole file, as {@code FileChannel.tryLock} does. */
+  /**
+   * Locks the file against other processes; null if one has it. Windows lets nobody else read a
+   * locked range, so the range lies after the content.
+   */
   public FileLock tryLock() throws IOException {
-    return channel.tryLock();
+    return channel.tryLock(LOCK_OFFSET, 1, false);
   }
 
   public boolean isOpen() {

@@ -1,5 +1,6 @@
 package io.coppice.engine.catalog;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -38,9 +39,15 @@ public interface Links {
 
   /** The links below a directory of the machine. */
   static Links below(Path root) {
+    // Windows lets only administrators and developers make symbolic links.
+    boolean wanted = File.separatorChar == '/';
     return new Links() {
       @Override
       public void make(String link, String target) throws IOException {
+        if (!wanted) {
+          remove(link);
+          return;
+        }
         Path at = root.resolve(link);
         if (Files.exists(at, java.nio.file.LinkOption.NOFOLLOW_LINKS)
             && !Files.isSymbolicLink(at)) {

@@ -37,7 +37,7 @@ public final class Temporary implements AutoCloseable {
       OWN.add(root);
       sweep(prefix);
     }
-    Runtime.getRuntime().addShutdownHook(hook);
+
     lock =
         FileChannel.open(
             root.resolve(LOCK), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -47,6 +47,7 @@ public final class Temporary implements AutoCloseable {
     } catch (IOException e) {
       lock.close(); // a file system without locks: nobody will take this one for left
     }
+    Runtime.getRuntime().addShutdownHook(hook);
     Files.createDirectory(directory());
   }
 
@@ -92,8 +93,22 @@ public final class Temporary implements AutoCloseable {
     try {
       beforeEnd.run();
     } finally {
+      closeQuietly();
       deleteQuietly(root);
     }
+  }
+
+  /** Windows deletes no directory that holds an open file. */
+  private void closeQuietly() {
+    try (lock) {
+      deleteContent(root);
+    } catch (IOException e) {
+      return; // the next attempt reports it
+    }
+  }
+
+  private static void deleteContent(Path root) throws IOException {
+    new LocalDisk(root).deleteRecursively(CONTENT);
   }
 
   private static void deleteQuietly(Path root) {
@@ -106,16 +121,14 @@ public final class Temporary implements AutoCloseable {
 
   /** The lock goes last, so that what a kill leaves of it is still known. */
   private static void delete(Path root) throws IOException {
-    LocalDisk parent = new LocalDisk(root.getParent());
-    parent.deleteRecursively(root.getFileName() + "/" + CONTENT);
-    parent.deleteRecursively(root.getFileName().toString());
+    deleteContent(root);
+    new LocalDisk(root.getParent()).deleteRecursively(root.getFileName().toString());
   }
 
   @Override
   public void close() throws IOException {
-    try (lock) {
-      delete(root);
-    }
+    closeQuietly();
+    delete(root);
     synchronized (OWN) {
       OWN.remove(root);
     }

@@ -5,6 +5,7 @@ import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.EditableFile;
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.disk.Prefetch;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.SubDisk;
@@ -350,6 +351,11 @@ public final class FaultyDisk implements Disk {
   @Override
   public OptionalLong totalBytes() throws IOException {
     return disk.totalBytes();
+  }
+
+  @Override
+  public NameRules nameRules() {
+    return disk.nameRules();
   }
 
   @Override

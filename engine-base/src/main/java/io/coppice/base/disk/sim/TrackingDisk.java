@@ -3,6 +3,7 @@ package io.coppice.base.disk.sim;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.EditableFile;
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.disk.Prefetch;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.SubDisk;
@@ -211,6 +212,11 @@ public final class TrackingDisk implements Disk {
   @Override
   public long freeBytes() throws IOException {
     return disk.freeBytes();
+  }
+
+  @Override
+  public NameRules nameRules() {
+    return disk.nameRules();
   }
 
   @Override
