@@ -333,7 +333,9 @@ final class S3Requests implements AutoCloseable {
       request
           .contentStreamProvider()
           .ifPresent(body -> watched.contentStreamProvider(() -> new Body(body.newStream())));
-      exchange = Optional.of(connections.prepareRequest(watched.build()));
+      exchange =
+          Optional.of(
+              new WholeReply(request.httpRequest(), connections.prepareRequest(watched.build())));
       if (aborted) {
         throw SdkClientException.create("the request was given up");
       }

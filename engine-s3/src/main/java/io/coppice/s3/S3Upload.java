@@ -58,6 +58,9 @@ final class S3Upload implements FileStore.Output {
   /** The metadata that tells this upload's object from another's, after a lost reply. */
   private static final String WRITER = "coppice-writer";
 
+  /** A reply that ends just before the writer's header looks like that of a foreign object. */
+  private static final int LOOKS_AT_FOREIGN_OBJECT = 3;
+
   private static final Set<Integer> MAYBE_EXISTS = Set.of(S3Object.NOT_FOUND, 409, 412);
 
   private final S3Object object;
@@ -256,16 +259,17 @@ final class S3Upload implements FileStore.Output {
 
   /** Whether the key has this upload's object; false if it has none. */
   private boolean isStored() throws FileAlreadyExistsException {
-    Optional<HeadObjectResponse> head = object.head();
-    if (head.isPresent()
-        && head.get().metadata().entrySet().stream()
-            .noneMatch(
-                one ->
-                    one.getKey().equalsIgnoreCase(WRITER)
-                        && one.getValue().equals(metadata.get(WRITER)))) {
-      throw new FileAlreadyExistsException(object.url());
+    for (int look = 0; look < LOOKS_AT_FOREIGN_OBJECT; look++) {
+      Optional<HeadObjectResponse> head = object.head();
+      if (head.isEmpty() || head.get().metadata().entrySet().stream().anyMatch(this::namesWriter)) {
+        return head.isPresent();
+      }
     }
-    return head.isPresent();
+    throw new FileAlreadyExistsException(object.url());
+  }
+
+  private boolean namesWriter(Map.Entry<String, String> entry) {
+    return entry.getKey().equalsIgnoreCase(WRITER) && entry.getValue().equals(metadata.get(WRITER));
   }
 
   private void putWhole() throws FileAlreadyExistsException {

@@ -90,7 +90,7 @@ class S3ObjectsPeerTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"NONE", "HANG_UP", "SLOW_DOWN", "CUT_REPLY"})
+  @EnumSource(names = {"NONE", "HANG_UP", "SLOW_DOWN", "CUT_REPLY", "CUT_HEADERS"})
   void objectsAreWrittenReadCopiedListedAndDeletedAlthoughRequestsFail(Fault fault)
       throws IOException {
     proxy.fail(fault, 3);
@@ -109,6 +109,30 @@ class S3ObjectsPeerTest {
     assertThat(keys).hasSize(8);
     store.delete(keys);
     assertThat(peer.keys(fault.name())).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CUT_REPLY", "CUT_HEADERS"})
+  void aReplyThatEndsEarlyIsNotTakenForAnAnswer(Fault fault) throws IOException {
+    String key = "early-" + fault;
+    byte[] content = bytes(100);
+    proxy.fail(fault, 2);
+    try (ObjectStore.Upload upload = store.create(key)) {
+      upload.write(ByteBuffer.wrap(content));
+      upload.finish();
+    }
+    proxy.fail(fault, 2);
+    assertThat(store.readAll(key, 100)).isEqualTo(content);
+    proxy.fail(fault, 2);
+    List<String> keys = new ArrayList<>();
+    store.list(key, object -> keys.add(object.key()));
+    assertThat(keys).containsExactly(key);
+    proxy.fail(fault, 2);
+    store.copy(key, key + "c", 100);
+    assertThat(store.readAll(key + "c", 100)).isEqualTo(content);
+    proxy.fail(fault, 2);
+    store.delete(List.of(key, key + "c"));
+    assertThat(peer.keys(key)).isEmpty();
   }
 
   @Test
