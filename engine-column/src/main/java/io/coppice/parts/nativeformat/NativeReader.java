@@ -8,8 +8,8 @@ import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.Vectors;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.stream.ChannelSource;
+import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
@@ -18,8 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.util.OversizedAllocationException;
 
 /**
  * Reads ClickHouse's Native format (see {@link NativeWriter}) block by block.
@@ -45,7 +47,7 @@ public final class NativeReader implements AutoCloseable {
   public NativeReader(
       ReadableByteChannel channel, String name, DynamicForm form, BufferAllocator allocator) {
     this.form = form;
-    ArrowFlags.require();
+
     this.source = new ChannelSource(channel, name);
     this.allocator = allocator;
   }
@@ -88,6 +90,9 @@ public final class NativeReader implements AutoCloseable {
     } catch (EngineException e) {
       vector.close();
       throw e.within("column " + name + " " + typeText);
+    } catch (OutOfMemoryException | OversizedAllocationException e) {
+      vector.close();
+      throw DirectMemory.lacking(e, "reading column " + name);
     } catch (Throwable e) {
       vector.close();
       throw e;
