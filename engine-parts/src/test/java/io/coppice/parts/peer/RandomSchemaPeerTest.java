@@ -14,6 +14,7 @@ import io.coppice.fixtures.RandomTables;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.ClickHousePeer;
 import io.coppice.fixtures.peer.PeerException;
+import io.coppice.language.expression.Expression;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
@@ -100,8 +101,8 @@ class RandomSchemaPeerTest {
   @Tag("kept")
   @Test
   void onlyTheOrderOfRowsWithEqualKeysMayDiffer() throws Exception {
-    compareWith26(20261263, 20261426);
-    assertThat(reordered).containsExactly(20261263L, 20261426L);
+    compareWith26(20261263, 20261426, 140144);
+    assertThat(reordered).containsExactly(20261263L, 20261426L, 140144L);
   }
 
   @Tag("kept")
@@ -299,12 +300,22 @@ class RandomSchemaPeerTest {
       theirs++;
       return false;
     }
-    boolean ties =
-        one.table().sortingKey().size() > 1 && sorted(found).equals(sorted(one.expected()));
+    boolean ties = sortsBySeveralColumns(one) && sorted(found).equals(sorted(one.expected()));
     if (ties || same(label, "their parts read by us", one.expected(), found)) {
       theirs++;
     }
     return ties;
+  }
+
+  /** The engine sorts a tuple as it sorts several columns. */
+  private static boolean sortsBySeveralColumns(Case one) {
+    List<Expression> key = one.table().sortingKey();
+    return key.size() > 1
+        || one.random().columns().stream()
+            .anyMatch(
+                column ->
+                    key.contains(Expression.Identifier.of(column.name()))
+                        && column.type().startsWith("Tuple("));
   }
 
   private void compare(String label, Case one, Path table, List<String> names, boolean tiesDiffer)
