@@ -63,7 +63,7 @@
     <gjf.version>1.28.0</gjf.version>
     <jetty.version>12.1.14</jetty.version>
     <jmh.version>1.37</jmh.version>
-    <!-- What Arrow needs of the JVM; profiles add what newer JVMs want. -->
+    <!-- For the tests that compare with Arrow's own readers and writers; profiles add what newer JVMs want. -->
     <jvm.flags.newer/>
     <jvm.flags>--add-opens=java.base/java.nio=ALL-UNNAMED ${jvm.flags.newer}</jvm.flags>
     <test.heap>-Xmx1536m</test.heap>

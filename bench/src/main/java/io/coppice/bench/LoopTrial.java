@@ -100,7 +100,6 @@ public final class LoopTrial {
   private static String inNewProcess(int way) throws IOException {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "--add-opens=java.base/java.nio=ALL-UNNAMED",
             "-XX:+UseParallelGC",
             "-cp",
             System.getProperty("java.class.path"),
@@ -235,7 +234,8 @@ public final class LoopTrial {
             }
             return out[0];
           }
-        }"""
+        }\
+        """
             .formatted(BATCH_ROWS, expression == 0 ? "((a ^ b) | a) & b" : TIMED);
     try {
       SimpleCompiler compiler = new SimpleCompiler();

@@ -2,14 +2,13 @@ package io.coppice.bench;
 
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.parts.compress.Decompressor;
+import io.coppice.parts.compress.DirectBytes;
 import io.coppice.parts.compress.FrameHeader;
 import io.coppice.parts.scan.LoadedPart;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -39,8 +38,8 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(3)
 public class Lz4Limit {
   private BufferAllocator allocator;
-  private final List<ArrowBuf> files = new ArrayList<>();
-  private ArrowBuf target;
+  private final List<DirectBytes> files = new ArrayList<>();
+  private DirectBytes target;
   private Decompressor decompressor;
 
   /** Loads the files. */
@@ -48,14 +47,12 @@ public class Lz4Limit {
   public void open() throws IOException {
     allocator = new RootAllocator();
     decompressor = new Decompressor(allocator);
-    target = allocator.buffer(1 << 21);
+    target = new DirectBytes(allocator);
     for (LoadedPart part : BenchData.parts(1, allocator)) {
       for (String column : List.of("l_quantity", "l_extendedprice", "l_discount", "l_tax")) {
         try (ReadableFile file = part.disk().open(column + ".bin")) {
-          ArrowBuf bytes = allocator.buffer(file.sizeBytes());
-          ByteBuffer view = bytes.nioBuffer(0, (int) file.sizeBytes());
-          file.read(0, view);
-          bytes.writerIndex(file.sizeBytes());
+          DirectBytes bytes = new DirectBytes(allocator);
+          bytes.advance(file.read(0, bytes.room(file.sizeBytes())));
           files.add(bytes);
         }
       }
@@ -65,7 +62,7 @@ public class Lz4Limit {
   /** Frees the files. */
   @TearDown(Level.Trial)
   public void close() {
-    files.forEach(ArrowBuf::close);
+    files.forEach(DirectBytes::close);
     target.close();
     decompressor.close();
     allocator.close();
@@ -73,15 +70,16 @@ public class Lz4Limit {
 
   private long all(boolean verify) {
     long total = 0;
-    for (ArrowBuf file : files) {
+    for (DirectBytes file : files) {
       long at = 0;
-      while (at < file.writerIndex()) {
-        long address = file.memoryAddress() + at;
-        FrameHeader header = FrameHeader.read(address, file.writerIndex() - at, "file", at);
+      while (at < file.sizeBytes()) {
+        long address = file.address() + at;
+        FrameHeader header = FrameHeader.read(address, file.sizeBytes() - at, "file", at);
         if (verify) {
           decompressor.verify(header, address, "file", at);
         }
-        decompressor.decompress(header, address, target.memoryAddress(), "file", at);
+        decompressor.decompress(
+            header, file.view(), (int) at, target.room(header.uncompressedSizeBytes()), "file", at);
         total += header.uncompressedSizeBytes();
         at += header.frameSizeBytes();
       }

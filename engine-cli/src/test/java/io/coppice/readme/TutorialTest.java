@@ -59,7 +59,7 @@ class TutorialTest {
     Path launcher =
         Files.writeString(
             bin.resolve("coppice"),
-            "#!/bin/sh\nexec java --add-opens=java.base/java.nio=ALL-UNNAMED -XX:TieredStopAtLevel=1"
+            "#!/bin/sh\nexec java -XX:TieredStopAtLevel=1"
                 + " -Xmx256m io.coppice.cli.Main \"$@\"\n");
     Files.writeString(directory.resolve("tutorial.sh"), script);
     ProcessBuilder builder =

@@ -50,7 +50,7 @@ interface ValueSetter {
     if (vector instanceof VarCharVector v) {
       return (row, from) -> {
         ByteBuffer bytes = from.getBinary().toByteBuffer();
-        v.setSafe(row, bytes, bytes.position(), bytes.remaining());
+        v.setSafe(row, bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
       };
     }
     if (vector instanceof FixedSizeBinaryVector v) {

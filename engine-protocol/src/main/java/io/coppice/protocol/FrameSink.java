@@ -31,7 +31,7 @@ public final class FrameSink extends Sink {
   @Override
   protected void drain(ByteBuffer bytes, long address, int size) throws IOException {
     frame.clear();
-    compressor.compress(codec, address, size, frame);
+    compressor.compress(codec, bytes, size, frame);
     frames.write(frame.address(), frame.sizeBytes());
   }
 

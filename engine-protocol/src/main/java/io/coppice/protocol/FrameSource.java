@@ -7,6 +7,7 @@ import io.coppice.parts.compress.DirectBytes;
 import io.coppice.parts.compress.FrameHeader;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -59,11 +60,11 @@ public final class FrameSource extends Source {
     }
     decompressor.verify(header, frame.address(), "a block", offset);
     limit = position; // reserving may free the old window
-    long target = plain.reserve(Math.max(1, header.uncompressedSizeBytes()));
-    decompressor.decompress(header, frame.address(), target, "a block", offset);
+    ByteBuffer room = plain.room(Math.max(1, header.uncompressedSizeBytes()));
+    decompressor.decompress(header, frame.view(), 0, room, "a block", offset);
     offset += header.frameSizeBytes();
-    position = target;
-    limit = target + header.uncompressedSizeBytes();
+    position = plain.address();
+    limit = position + header.uncompressedSizeBytes();
     return true;
   }
 

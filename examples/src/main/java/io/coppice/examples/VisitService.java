@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * A web service that embeds Coppice. It records page visits and reports the most visited pages.
  *
  * <pre>
- * java --add-opens=java.base/java.nio=ALL-UNNAMED -cp … io.coppice.examples.VisitService data 8080
+ * java -cp … io.coppice.examples.VisitService data 8080
  * curl -d /pricing localhost:8080/visits
  * curl 'localhost:8080/top?10'
  * </pre>

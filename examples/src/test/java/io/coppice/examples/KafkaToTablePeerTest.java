@@ -101,7 +101,8 @@ class KafkaToTablePeerTest {
         Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.address()))) {
       coppice("replica0", "server --no-warm-up --http-port " + httpPorts.get(0));
       String create =
-          "CREATE TABLE IF NOT EXISTS records (partition Int32, offset Int64, value String) ENGINE = MergeTree ORDER BY offset";
+          "CREATE TABLE IF NOT EXISTS records (partition Int32, offset Int64, value String) ENGINE"
+              + " = MergeTree ORDER BY offset";
       await(() -> sql(0, create).isEmpty());
       TopicPartition partition = new TopicPartition("events", 0);
       append(kafka, 8);
@@ -227,11 +228,12 @@ class KafkaToTablePeerTest {
     for (int replica : List.of(0, 1)) {
       for (String create :
           List.of(
-              "TABLE IF NOT EXISTS records (partition Int32, offset Int64, value String)"
-                  + " ENGINE = ReplicatedMergeTree('/records', '{replica}') ORDER BY (partition, offset)",
+              "TABLE IF NOT EXISTS records (partition Int32, offset Int64, value String) ENGINE ="
+                  + " ReplicatedMergeTree('/records', '{replica}') ORDER BY (partition, offset)",
               "TABLE IF NOT EXISTS totals (n UInt64)"
                   + " ENGINE = ReplicatedSummingMergeTree('/totals', '{replica}') ORDER BY tuple()",
-              "MATERIALIZED VIEW IF NOT EXISTS counting TO totals AS SELECT count() AS n FROM records")) {
+              "MATERIALIZED VIEW IF NOT EXISTS counting TO totals AS SELECT count() AS n FROM"
+                  + " records")) {
         await(() -> sql(replica, "CREATE " + create).isEmpty());
       }
     }
@@ -248,7 +250,6 @@ class KafkaToTablePeerTest {
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-Xmx512m",

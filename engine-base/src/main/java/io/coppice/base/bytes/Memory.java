@@ -67,6 +67,12 @@ public final class Memory {
     UNSAFE.freeMemory(address);
   }
 
+  /** Frees a buffer of {@link ByteBuffer#allocateDirect} now. No view of it may be used again. */
+  @Internal
+  public static void free(ByteBuffer direct) {
+    UNSAFE.invokeCleaner(direct);
+  }
+
   public static byte getByte(long address) {
     return UNSAFE.getByte(address);
   }

@@ -2,12 +2,12 @@ package io.coppice.parts.compress;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.Hash128Slot;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.memory.util.MemoryUtil;
 
 /**
  * Makes frames. Keeps native contexts and scratch memory from one to the next; confined to one
@@ -21,11 +21,13 @@ public final class Compressor implements AutoCloseable {
   private final FpcBody fpc = new FpcBody();
   private final Hash128Slot slot = new Hash128Slot();
   private final DirectBytes[] scratch;
+  private final DirectBytes copy;
 
   /** Scratch memory is taken from {@code allocator}, which must outlive this. */
   public Compressor(BufferAllocator allocator) {
     this.allocator = allocator;
     this.scratch = new DirectBytes[] {new DirectBytes(allocator), new DirectBytes(allocator)};
+    this.copy = new DirectBytes(allocator);
   }
 
   /**
@@ -35,15 +37,25 @@ public final class Compressor implements AutoCloseable {
    */
   public long compress(CodecChain chain, long address, int sizeBytes, DirectBytes target) {
     Check.argument(0 <= sizeBytes && sizeBytes <= FrameHeader.LIMIT_BYTES, "%d bytes", sizeBytes);
+    copy.clear();
+    copy.append(address, sizeBytes);
+    return compress(chain, copy.view(), sizeBytes, target);
+  }
+
+  /** The same for the first bytes of a direct buffer, which need no copy. */
+  @Internal
+  public long compress(CodecChain chain, ByteBuffer bytes, int sizeBytes, DirectBytes target) {
+    Check.argument(0 <= sizeBytes && sizeBytes <= FrameHeader.LIMIT_BYTES, "%d bytes", sizeBytes);
+    ByteBuffer source = bytes.duplicate().clear().slice(0, sizeBytes);
     List<Codec> codecs = chain.codecs();
     int layerSize;
     if (codecs.size() == 1) {
       Codec codec = codecs.get(0);
       long bound = FrameHeader.LAYER_HEADER_BYTES + bound(codec, sizeBytes);
-      long frame = target.reserve(FrameHeader.CHECKSUM_BYTES + bound);
-      layerSize = layer(codec, address, sizeBytes, frame + FrameHeader.CHECKSUM_BYTES, bound);
+      ByteBuffer room = target.room(FrameHeader.CHECKSUM_BYTES + bound);
+      layerSize = layer(codec, source, from(room, FrameHeader.CHECKSUM_BYTES));
     } else {
-      layerSize = multiple(codecs, address, sizeBytes, target);
+      layerSize = multiple(codecs, source, target);
     }
     long frame = target.address() + target.sizeBytes();
     CityHash.cityHash128(frame + FrameHeader.CHECKSUM_BYTES, layerSize, slot);
@@ -66,34 +78,33 @@ public final class Compressor implements AutoCloseable {
   public byte[] compressAll(CodecChain chain, byte[] content, int firstBytes, int mostBytes) {
     int size = Math.min(firstBytes, mostBytes);
     Check.argument(size > 0, "blocks of %d bytes", size);
-    try (DirectBytes in = new DirectBytes(allocator);
-        DirectBytes out = new DirectBytes(allocator)) {
-      in.append(content, 0, content.length);
+    try (DirectBytes out = new DirectBytes(allocator)) {
       for (int at = 0; at < content.length; ) {
-        compress(chain, in.address() + at, Math.min(size, content.length - at), out);
-        at += size;
+        int count = Math.min(size, content.length - at);
+        copy.clear();
+        copy.append(content, at, count);
+        compress(chain, copy.view(), count, out);
+        at += count;
         size = (int) Math.min(2L * size, mostBytes);
       }
       return out.toByteArray();
     }
   }
 
-  private int multiple(List<Codec> codecs, long address, int sizeBytes, DirectBytes target) {
-    long from = address;
-    int fromSize = sizeBytes;
+  private int multiple(List<Codec> codecs, ByteBuffer source, DirectBytes target) {
+    int sizeBytes = source.capacity();
+    ByteBuffer from = source;
     for (int i = 0; i < codecs.size(); i++) {
       Codec codec = codecs.get(i);
-      long bound = FrameHeader.LAYER_HEADER_BYTES + bound(codec, fromSize);
+      long bound = FrameHeader.LAYER_HEADER_BYTES + bound(codec, from.capacity());
       if (i + 1 < codecs.size()) {
-        DirectBytes to = scratch[i % 2];
-        to.clear();
-        fromSize = layer(codec, from, fromSize, to.reserve(bound), bound);
-        from = to.address();
+        ByteBuffer to = scratch[i % 2].room(bound);
+        from = to.slice(0, layer(codec, from, to));
       } else {
         int head = FrameHeader.LAYER_HEADER_BYTES + 1 + codecs.size();
-        long frame = target.reserve(FrameHeader.CHECKSUM_BYTES + head + bound);
-        long layer = frame + FrameHeader.CHECKSUM_BYTES;
-        int last = layer(codec, from, fromSize, layer + head, bound);
+        ByteBuffer room = target.room(FrameHeader.CHECKSUM_BYTES + head + bound);
+        long layer = Memory.address(room) + FrameHeader.CHECKSUM_BYTES;
+        int last = layer(codec, from, from(room, FrameHeader.CHECKSUM_BYTES + head));
         putLayerHeader(layer, CompressionMethod.MULTIPLE, head + last, sizeBytes);
         Memory.putByte(layer + FrameHeader.LAYER_HEADER_BYTES, (byte) codecs.size());
         for (int k = 0; k < codecs.size(); k++) {
@@ -108,11 +119,10 @@ public final class Compressor implements AutoCloseable {
   }
 
   /** Writes method, sizes and body of one codec; returns their size. */
-  private int layer(Codec codec, long source, int size, long target, long bound) {
-    long body = target + FrameHeader.LAYER_HEADER_BYTES;
-    int bodySize = body(codec, source, size, body, bound - FrameHeader.LAYER_HEADER_BYTES);
+  private int layer(Codec codec, ByteBuffer source, ByteBuffer target) {
+    int bodySize = body(codec, source, from(target, FrameHeader.LAYER_HEADER_BYTES));
     int layerSize = FrameHeader.LAYER_HEADER_BYTES + bodySize;
-    putLayerHeader(target, codec.method(), layerSize, size);
+    putLayerHeader(Memory.address(target), codec.method(), layerSize, source.capacity());
     return layerSize;
   }
 
@@ -123,16 +133,19 @@ public final class Compressor implements AutoCloseable {
     Memory.putInt(target + 5, uncompressedSize);
   }
 
-  private int body(Codec codec, long source, int size, long target, long bound) {
+  private int body(Codec codec, ByteBuffer in, ByteBuffer out) {
+    long source = Memory.address(in);
+    int size = in.capacity();
+    long target = Memory.address(out);
     if (codec instanceof Codec.Lz4) {
-      return lz4.compress(view(source, size), view(target, bound));
+      return lz4.compress(in, out);
     } else if (codec instanceof Codec.Zstd settings) {
-      return zstd.compress(settings, view(source, size), view(target, bound));
+      return zstd.compress(settings, in, out);
     } else if (codec instanceof Codec.None) {
       Memory.copy(source, target, size);
       return size;
     } else if (codec instanceof Codec.Lz4Hc high) {
-      return lz4.compressHigh(high.level(), view(source, size), view(target, bound));
+      return lz4.compressHigh(high.level(), in, out);
     } else if (codec instanceof Codec.Delta delta) {
       return DeltaBody.encode(delta.widthBytes(), source, size, target);
     } else if (codec instanceof Codec.DoubleDelta delta) {
@@ -168,15 +181,16 @@ public final class Compressor implements AutoCloseable {
     return size + 2; // NONE, Delta
   }
 
-  /* The native libraries take buffers, not addresses; a buffer object costs less than a copy. */
-  static ByteBuffer view(long address, long size) {
-    return MemoryUtil.directBuffer(address, Math.toIntExact(size));
+  /** A view of a buffer from an offset to its end. */
+  static ByteBuffer from(ByteBuffer bytes, int offset) {
+    return bytes.slice(offset, bytes.capacity() - offset);
   }
 
   /** Gives back scratch memory and contexts. Closing twice is harmless. */
   @Override
   public void close() {
     zstd.close();
+    copy.close();
     for (DirectBytes bytes : scratch) {
       bytes.close();
     }

@@ -1,9 +1,11 @@
 package io.coppice.parts.compress;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128Slot;
+import java.nio.ByteBuffer;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -49,13 +51,28 @@ public final class Decompressor implements AutoCloseable {
    * @throws EngineException CANNOT_DECOMPRESS, or UNKNOWN_COMPRESSION_METHOD naming the method
    */
   public void decompress(FrameHeader header, long address, long target, String file, long offset) {
+    try (DirectBytes in = new DirectBytes(allocator);
+        DirectBytes out = new DirectBytes(allocator)) {
+      in.append(address, header.frameSizeBytes());
+      decompress(header, in.view(), 0, out.room(header.uncompressedSizeBytes()), file, offset);
+      Memory.copy(out.address(), target, header.uncompressedSizeBytes());
+    }
+  }
+
+  /**
+   * The same for a frame at an index of a direct buffer, to the start of another. It needs no copy.
+   */
+  @Internal
+  public void decompress(
+      FrameHeader header, ByteBuffer frames, int at, ByteBuffer target, String file, long offset) {
     try {
       body(
           header.methodByte(),
-          address + FrameHeader.SIZE_BYTES,
-          header.frameSizeBytes() - FrameHeader.SIZE_BYTES,
-          target,
-          header.uncompressedSizeBytes(),
+          frames
+              .duplicate()
+              .clear()
+              .slice(at + FrameHeader.SIZE_BYTES, header.frameSizeBytes() - FrameHeader.SIZE_BYTES),
+          target.duplicate().clear().slice(0, header.uncompressedSizeBytes()),
           true);
     } catch (EngineException e) {
       throw e.within(file + ": the frame at " + offset);
@@ -94,8 +111,8 @@ public final class Decompressor implements AutoCloseable {
               offset,
               limitBytes);
         }
-        long target = out.reserve(header.uncompressedSizeBytes());
-        decompress(header, frame, target, file, offset);
+        decompress(
+            header, in.view(), (int) at, out.room(header.uncompressedSizeBytes()), file, offset);
         out.advance(header.uncompressedSizeBytes());
         at += header.frameSizeBytes();
       }
@@ -103,8 +120,7 @@ public final class Decompressor implements AutoCloseable {
     }
   }
 
-  private void body(
-      int methodByte, long source, int sourceSize, long target, int targetSize, boolean outermost) {
+  private void body(int methodByte, ByteBuffer in, ByteBuffer out, boolean outermost) {
     CompressionMethod method = CompressionMethod.of(methodByte).orElse(null);
     if (method == null || !method.readable()) {
       throw EngineException.of(
@@ -112,11 +128,13 @@ public final class Decompressor implements AutoCloseable {
           "compression method %s is not supported here",
           CompressionMethod.describe(methodByte));
     }
+    long source = Memory.address(in);
+    int sourceSize = in.capacity();
+    long target = Memory.address(out);
+    int targetSize = out.capacity();
     switch (method) {
-      case LZ4 ->
-          lz4.decompress(Compressor.view(source, sourceSize), Compressor.view(target, targetSize));
-      case ZSTD ->
-          zstd.decompress(Compressor.view(source, sourceSize), Compressor.view(target, targetSize));
+      case LZ4 -> lz4.decompress(in, out);
+      case ZSTD -> zstd.decompress(in, out);
       case NONE -> {
         Body.expect(
             sourceSize == targetSize, "NONE: %d bytes, expected %d", sourceSize, targetSize);
@@ -130,13 +148,16 @@ public final class Decompressor implements AutoCloseable {
       case GCD -> GcdBody.decode(source, sourceSize, target, targetSize);
       case MULTIPLE -> {
         Body.expect(outermost, "a chain inside a chain");
-        multiple(source, sourceSize, target, targetSize);
+        multiple(in, out);
       }
       default -> throw new AssertionError("method " + method);
     }
   }
 
-  private void multiple(long source, int sourceSize, long target, int targetSize) {
+  private void multiple(ByteBuffer in, ByteBuffer out) {
+    long source = Memory.address(in);
+    int sourceSize = in.capacity();
+    int targetSize = out.capacity();
     Body.expect(sourceSize >= 1, "Multiple: an empty body");
     int count = Memory.getByte(source) & 0xff;
     Body.expect(
@@ -145,9 +166,10 @@ public final class Decompressor implements AutoCloseable {
         count,
         CODEC_COUNT_LIMIT);
     Body.expect(1 + count <= sourceSize, "Multiple: a body of %d bytes", sourceSize);
-    long from = source + 1 + count;
-    int fromSize = sourceSize - 1 - count;
+    ByteBuffer layer = Compressor.from(in, 1 + count);
     for (int i = count - 1; i >= 0; i--) {
+      long from = Memory.address(layer);
+      int fromSize = layer.capacity();
       int methodByte = Memory.getByte(source + 1 + i) & 0xff;
       Body.expect(
           fromSize >= FrameHeader.LAYER_HEADER_BYTES, "Multiple: codec %d has no header", i + 1);
@@ -166,11 +188,10 @@ public final class Decompressor implements AutoCloseable {
           layerSize,
           fromSize);
       long size = Memory.getInt(from + 5) & 0xffffffffL;
-      int bodySize = fromSize - FrameHeader.LAYER_HEADER_BYTES;
-      long body = from + FrameHeader.LAYER_HEADER_BYTES;
+      ByteBuffer body = Compressor.from(layer, FrameHeader.LAYER_HEADER_BYTES);
       if (i == 0) {
         Body.expect(size == targetSize, "Multiple: %d bytes, expected %d", size, targetSize);
-        body(methodByte, body, bodySize, target, targetSize, false);
+        body(methodByte, body, out, false);
       } else {
         // No codec makes its input more than about nine times as large.
         long most = Math.min(FrameHeader.LIMIT_BYTES, 16L * targetSize + 65536);
@@ -180,12 +201,8 @@ public final class Decompressor implements AutoCloseable {
             i + 1,
             size,
             targetSize);
-        DirectBytes to = scratch[i % 2];
-        to.clear();
-        long place = to.reserve(size);
-        body(methodByte, body, bodySize, place, (int) size, false);
-        from = place;
-        fromSize = (int) size;
+        layer = scratch[i % 2].room(size);
+        body(methodByte, body, layer.duplicate(), false);
       }
     }
   }

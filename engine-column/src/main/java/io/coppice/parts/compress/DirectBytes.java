@@ -2,6 +2,7 @@ package io.coppice.parts.compress;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.nio.ByteBuffer;
@@ -15,8 +16,11 @@ import org.apache.arrow.memory.BufferAllocator;
 public final class DirectBytes implements AutoCloseable {
   private static final long LIMIT_BYTES = Integer.MAX_VALUE - 1024L;
 
+  private static final ByteBuffer NONE = ByteBuffer.allocateDirect(0);
+
   private final BufferAllocator allocator;
   private ArrowBuf buffer;
+  private ByteBuffer whole = NONE;
   private long sizeBytes;
 
   /** Empty; memory is taken when it is first needed. The allocator must outlive it. */
@@ -62,11 +66,14 @@ public final class DirectBytes implements AutoCloseable {
             needed,
             LIMIT_BYTES);
       }
-      long grown = Math.min(LIMIT_BYTES, Math.max(needed, buffer.capacity() * 2));
-      ArrowBuf larger = allocator.buffer(grown);
+      long grown =
+          allocator.getRoundingPolicy().getRoundedSize(Math.max(needed, buffer.capacity() * 2));
+      CountedBuffer memory = new CountedBuffer(Math.min(LIMIT_BYTES, grown));
+      ArrowBuf larger = allocator.wrapForeignAllocation(memory);
       Memory.copy(buffer.memoryAddress(), larger.memoryAddress(), sizeBytes);
       buffer.close();
       buffer = larger;
+      whole = memory.buffer();
     }
     return buffer.memoryAddress() + sizeBytes;
   }
@@ -98,12 +105,19 @@ public final class DirectBytes implements AutoCloseable {
 
   /** A view of what is held, for writing it to a file; valid as long as {@link #address()} is. */
   public ByteBuffer view() {
-    return buffer.nioBuffer(0, (int) sizeBytes);
+    return whole.slice(0, (int) sizeBytes);
   }
 
   /** A view of the whole memory, for reading a file into it; valid as long as the address is. */
   public ByteBuffer viewOfCapacity() {
-    return buffer.nioBuffer(0, (int) Math.min(buffer.capacity(), LIMIT_BYTES));
+    return whole.slice(0, whole.capacity());
+  }
+
+  /** As {@link #reserve}, with a view of just that room. */
+  @Internal
+  public ByteBuffer room(long moreBytes) {
+    reserve(moreBytes);
+    return whole.slice((int) sizeBytes, (int) moreBytes);
   }
 
   /** A copy of what is held; the caller owns it. */
@@ -118,6 +132,7 @@ public final class DirectBytes implements AutoCloseable {
   public void close() {
     buffer.close();
     buffer = allocator.getEmpty();
+    whole = NONE;
     sizeBytes = 0;
   }
 }

@@ -7,7 +7,6 @@ import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encoding.Mode;
 import io.coppice.parts.column.Encodings;
 import io.coppice.parts.column.IndexedVector;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.stream.ChannelSink;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
@@ -42,7 +41,6 @@ public final class NativeWriter implements AutoCloseable {
   /** A writer with another form of Dynamic and JSON. */
   public NativeWriter(WritableByteChannel channel, DynamicForm form, BufferAllocator allocator) {
     this.form = form;
-    ArrowFlags.require();
     this.sink = new ChannelSink(channel);
     this.allocator = allocator;
   }

@@ -1,5 +1,7 @@
 package io.coppice.parts.stream;
 
+import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.nio.ByteBuffer;
@@ -26,7 +28,8 @@ public final class DirectMemory {
   private DirectMemory() {}
 
   /** As {@link #allocate}, but it may have been used, and hold anything. */
-  static ByteBuffer take(int sizeBytes, String what) {
+  @Internal
+  public static ByteBuffer take(int sizeBytes, String what) {
     ByteBuffer spare = SPARE.containsKey(sizeBytes) ? SPARE.get(sizeBytes).poll() : null;
     return spare == null ? allocate(sizeBytes, what) : spare.clear();
   }
@@ -35,6 +38,14 @@ public final class DirectMemory {
   static void giveBack(ByteBuffer buffer) {
     if (SPARE.containsKey(buffer.capacity())) {
       SPARE.get(buffer.capacity()).offer(buffer);
+    }
+  }
+
+  /** As {@link #giveBack}, but a buffer that is not kept is freed at once, with all its views. */
+  @Internal
+  public static void free(ByteBuffer buffer) {
+    if (!SPARE.containsKey(buffer.capacity()) || !SPARE.get(buffer.capacity()).offer(buffer)) {
+      Memory.free(buffer);
     }
   }
 
@@ -68,7 +79,8 @@ public final class DirectMemory {
         ErrorCode.MEMORY_LIMIT_EXCEEDED,
         String.format(
             "%s: more memory is needed than the allocator allows; raise its limit, which is"
-                + " max_memory_usage or max_memory_usage_for_user for a statement, or take fewer rows at once: %s",
+                + " max_memory_usage or max_memory_usage_for_user for a statement, or take fewer"
+                + " rows at once: %s",
             what, firstLine(arrows)),
         arrows);
   }

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.FileHash;
 import io.coppice.base.hash.Hash128;
 import io.coppice.parts.compress.Decompressor;
+import io.coppice.parts.compress.DirectBytes;
 import io.coppice.parts.compress.FrameHeader;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.stream.DirectMemory;
@@ -19,7 +20,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -33,7 +33,6 @@ final class FileCheck implements AutoCloseable {
   private static final int CHUNK_BYTES = 1 << 20;
   private static final int MAX_FAULTS_PER_FILE = 20;
 
-  private final BufferAllocator allocator;
   private final Runnable progress;
   private final Decompressor decompressor;
   private final FileHash hash = new FileHash();
@@ -42,15 +41,15 @@ final class FileCheck implements AutoCloseable {
   private long bufferAddress = Memory.address(buffer);
   private long windowStart;
   private int windowBytes;
-  private ArrowBuf plain;
+  private final DirectBytes plain;
   private long frames;
   private final Set<String> notes = new LinkedHashSet<>();
 
   FileCheck(BufferAllocator allocator, Runnable progress) {
     this.progress = progress;
-    this.allocator = allocator;
+
     this.decompressor = new Decompressor(allocator);
-    this.plain = allocator.buffer(CHUNK_BYTES);
+    this.plain = new DirectBytes(allocator);
   }
 
   Decompressor decompressor() {
@@ -176,9 +175,9 @@ final class FileCheck implements AutoCloseable {
         frames++;
         try {
           decompressor.verify(header, address(at), label, at);
-          long target = room(header.uncompressedSizeBytes());
-          decompressor.decompress(header, address(at), target, label, at);
-          contentHash.update(target, header.uncompressedSizeBytes());
+          ByteBuffer room = plain.room(header.uncompressedSizeBytes());
+          decompressor.decompress(header, buffer, (int) (at - windowStart), room, label, at);
+          contentHash.update(plain.address(), header.uncompressedSizeBytes());
         } catch (EngineException e) {
           known = false;
           if (e.code() == ErrorCode.UNKNOWN_COMPRESSION_METHOD) {
@@ -299,14 +298,6 @@ final class FileCheck implements AutoCloseable {
 
   private long address(long offset) {
     return bufferAddress + (offset - windowStart);
-  }
-
-  private long room(int sizeBytes) {
-    if (plain.capacity() < sizeBytes) {
-      plain.close();
-      plain = allocator.buffer(sizeBytes);
-    }
-    return plain.memoryAddress();
   }
 
   @Override

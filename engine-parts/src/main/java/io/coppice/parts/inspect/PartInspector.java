@@ -35,7 +35,6 @@ import io.coppice.parts.scan.SkipIndexFile;
 import io.coppice.parts.scan.TextIndexFiles;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.skip.SkipIndex;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -112,7 +111,6 @@ public final class PartInspector {
    * @param name of the part, from which its partition is told
    */
   public static PartInspector of(Disk disk, String name) {
-    ArrowFlags.require();
     return new PartInspector(disk, name, Optional.empty(), ZoneOffset.UTC, OptionalLong.empty());
   }
 
@@ -348,7 +346,8 @@ public final class PartInspector {
         if (projection && !within.contains(file) && mayLack(file)) {
           notes.add(
               file
-                  + " is listed in checksums.txt and not there; ClickHouse does not send projections that were dropped");
+                  + " is listed in checksums.txt and not there; ClickHouse does not send"
+                  + " projections that were dropped");
         } else if (projection ? !within.contains(file) : !present.containsKey(file)) {
           fault(
               prefix + file, ErrorCode.FILE_DOESNT_EXIST, "listed in checksums.txt and not there");

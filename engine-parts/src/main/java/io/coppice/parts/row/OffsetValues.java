@@ -1,7 +1,9 @@
 package io.coppice.parts.row;
 
-import java.nio.ByteOrder;
+import io.coppice.base.bytes.Memory;
 import java.util.Arrays;
+import java.util.Objects;
+import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.vector.FieldVector;
 
 /** Values of varying length: row {@code r} has the bytes or elements from {@code ends[r]} on. */
@@ -15,13 +17,10 @@ abstract class OffsetValues extends ColumnValues {
 
   /** Loads the offsets, counted from the first of them, which is returned. */
   final int loadOffsets(FieldVector vector, int from, int count) {
-    java.nio.IntBuffer offsets =
-        vector
-            .getOffsetBuffer()
-            .nioBuffer(4L * from, 4 * (count + 1))
-            .order(ByteOrder.LITTLE_ENDIAN)
-            .asIntBuffer();
-    offsets.get(ends, 0, count + 1);
+    ArrowBuf offsets = vector.getOffsetBuffer();
+    offsets.checkBytes(4L * from, 4L * (from + count + 1L));
+    Objects.checkIndex(count, ends.length);
+    Memory.copy(offsets.memoryAddress() + 4L * from, ends, count + 1);
     int first = ends[0];
     for (int row = 0; row <= count; row++) {
       ends[row] -= first;
@@ -30,12 +29,10 @@ abstract class OffsetValues extends ColumnValues {
   }
 
   final void storeOffsets(FieldVector vector, int rows) {
-    vector
-        .getOffsetBuffer()
-        .nioBuffer(0, 4 * (rows + 1))
-        .order(ByteOrder.LITTLE_ENDIAN)
-        .asIntBuffer()
-        .put(ends, 0, rows + 1);
+    ArrowBuf offsets = vector.getOffsetBuffer();
+    offsets.checkBytes(0, 4L * (rows + 1L));
+    Objects.checkIndex(rows, ends.length);
+    Memory.copy(ends, offsets.memoryAddress(), rows + 1);
   }
 
   @Override

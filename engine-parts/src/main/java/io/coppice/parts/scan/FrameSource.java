@@ -220,7 +220,7 @@ final class FrameSource extends Source {
     FrameHeader header = loadFrame();
     int size = header.uncompressedSizeBytes();
     emptyWindow(size);
-    decompressor.decompress(header, frameAddress(), decodedStart, name, nextFrame);
+    decompressor.decompress(header, raw, (int) (nextFrame - rawOffset), decoded, name, nextFrame);
     decodedEnd = decodedStart + size;
     limit = decodedEnd;
     if (cache.isPresent() && cache.get().takes(size)) {
@@ -386,17 +386,6 @@ final class FrameSource extends Source {
         moveTo(position + n);
       } else if (cache.isPresent() && advance()) {
         continue;
-      } else if (skipInNext == 0 && nextFrame < fileBytes && cache.isEmpty()) {
-        FrameHeader header = loadFrame();
-        n = header.uncompressedSizeBytes();
-        if (n > left) {
-          super.read(at, left);
-          return;
-        }
-        decompressor.decompress(header, frameAddress(), at, name, nextFrame);
-        counters.uncompressedBytes += n;
-        frameOffset = -1;
-        nextFrame += header.frameSizeBytes();
       } else {
         super.read(at, left);
         return;

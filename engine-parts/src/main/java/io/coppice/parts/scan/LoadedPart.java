@@ -35,7 +35,6 @@ import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.StreamName;
 import io.coppice.parts.scan.SharedContents.Content;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
@@ -165,7 +164,6 @@ public final class LoadedPart {
   public static LoadedPart open(
       Disk disk, String name, Hints hints, Decompressor decompressor, SharedContents shared)
       throws IOException {
-    ArrowFlags.require();
     try (OpenDirectory opened = disk.openDirectory("");
         Prefetches small = new Prefetches()) {
       boolean remote = disk.requestThreads().isPresent();

@@ -4,7 +4,6 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -73,7 +72,6 @@ public final class PartReader {
   public static PartReader open(
       Disk disk, String name, Optional<TableDefinition> table, BufferAllocator allocator)
       throws IOException {
-    ArrowFlags.require();
     LoadedPart.Hints hints =
         table
             .map(t -> new LoadedPart.Hints(OptionalLong.of(t.settings().indexGranularity())))

@@ -11,7 +11,6 @@ import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.stream.ArrowFlags;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -136,7 +135,6 @@ public final class PartSet {
       TimeSource time,
       Progress progress)
       throws IOException {
-    ArrowFlags.require(); // no part is broken because the JVM was started wrongly
     TreeMap<PartName, LoadedPart> active = new TreeMap<>();
     TreeSet<PartName> outdated = new TreeSet<>();
     LoadReport report =

@@ -3,7 +3,6 @@ package io.coppice.parts.text;
 import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.parts.expression.Surroundings;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.rowformat.parse.RecordInput;
 import io.coppice.rowformat.read.ArrowStreamInput;
@@ -167,7 +166,6 @@ public interface BatchReader extends AutoCloseable {
       TableDefinition table,
       Options given,
       BufferAllocator allocator) {
-    ArrowFlags.require();
     Options options = given.atThisMoment();
     return switch (format) {
       case TSV,

@@ -4,7 +4,6 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.write.Workers;
 import io.coppice.rowformat.write.ArrowFileOutput;
 import io.coppice.rowformat.write.ArrowStreamOutput;
@@ -126,7 +125,6 @@ public interface BatchWriter extends AutoCloseable {
       Options options,
       BufferAllocator allocator)
       throws IOException {
-    ArrowFlags.require();
     return switch (format) {
       case TSV,
           TSV_WITH_NAMES,
@@ -184,8 +182,7 @@ public interface BatchWriter extends AutoCloseable {
       case ROW_BINARY, ROW_BINARY_WITH_NAMES, ROW_BINARY_WITH_NAMES_AND_TYPES ->
           new RowBinaryWriter(format, out, schema, options, allocator);
       case ARROW ->
-          JsonTextWriter.open(
-              schema, allocator, given -> new ArrowFileOutput(out, given, allocator));
+          JsonTextWriter.open(schema, allocator, given -> new ArrowFileOutput(out, given));
       case ARROW_STREAM ->
           JsonTextWriter.open(schema, allocator, given -> new ArrowStreamOutput(out, given));
       case PARQUET ->

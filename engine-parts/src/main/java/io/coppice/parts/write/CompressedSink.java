@@ -41,7 +41,7 @@ final class CompressedSink extends Sink {
   protected void drain(ByteBuffer bytes, long address, int size) throws IOException {
     uncompressed.update(address, size);
     uncompressedBytes += size;
-    file.append(chain, address, size);
+    file.append(chain, bytes, size);
   }
 
   CodecChain chain() {
@@ -82,9 +82,9 @@ final class CompressedSink extends Sink {
       this.frame = frame;
     }
 
-    void append(CodecChain chain, long address, int size) throws IOException {
+    void append(CodecChain chain, ByteBuffer bytes, int size) throws IOException {
       frame.clear();
-      compressor.compress(chain, address, size, frame);
+      compressor.compress(chain, bytes, size, frame);
       appendRaw(frame.view());
     }
 

@@ -14,7 +14,6 @@ import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.create.CreateCheck;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -131,7 +130,6 @@ public final class PartBuilder implements AutoCloseable {
    */
   public static PartBuilder open(
       TableDefinition table, Disk disk, Surroundings surroundings, BufferAllocator allocator) {
-    ArrowFlags.require();
     CreateCheck.check(table);
     BufferAllocator child = allocator.newChildAllocator("build", 0, Long.MAX_VALUE);
     try {

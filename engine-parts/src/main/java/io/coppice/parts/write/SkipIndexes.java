@@ -235,7 +235,7 @@ final class SkipIndexes {
       contentHash.update(address, size);
       contentBytes += size;
       frame.clear();
-      compressor.compress(chain, address, size, frame);
+      compressor.compress(chain, bytes, size, frame);
       byte[] made = frame.toByteArray();
       frames.write(made, 0, made.length);
     }

@@ -15,7 +15,6 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.BatchReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.Channels;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -70,7 +69,7 @@ public final class ArrowStreamInput implements BatchReader {
   }
 
   private static ReadChannel channel(ArrowInput input) {
-    return new ReadChannel(Channels.newChannel(new ArrowFrames(input)));
+    return new CopyingReadChannel(new ArrowFrames(input));
   }
 
   /** The columns of the stream or file that starts with these bytes. */

@@ -3,27 +3,37 @@ package io.coppice.rowformat.write;
 import io.coppice.parts.text.BatchWriter;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
-import org.apache.arrow.memory.BufferAllocator;
-import org.apache.arrow.vector.VectorLoader;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.VectorUnloader;
-import org.apache.arrow.vector.ipc.ArrowFileWriter;
+import org.apache.arrow.vector.ipc.ArrowStreamWriter;
+import org.apache.arrow.vector.ipc.WriteChannel;
+import org.apache.arrow.vector.ipc.message.ArrowBlock;
+import org.apache.arrow.vector.ipc.message.ArrowFooter;
 import org.apache.arrow.vector.ipc.message.ArrowRecordBatch;
+import org.apache.arrow.vector.ipc.message.IpcOption;
+import org.apache.arrow.vector.ipc.message.MessageSerializer;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Arrow's IPC file: magic, the stream, and a footer that says where the batches are. */
 public final class ArrowFileOutput implements BatchWriter {
-  private final OutputStream out;
-  private final VectorSchemaRoot root;
-  private final ArrowFileWriter writer;
+  private static final byte[] MAGIC = "ARROW1".getBytes(StandardCharsets.US_ASCII);
 
-  public ArrowFileOutput(OutputStream out, Schema schema, BufferAllocator allocator)
-      throws IOException {
+  private final OutputStream out;
+  private final Schema schema;
+  private final WriteChannel channel;
+  private final List<ArrowBlock> batches = new ArrayList<>();
+  private boolean closed;
+
+  public ArrowFileOutput(OutputStream out, Schema schema) throws IOException {
     this.out = out;
-    this.root = VectorSchemaRoot.create(schema, allocator);
-    this.writer = new ArrowFileWriter(root, null, Channels.newChannel(out));
-    writer.start();
+    this.schema = schema;
+    this.channel = new CopyingWriteChannel(out);
+    channel.write(MAGIC);
+    channel.align();
+    MessageSerializer.serialize(channel, schema);
   }
 
   @Override
@@ -32,16 +42,20 @@ public final class ArrowFileOutput implements BatchWriter {
       return;
     }
     try (ArrowRecordBatch record = new VectorUnloader(batch).getRecordBatch()) {
-      new VectorLoader(root).load(record);
+      batches.add(MessageSerializer.serialize(channel, record));
     }
-    writer.writeBatch();
-    root.clear();
   }
 
   @Override
   public void close() throws IOException {
-    writer.end();
-    root.close();
+    if (closed) {
+      return;
+    }
+    closed = true;
+    ArrowStreamWriter.writeEndOfStream(channel, IpcOption.DEFAULT);
+    long footerBytes = channel.write(new ArrowFooter(schema, List.of(), batches), false);
+    channel.writeIntLittleEndian((int) footerBytes);
+    channel.write(MAGIC);
     out.flush();
   }
 }

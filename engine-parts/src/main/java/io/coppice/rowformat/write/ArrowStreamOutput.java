@@ -3,7 +3,6 @@ package io.coppice.rowformat.write;
 import io.coppice.parts.text.BatchWriter;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.VectorUnloader;
 import org.apache.arrow.vector.ipc.ArrowStreamWriter;
@@ -20,7 +19,7 @@ public final class ArrowStreamOutput implements BatchWriter {
 
   public ArrowStreamOutput(OutputStream out, Schema schema) throws IOException {
     this.out = out;
-    this.channel = new WriteChannel(Channels.newChannel(out));
+    this.channel = new CopyingWriteChannel(out);
     MessageSerializer.serialize(channel, schema);
   }
 

@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
@@ -93,7 +92,7 @@ public final class SpillFile implements AutoCloseable {
             new Sink(FRAME_BYTES) {
               @Override
               protected void drain(ByteBuffer bytes, long address, int size) throws IOException {
-                compressor.compress(CodecChain.LZ4, address, size, frames);
+                compressor.compress(CodecChain.LZ4, bytes, size, frames);
                 store(frames);
               }
             }) {
@@ -200,10 +199,8 @@ public final class SpillFile implements AutoCloseable {
     int size = Math.toIntExact(ends.get(number) - start);
     List<CompactColumn> columns = new ArrayList<>();
     int rows;
-    try (ArrowBuf bytes = allocator.buffer(size);
-        Frames frames =
-            new Frames(
-                bytes.memoryAddress(), input().read(start, bytes.nioBuffer(0, size)), start)) {
+    try (DirectBytes bytes = new DirectBytes(allocator);
+        Frames frames = new Frames(bytes, input().read(start, bytes.room(size)), start)) {
       long version = frames.readVarUInt();
       Check.invariant(version == VERSION, "a temporary file has version %d", version);
       rows = frames.readCount(Integer.MAX_VALUE, "rows");
@@ -236,14 +233,16 @@ public final class SpillFile implements AutoCloseable {
   private final class Frames extends Source {
     private final Decompressor decompressor = new Decompressor(allocator);
     private final DirectBytes frame = new DirectBytes(allocator);
+    private final ByteBuffer bytes;
     private final long address;
     private final int size;
     private final long start;
     private final String name = disk.describe(path);
     private int at;
 
-    Frames(long address, int size, long start) {
-      this.address = address;
+    Frames(DirectBytes read, int size, long start) {
+      this.bytes = read.viewOfCapacity();
+      this.address = read.address();
       this.size = size;
       this.start = start;
     }
@@ -255,9 +254,10 @@ public final class SpillFile implements AutoCloseable {
       }
       FrameHeader header = FrameHeader.read(address + at, size - at, name, start + at);
       decompressor.verify(header, address + at, name, start + at);
-      position = frame.reserve(header.uncompressedSizeBytes());
+      ByteBuffer room = frame.room(header.uncompressedSizeBytes());
+      position = frame.address();
       limit = position + header.uncompressedSizeBytes();
-      decompressor.decompress(header, address + at, position, name, start + at);
+      decompressor.decompress(header, bytes, at, room, name, start + at);
       at += header.frameSizeBytes();
       return true;
     }

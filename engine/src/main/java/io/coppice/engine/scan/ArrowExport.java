@@ -22,8 +22,9 @@ public final class ArrowExport {
 
   /**
    * Exports batches through Arrow's C stream interface. It needs {@code
-   * org.apache.arrow:arrow-c-data} on the class path. The consumer reads the stream once, and
-   * {@code batches} is closed when it releases the stream.
+   * org.apache.arrow:arrow-c-data} on the class path, which needs {@code
+   * --add-opens=java.base/java.nio=ALL-UNNAMED}. The consumer reads the stream once, and {@code
+   * batches} is closed when it releases the stream.
    *
    * @param target allocated and closed by the caller
    */

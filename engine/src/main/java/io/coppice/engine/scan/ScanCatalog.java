@@ -22,7 +22,6 @@ import io.coppice.parts.scan.SharedContents;
 import io.coppice.parts.set.ActiveParts;
 import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.PartSetSettings;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
@@ -155,7 +154,6 @@ public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog
       ScanSource.Holder holder,
       ScanSource.Planner planner)
       throws IOException {
-    ArrowFlags.require();
     PartSetSettings settings = PartSetSettings.of(table.definition());
     Optional<FormatVersionFile> format = Optional.of(settings.formatVersion());
     try (BufferAllocator allocator = new RootAllocator();

@@ -19,7 +19,6 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.MarkCache;
 import io.coppice.parts.scan.SharedContents;
 import io.coppice.parts.set.PartSetSettings;
-import io.coppice.parts.stream.ArrowFlags;
 import io.coppice.parts.write.PartChange;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
@@ -88,7 +87,6 @@ public final class SharedRead implements AutoCloseable {
    */
   public static SharedRead open(
       Coordinator session, TablePaths paths, TableName name, ObjectStore store) throws IOException {
-    ArrowFlags.require();
     SharedSnapshot snapshot = SharedSnapshot.take(session, paths);
     try {
       return new SharedRead(
@@ -108,7 +106,6 @@ public final class SharedRead implements AutoCloseable {
   public static SharedRead ofLocation(
       String location, boolean withLaterInserts, TableName name, ObjectStore store)
       throws IOException {
-    ArrowFlags.require();
     SharedLocation found = SharedLocation.read(store, location, withLaterInserts);
     return new SharedRead(
         described(found.state().create(), name),
