@@ -29,6 +29,10 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-expression</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-parts</artifactId>
     </dependency>
     <dependency>

@@ -29,11 +29,14 @@ import org.apache.parquet.format.Util;
 /** The compressed pages of a column of the row group that is being written. One thread. */
 @SuppressWarnings("deprecation") // the interface asks for its old methods too
 final class ChunkBuffer implements PageWriter {
+  private static final int MAX_BOUNDS_BYTES = 512;
+
   private final ColumnDescriptor column;
   private final PageCompression compression;
   private final List<byte[]> pages = new ArrayList<>();
   private final Set<Encoding> encodings = new LinkedHashSet<>();
   private byte[] dictionary = new byte[0];
+  private final Statistics<?> extremes;
   private long values;
   private long plainBytes;
   private long pageBytes;
@@ -41,6 +44,7 @@ final class ChunkBuffer implements PageWriter {
   ChunkBuffer(ColumnDescriptor column, PageCompression compression) {
     this.column = column;
     this.compression = compression;
+    this.extremes = Statistics.createStats(column.getPrimitiveType());
   }
 
   private static org.apache.parquet.format.Encoding format(Encoding encoding) {
@@ -72,6 +76,7 @@ final class ChunkBuffer implements PageWriter {
         new DataPageHeader(valueCount, format(encoding), format(definition), format(repetition)));
     pages.add(page(header, compressed));
     values += valueCount;
+    extremes.mergeStatistics(statistics);
     encodings.add(repetition);
     encodings.add(definition);
     encodings.add(encoding);
@@ -172,9 +177,28 @@ final class ChunkBuffer implements PageWriter {
     if (dictionary.length > 0) {
       meta.setDictionary_page_offset(at);
     }
+    meta.setStatistics(statistics());
     ColumnChunk chunk = new ColumnChunk(at);
     chunk.setMeta_data(meta);
     return chunk;
+  }
+
+  /** Bounds that are NaN or long are left out. */
+  private org.apache.parquet.format.Statistics statistics() {
+    org.apache.parquet.format.Statistics stated = new org.apache.parquet.format.Statistics();
+    stated.setNull_count(extremes.getNumNulls());
+    if (extremes.hasNonNullValue()
+        && extremes.isSmallerThan(MAX_BOUNDS_BYTES)
+        && !isNaN(extremes.genericGetMin())
+        && !isNaN(extremes.genericGetMax())) {
+      stated.setMin_value(extremes.getMinBytes());
+      stated.setMax_value(extremes.getMaxBytes());
+    }
+    return stated;
+  }
+
+  private static boolean isNaN(Object bound) {
+    return bound instanceof Number number && Double.isNaN(number.doubleValue());
   }
 
   static Type type(ColumnDescriptor column) {

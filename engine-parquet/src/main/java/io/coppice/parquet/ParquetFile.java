@@ -1,21 +1,23 @@
 package io.coppice.parquet;
 
-import io.coppice.base.disk.UninterruptibleFile;
+import io.coppice.base.bytes.Heap;
+import io.coppice.rowformat.columnar.ByteRanges;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.Util;
 
 /**
  * The bytes of a Parquet file: {@code PAR1}, chunks of columns, the footer in Thrift's compact
- * protocol, its length as 4 bytes little-endian, {@code PAR1}. Confined to one thread.
+ * protocol, its length as 4 bytes little-endian, {@code PAR1}. Thread-safe.
  */
 final class ParquetFile implements AutoCloseable {
   static final byte[] MAGIC = "PAR1".getBytes(StandardCharsets.US_ASCII);
@@ -23,22 +25,31 @@ final class ParquetFile implements AutoCloseable {
   private static final int TAIL_BYTES = 8;
   private static final int MAX_FOOTER_BYTES = 256 << 20;
 
-  private final UninterruptibleFile channel;
+  /** Early writers left the header of the dictionary page out of the size of a chunk. */
+  private static final int DICTIONARY_HEADER_BYTES = 100;
+
+  private static final int LOCAL_BUFFER_BYTES = 4 << 10;
+  private static final int MAX_REQUEST_BYTES = 8 << 20;
+
+  /** So many bytes between two chunks cost less than another request. */
+  private static final int MAX_GAP_BYTES = 64 << 10;
+
+  private final ByteRanges bytes;
   private final long size;
 
-  ParquetFile(Path path) throws IOException {
-    channel = UninterruptibleFile.open(path, StandardOpenOption.READ);
-    size = channel.sizeBytes();
+  ParquetFile(ByteRanges bytes) {
+    this.bytes = bytes;
+    this.size = bytes.sizeBytes();
+  }
+
+  boolean isRemote() {
+    return bytes.isRemote();
   }
 
   private ByteBuffer bytes(long at, int count) throws IOException {
-    ByteBuffer buffer = ByteBuffer.allocate(count).order(ByteOrder.LITTLE_ENDIAN);
-    while (buffer.hasRemaining()) {
-      if (channel.read(buffer, at + buffer.position()) < 0) {
-        throw Damage.broken("it ends within %d bytes from %d on", count, at);
-      }
-    }
-    return buffer.flip();
+    byte[] read = Heap.bytes(count);
+    bytes.read(at, read, 0, count);
+    return ByteBuffer.wrap(read).order(ByteOrder.LITTLE_ENDIAN);
   }
 
   FileMetaData footer() throws IOException {
@@ -65,39 +76,86 @@ final class ParquetFile implements AutoCloseable {
         new ByteArrayInputStream(bytes(size - TAIL_BYTES - length, length).array()));
   }
 
-  /** The bytes of a range and up to {@code slack} more, read bit by bit. */
-  InputStream range(long from, long count, int slack) throws IOException {
+  private static long start(ColumnMetaData chunk) {
+    boolean dictionary =
+        chunk.isSetDictionary_page_offset() && chunk.getDictionary_page_offset() > 0;
+    long first = chunk.getData_page_offset();
+    return dictionary && (first <= 0 || chunk.getDictionary_page_offset() < first)
+        ? chunk.getDictionary_page_offset()
+        : first;
+  }
+
+  private long end(ColumnMetaData chunk) throws IOException {
+    long from = start(chunk);
+    long count = chunk.getTotal_compressed_size();
     if (from < MAGIC.length || count < 0 || count > size - TAIL_BYTES - from) {
       throw Damage.broken("a chunk of %d bytes at %d, the file has %d", count, from, size);
     }
-    return new Range(from, Math.min(from + count + slack, size - TAIL_BYTES));
+    return Math.min(from + count + DICTIONARY_HEADER_BYTES, size - TAIL_BYTES);
   }
 
-  /** Reads the channel from place to place. */
+  /** This file with neighbouring chunks fetched by one request. The result is not closed. */
+  ParquetFile fetching(List<ColumnMetaData> chunks) throws IOException {
+    if (!isRemote()) {
+      return this;
+    }
+    List<ColumnMetaData> sorted =
+        chunks.stream().sorted(Comparator.comparingLong(ParquetFile::start)).toList();
+    ByteRanges fetched = bytes;
+    for (int first = 0, next; first < sorted.size(); first = next) {
+      long from = start(sorted.get(first));
+      long to = end(sorted.get(first));
+      for (next = first + 1;
+          next < sorted.size()
+              && start(sorted.get(next)) - to <= MAX_GAP_BYTES
+              && Math.max(to, end(sorted.get(next))) - from <= MAX_REQUEST_BYTES;
+          next++) {
+        to = Math.max(to, end(sorted.get(next)));
+      }
+      if (next > first + 1) {
+        fetched = fetched.having(from, bytes(from, (int) (to - from)).array());
+      }
+    }
+    return new ParquetFile(fetched);
+  }
+
+  /** The pages of a chunk, and a few bytes more. */
+  InputStream open(ColumnMetaData chunk) throws IOException {
+    return new Range(start(chunk), end(chunk));
+  }
+
+  /** Reads a range through a buffer. Larger reads pass it by. */
   private final class Range extends InputStream {
-    private final ByteBuffer buffer = ByteBuffer.allocate(1 << 16).flip();
+    private final byte[] buffer;
     private final long end;
+    private int position;
+    private int limit;
+
+    /** The offset of the first byte after the buffer. */
     private long next;
 
     Range(long from, long end) {
       this.next = from;
       this.end = end;
+      this.buffer =
+          Heap.bytes(
+              (int) Math.min(end - from, isRemote() ? MAX_REQUEST_BYTES : LOCAL_BUFFER_BYTES));
     }
 
     private boolean fill() throws IOException {
-      if (!buffer.hasRemaining()) {
-        buffer.clear();
-        buffer.limit((int) Math.min(buffer.capacity(), end - next));
-        int read = buffer.hasRemaining() ? channel.read(buffer, next) : -1;
-        buffer.flip();
-        next += Math.max(0, read);
+      if (position == limit && next < end) {
+        int count = (int) Math.min(buffer.length, end - next);
+        bytes.read(next, buffer, 0, count);
+        position = 0;
+        limit = count;
+        next += count;
       }
-      return buffer.hasRemaining();
+      return position < limit;
     }
 
     @Override
     public int read() throws IOException {
-      return fill() ? buffer.get() & 0xFF : -1;
+      return fill() ? buffer[position++] & 0xFF : -1;
     }
 
     @Override
@@ -105,22 +163,37 @@ final class ParquetFile implements AutoCloseable {
       if (length == 0) {
         return 0;
       }
+      if (position == limit && length > buffer.length && length <= end - next) {
+        bytes.read(next, to, offset, length);
+        next += length;
+        return length;
+      }
       if (!fill()) {
         return -1;
       }
-      int count = Math.min(length, buffer.remaining());
-      buffer.get(to, offset, count);
+      int count = Math.min(length, limit - position);
+      System.arraycopy(buffer, position, to, offset, count);
+      position += count;
       return count;
     }
 
     @Override
+    public long skip(long count) {
+      int buffered = (int) Math.min(count, limit - position);
+      long unread = Math.min(count - buffered, end - next);
+      position += buffered;
+      next += unread;
+      return buffered + unread;
+    }
+
+    @Override
     public int available() {
-      return (int) Math.min(Integer.MAX_VALUE, end - next + buffer.remaining());
+      return (int) Math.min(Integer.MAX_VALUE, end - next + limit - position);
     }
   }
 
   @Override
   public void close() throws IOException {
-    channel.close();
+    bytes.close();
   }
 }

@@ -3,6 +3,8 @@ package io.coppice.parquet;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.WholeFileFormat;
+import io.coppice.rowformat.columnar.ByteRanges;
+import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -22,6 +24,11 @@ public final class ParquetFormat implements WholeFileFormat {
   @Override
   public Opened open(Path file, String name) throws IOException {
     return ParquetReader.open(file, name);
+  }
+
+  @Override
+  public ColumnarFile open(ByteRanges bytes, String name) throws IOException {
+    return RowGroups.open(bytes, name);
   }
 
   @Override

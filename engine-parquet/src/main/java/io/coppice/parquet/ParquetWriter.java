@@ -13,6 +13,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,8 +28,10 @@ import org.apache.parquet.column.ParquetProperties;
 import org.apache.parquet.column.ParquetProperties.WriterVersion;
 import org.apache.parquet.column.impl.ColumnWriteStoreV1;
 import org.apache.parquet.format.ColumnChunk;
+import org.apache.parquet.format.ColumnOrder;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.RowGroup;
+import org.apache.parquet.format.TypeDefinedOrder;
 import org.apache.parquet.format.Util;
 import org.apache.parquet.schema.MessageType;
 
@@ -177,6 +180,9 @@ final class ParquetWriter implements BatchWriter {
     closed = true;
     end();
     FileMetaData footer = new FileMetaData(1, FooterSchema.of(schema), allRows, groups);
+    footer.setColumn_orders(
+        Collections.nCopies(
+            schema.getColumns().size(), ColumnOrder.TYPE_ORDER(new TypeDefinedOrder())));
     footer.setCreated_by("Coppice version 0.1.0");
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     Util.writeFileMetaData(footer, bytes);

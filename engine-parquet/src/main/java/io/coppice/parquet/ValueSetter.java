@@ -104,7 +104,7 @@ interface ValueSetter {
   }
 
   /** Some writers extend the sign of small unsigned integers, so those may be negative. */
-  private static int within(SchemaElement element, int value, int min, int max) {
+  static int within(SchemaElement element, int value, int min, int max) {
     if (value < min || value > max) {
       throw new IllegalArgumentException(
           "column " + element.getName() + " holds " + value + ", which is outside its own type");

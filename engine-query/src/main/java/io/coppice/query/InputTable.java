@@ -3,24 +3,20 @@ package io.coppice.query;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileStream;
 import io.coppice.parts.text.StructureReader;
-import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.BorrowedRows;
-import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.source.ReaderRows;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -36,6 +32,9 @@ public final class InputTable {
   private final Opening opening;
   private final List<VectorSchemaRoot> batches;
 
+  /** Null unless the rows are those of {@code input()}. */
+  private final Supplier<Rows> rows;
+
   /** Opens the bytes from their start; a stream that is marked and reset may be the same again. */
   @FunctionalInterface
   public interface Opening {
@@ -47,7 +46,7 @@ public final class InputTable {
    * @param structure columns as in a CREATE TABLE; absent where the input is to tell
    */
   public InputTable(String name, DataFormat format, Optional<String> structure, Opening opening) {
-    this(name, format, structure, opening, List.of());
+    this(name, format, structure, opening, List.of(), null);
   }
 
   private InputTable(
@@ -55,8 +54,10 @@ public final class InputTable {
       DataFormat format,
       Optional<String> structure,
       Opening opening,
-      List<VectorSchemaRoot> batches) {
+      List<VectorSchemaRoot> batches,
+      Supplier<Rows> rows) {
     this.batches = batches;
+    this.rows = rows;
     this.name = name;
     this.format = format;
     this.structure = structure;
@@ -92,7 +93,15 @@ public final class InputTable {
         DataFormat.NATIVE,
         Optional.empty(),
         InputStream::nullInputStream,
-        List.copyOf(batches));
+        List.copyOf(batches),
+        null);
+  }
+
+  /** Rows that are decoded already. */
+  @Internal
+  public static InputTable ofRows(String name, Supplier<Rows> rows) {
+    return new InputTable(
+        name, DataFormat.NATIVE, Optional.empty(), InputStream::nullInputStream, List.of(), rows);
   }
 
   /** The name of the input that holds a scalar which another server has sent with its query. */
@@ -103,16 +112,12 @@ public final class InputTable {
   /** Reads all rows. */
   @Internal
   public Rows open(Context context) throws IOException {
-    return batches.isEmpty() ? open(context, structure.isEmpty()) : new BorrowedRows(batches);
-  }
-
-  /**
-   * The rows of the input, which the caller closes.
-   *
-   * @param inferred whether the columns were inferred, from this input or from one before it
-   */
-  @Internal
-  public Rows open(Context context, boolean inferred) throws IOException {
+    if (rows != null) {
+      return rows.get();
+    }
+    if (!batches.isEmpty()) {
+      return new BorrowedRows(batches);
+    }
     InputStream in = opening.open();
     BufferedInputStream buffered = buffered(in);
     boolean done = false;
@@ -123,30 +128,18 @@ public final class InputTable {
                   ? structure.get()
                   : StructureReader.read(
                       format, buffered, name, context.formats(), context.allocator()));
-      BatchReader reader =
-          BatchReader.open(
+      Rows rows =
+          ReaderRows.open(
+              context,
               format,
               buffered,
               name,
               table,
-              ReaderRows.options(
-                      context,
-                      inferred ? context.formats().withInferredColumns() : context.formats(),
-                      List.of())
-                  .within(
-                      context.blockRows(),
-                      InsertSetting.segment(
-                          context.settings(), InsertSetting.fileBlocks(context.settings()))),
-              context.allocator());
-      List<OutputColumn> columns =
-          table.columns().stream()
-              .filter(ColumnDefinition::stored)
-              .map(column -> new OutputColumn(column.name(), column.type()))
-              .toList();
+              structure.isEmpty(),
+              List.of(),
+              ReaderRows.parsers(context));
       done = true;
-      Workers workers = ReaderRows.parsers(context);
-      return new ReaderRows(
-          context, columns, table, reader.on(workers.executor(), workers.threads()), buffered);
+      return rows;
     } finally {
       if (!done) {
         buffered.close();

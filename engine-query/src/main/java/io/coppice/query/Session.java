@@ -391,8 +391,8 @@ public final class Session {
     Prepared prepared =
         prepare(
             item.statement() instanceof Insert insert
-                    && insert.source() instanceof Insert.Source.Data data
-                    && !data.name().equals(Optional.of("Values"))
+                    && insert.takesData()
+                    && !insert.dataFormat().equals(Optional.of("Values"))
                 ? item.text()
                 : sql);
     boolean staysOpen =
@@ -511,7 +511,8 @@ public final class Session {
         || client.filter(Caller::readOnly).isPresent()) {
       throw EngineException.of(
           ErrorCode.READONLY,
-          "only queries are allowed with the setting readonly, and by GET; send changes in a session without it, by POST");
+          "only queries are allowed with the setting readonly, and by GET; send changes in a"
+              + " session without it, by POST");
     }
   }
 

@@ -5,6 +5,7 @@ import io.coppice.backup.store.S3Endpoint;
 import io.coppice.backup.store.S3Provider;
 import io.coppice.backup.store.S3Retries;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.object.BucketFiles;
 import io.coppice.base.object.ObjectStore;
 import java.net.URI;
 import java.time.Duration;
@@ -53,6 +54,13 @@ public final class AwsS3Provider implements S3Provider {
         address.server() + "/" + address.bucket(),
         memory,
         copyPartBytes);
+  }
+
+  @Override
+  public BucketFiles files(S3Endpoint endpoint, S3Retries retries) {
+    S3Address address = S3Address.of(endpoint.url());
+    return new S3Files(
+        bucket(endpoint, address, retries), address.server() + "/" + address.bucket());
   }
 
   @Override

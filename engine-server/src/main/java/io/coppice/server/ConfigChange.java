@@ -31,7 +31,7 @@ record ConfigChange(ServerConfig inForce, List<String> applied, List<String> awa
               "(backups|s3|http_options_response|storage_configuration/policies)/.*",
               "max_(connections|concurrent_queries|request_size|server_memory_usage)",
               "max_replicated_(sends|fetches)_network_bandwidth_for_server",
-              "columns_cache_size",
+              "columns_cache_size|user_files_path",
               "keep_alive_timeout|shutdown_(timeout|wait_unfinished)"));
   private static final Pattern OF_DISK =
       Pattern.compile("(storage_configuration/disks/([^/]+))/(.+)");

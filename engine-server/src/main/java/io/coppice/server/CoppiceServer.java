@@ -67,6 +67,7 @@ public final class CoppiceServer implements AutoCloseable {
       }
       engine = Engine.open(adjusted.apply(local));
       shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
+      engine.access().limitSources(settings.sources());
       engine.columnCache().setLimitBytes(settings.columnCacheBytes());
       UsersSection.start(engine, config);
       engine.backups().configure(settings.backups());
@@ -75,7 +76,7 @@ public final class CoppiceServer implements AutoCloseable {
           new ServerState(
               new ProcessList(engine.config().time(), settings.loggedQueries()),
               List.of(),
-              () -> settings.remoteHosts(),
+              () -> settings.sources().hosts(),
               new MetricLog(settings.loggedSamples()));
       ddlSession = DdlSection.session(engine, state, config);
       settings
@@ -160,6 +161,7 @@ public final class CoppiceServer implements AutoCloseable {
         storage = config.below(STORAGE);
       }
       steps.forEach(Runnable::run);
+      engine.access().limitSources(next.sources());
       if (next.engine().memoryBytes() != settings.engine().memoryBytes()) {
         engine.reconfiguration().limitMemory(next.engine().memoryBytes());
       }

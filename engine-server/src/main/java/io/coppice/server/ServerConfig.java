@@ -44,6 +44,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "|",
               "path",
               "listen_host",
+              "user_files_path",
               "(interserver_)?https?_port",
               "tcp_port(_secure)?",
               "remote_url_allow_hosts/host(_regexp)?(/[0-9]+)?",
@@ -64,7 +65,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port|user|password|default_database|secure|priority))",
               "distributed_ddl/(path|replicas_path|host_name|pool_size|max_tasks_in_queue|task_max_lifetime|cleanup_delay_period|profile)",
               "backups/(allowed_path(/[0-9]+)?|zookeeper_path|allow_concurrent_(backups|restores)|collect_metadata_timeout)",
-              "s3/[^/]+/(" + EndpointSection.KEYS + ")",
+              "s3/[^/]+/(allow_table_function|" + EndpointSection.KEYS + ")",
               "query_log/max_size_rows",
               "metric_log/max_size_rows",
               "metric_log/collect_interval_milliseconds",
@@ -95,7 +96,8 @@ public record ServerConfig(SortedMap<String, String> values) {
       if (!KEYS.matcher(key).matches()) {
         throw EngineException.of(
             ErrorCode.UNKNOWN_ELEMENT_IN_CONFIG,
-            "the configuration has %s, which is not supported; docs/operations/server.md has the keys",
+            "the configuration has %s, which is not supported; docs/operations/server.md has the"
+                + " keys",
             key);
       }
     }
@@ -123,7 +125,8 @@ public record ServerConfig(SortedMap<String, String> values) {
     if (text.stripLeading().startsWith("<")) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "%s is XML, which is not supported; write the same keys as YAML, as in docs/operations/server.md",
+          "%s is XML, which is not supported; write the same keys as YAML, as in"
+              + " docs/operations/server.md",
           file);
     }
     try {
@@ -166,7 +169,8 @@ public record ServerConfig(SortedMap<String, String> values) {
                     () ->
                         EngineException.of(
                             ErrorCode.INVALID_CONFIG_PARAMETER,
-                            "the configuration's %s comes from the environment variable %s, which is not set or empty",
+                            "the configuration's %s comes from the environment variable %s, which"
+                                + " is not set or empty",
                             key,
                             variable)));
       }

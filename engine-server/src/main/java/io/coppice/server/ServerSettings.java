@@ -6,6 +6,7 @@ import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.DistributionConfig;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.access.SourceLimits;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.server.http.HttpSettings;
 import io.coppice.server.listen.Port;
@@ -32,7 +33,7 @@ record ServerSettings(
     EngineConfig engine,
     Optional<DdlConfig> ddl,
     BackupConfig backups,
-    List<Pattern> remoteHosts,
+    SourceLimits sources,
     Duration stopLimit,
     int loggedQueries,
     int loggedSamples,
@@ -60,7 +61,7 @@ record ServerSettings(
         engine(config, context),
         DdlSection.read(config),
         BackupsSection.read(config),
-        remoteHosts(config),
+        sources(config),
         Duration.ofSeconds(
             config.number(
                 "shutdown_timeout", grace + CLOSING_SECONDS, grace + 1, Integer.MAX_VALUE)),
@@ -136,6 +137,25 @@ record ServerSettings(
           config.text(item + "/value").orElseThrow(() -> config.wrong(item + "/value", "a text")));
     }
     return headers;
+  }
+
+  private static SourceLimits sources(ServerConfig config) {
+    Optional<String> userFiles = config.text("user_files_path");
+    SourceLimits limits =
+        new SourceLimits(
+            userFiles.map(Path::of),
+            remoteHosts(config),
+            config.names("s3").stream()
+                .map(name -> "s3/" + name + "/")
+                .filter(key -> config.flag(key + "allow_table_function", false))
+                .map(key -> EndpointSection.read(config, key))
+                .toList());
+    Path data = Path.of(config.text("path").orElseThrow()).toAbsolutePath().normalize();
+    if (userFiles.filter(String::isBlank).isPresent()
+        || limits.userFiles().filter(data::startsWith).isPresent()) {
+      throw config.wrong("user_files_path", "a directory that does not contain the data directory");
+    }
+    return limits;
   }
 
   private static List<Pattern> remoteHosts(ServerConfig config) {

@@ -1,7 +1,9 @@
 package io.coppice.backup.store;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.object.BucketFiles;
 import io.coppice.base.object.ObjectStore;
 import java.util.ServiceLoader;
 
@@ -37,6 +39,15 @@ public interface S3Provider {
    * closes the result.
    */
   default ObjectStore objects(S3Endpoint endpoint, S3Retries retries) {
+    throw noDisks(endpoint);
+  }
+
+  /**
+   * The whole bucket of the endpoint's URL, for the table function {@code s3}. It makes no request
+   * yet. The caller closes the result.
+   */
+  @Internal
+  default BucketFiles files(S3Endpoint endpoint, S3Retries retries) {
     throw noDisks(endpoint);
   }
 

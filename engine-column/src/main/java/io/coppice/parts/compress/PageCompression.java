@@ -3,6 +3,7 @@ package io.coppice.parts.compress;
 import com.github.luben.zstd.Zstd;
 import io.airlift.compress.snappy.SnappyCompressor;
 import io.airlift.compress.snappy.SnappyDecompressor;
+import io.coppice.base.check.Internal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -60,6 +61,14 @@ public enum PageCompression {
     };
   }
 
+  /** Throws if so many compressed bytes cannot hold a size. */
+  @Internal
+  public void requireRoom(int compressedBytes, int size) throws IOException {
+    if (size > compressedBytes * mostRatio) {
+      throw new IOException(compressedBytes + " bytes of " + this + " cannot hold " + size);
+    }
+  }
+
   /**
    * Decompresses.
    *
@@ -67,55 +76,51 @@ public enum PageCompression {
    * @throws IOException when they are damaged, or have another size
    */
   public byte[] decompress(byte[] compressed, int size) throws IOException {
-    if (size > compressed.length * mostRatio) {
-      throw new IOException(compressed.length + " bytes of " + this + " cannot hold " + size);
-    }
-    byte[] plain;
+    requireRoom(compressed.length, size);
+    byte[] plain = new byte[size];
+    decompress(compressed, 0, compressed.length, plain, size);
+    return plain;
+  }
+
+  /** As {@link #decompress(byte[], int)}, from a range of one array to the start of another. */
+  @Internal
+  public void decompress(byte[] from, int at, int count, byte[] to, int size) throws IOException {
+    long made;
     try {
-      plain =
+      made =
           switch (this) {
-            case NONE -> compressed;
-            case SNAPPY -> {
-              if (SnappyDecompressor.getUncompressedLength(compressed, 0) != size) {
-                throw new IOException("a page of Snappy of another size than " + size);
-              }
-              byte[] to = new byte[size];
-              int made =
-                  new SnappyDecompressor()
-                      .decompress(compressed, 0, compressed.length, to, 0, size);
-              yield made == size ? to : Arrays.copyOf(to, made);
+            case NONE -> {
+              System.arraycopy(from, at, to, 0, Math.min(count, size));
+              yield count;
             }
-            case ZSTD -> {
-              long said = Zstd.getFrameContentSize(compressed);
-              if (said > size) {
-                throw new IOException("a frame of " + said + " bytes, expected " + size);
-              }
-              byte[] to = new byte[size];
-              long made = Zstd.decompressByteArray(to, 0, size, compressed, 0, compressed.length);
-              yield made == size ? to : Arrays.copyOf(to, (int) made);
-            }
+            case SNAPPY -> new SnappyDecompressor().decompress(from, at, count, to, 0, size);
+            case ZSTD -> Zstd.decompressByteArray(to, 0, size, from, at, count);
             case LZ4_RAW ->
                 LZ4Factory.fastestInstance()
                     .safeDecompressor()
-                    .decompress(compressed, 0, compressed.length, size);
-            case LZ4_HADOOP -> Lz4Pages.decompress(compressed, size);
+                    .decompress(from, at, count, to, 0, size);
+            case LZ4_HADOOP -> {
+              byte[] plain = Lz4Pages.decompress(Arrays.copyOfRange(from, at, at + count), size);
+              System.arraycopy(plain, 0, to, 0, Math.min(plain.length, size));
+              yield plain.length;
+            }
             case BROTLI -> {
-              try (InputStream in = new BrotliInputStream(new ByteArrayInputStream(compressed))) {
-                yield in.readNBytes(size);
+              try (InputStream in =
+                  new BrotliInputStream(new ByteArrayInputStream(from, at, count))) {
+                yield in.readNBytes(to, 0, size);
               }
             }
             case GZIP -> {
-              try (InputStream in = ZlibStreams.gzip(new ByteArrayInputStream(compressed))) {
-                yield in.readNBytes(size);
+              try (InputStream in = ZlibStreams.gzip(new ByteArrayInputStream(from, at, count))) {
+                yield in.readNBytes(to, 0, size);
               }
             }
           };
     } catch (RuntimeException e) {
       throw new IOException("a page of " + this + " is damaged: " + e.getMessage(), e);
     }
-    if (plain.length != size) {
-      throw new IOException("a page of " + plain.length + " bytes, expected " + size);
+    if (made != size) {
+      throw new IOException("a page of " + made + " bytes, expected " + size);
     }
-    return plain;
   }
 }

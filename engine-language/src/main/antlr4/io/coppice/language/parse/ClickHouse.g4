@@ -237,10 +237,10 @@ explain
 explainOption: identifier '=' value;
 
 insert
-  : INSERT INTO TABLE? (FUNCTION tableFunction | tableName) insertColumns?
+  : INSERT INTO TABLE? (FUNCTION tableFunction (PARTITION BY expression)? | tableName) insertColumns?
     (FROM INFILE STRING (COMPRESSION STRING)?)?
     (SETTINGS setting (',' setting)*)?
-    (VALUES | FORMAT formatName | selectUnion)?
+    (VALUES | FORMAT formatName | selectUnion (FORMAT formatName)?)?
   ;
 
 insertColumns: '(' insertColumn (',' insertColumn)* ')';

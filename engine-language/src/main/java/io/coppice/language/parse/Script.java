@@ -97,10 +97,8 @@ public final class Script {
     Insert insert = new StatementBuilder(builder).insert(tree.insert());
     int stop = tree.insert().getStop().getStopIndex();
     String written = between(first.getStartIndex(), stop);
-    if (insert.infile().isEmpty()
-        && insert.source() instanceof Insert.Source.Data data
-        && data.name().isPresent()) {
-      boolean values = data.name().get().equals("Values");
+    if (insert.infile().isEmpty() && insert.dataFormat().isPresent()) {
+      boolean values = insert.dataFormat().get().equals("Values");
       return Optional.of(new Item(insert, written, Optional.of(data(stop + 1, values))));
     }
     dataStart = chars.size();

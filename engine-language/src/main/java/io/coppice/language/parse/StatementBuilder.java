@@ -1036,7 +1036,13 @@ final class StatementBuilder {
     Map<String, Literal> settings = expressions.settings(node.setting());
     Insert.Source source;
     if (node.selectUnion() != null) {
-      source = new Insert.Source.Rows(Query.of(queries.union(node.selectUnion())));
+      source =
+          new Insert.Source.Rows(
+              new Query(
+                  queries.union(node.selectUnion()),
+                  Optional.empty(),
+                  Map.of(),
+                  format(node.formatName())));
     } else if (node.VALUES() != null) {
       source = new Insert.Source.Data(Optional.of("Values"));
     } else {
@@ -1054,7 +1060,8 @@ final class StatementBuilder {
         infile,
         compression,
         settings,
-        source);
+        source,
+        Optional.ofNullable(node.expression()).map(expressions::expression));
   }
 
   private static Insert.InsertColumn insertColumn(ClickHouseParser.InsertColumnContext node) {

@@ -31,6 +31,7 @@ public final class SettingTopic {
         ChangeKeys.KEYS,
         ClusterKeys.KEYS,
         ServerKeys.KEYS,
+        FileKeys.KEYS,
         FormatKeys.KEYS);
   }
 

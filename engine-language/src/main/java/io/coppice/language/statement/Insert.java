@@ -1,7 +1,12 @@
 package io.coppice.language.statement;
 
+import io.coppice.base.check.Internal;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.QueryRewriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +20,7 @@ import java.util.stream.Collectors;
  * @param columns as written, none meaning all; {@code *} and its EXCEPT are elements too
  * @param infile the file to read, if it is said
  * @param source a query's rows, or data in a format
+ * @param partitionBy the key that divides the rows among the files of a function
  */
 public record Insert(
     Optional<TableName> table,
@@ -23,11 +29,55 @@ public record Insert(
     Optional<String> infile,
     Optional<String> compression,
     Map<String, Literal> settings,
-    Source source)
+    Source source,
+    Optional<Expression> partitionBy)
     implements Statement {
   public Insert {
     columns = List.copyOf(columns);
     settings = StatementText.ordered(settings);
+  }
+
+  /** An INSERT without PARTITION BY. */
+  public Insert(
+      Optional<TableName> table,
+      Optional<FunctionCall> function,
+      List<InsertColumn> columns,
+      Optional<String> infile,
+      Optional<String> compression,
+      Map<String, Literal> settings,
+      Source source) {
+    this(table, function, columns, infile, compression, settings, source, Optional.empty());
+  }
+
+  /** Whether data comes with it: its rows, or those of {@code input()} in its query. */
+  public boolean takesData() {
+    return source instanceof Source.Data || !inputCalls().isEmpty();
+  }
+
+  /** The format of that data, if the statement names one. */
+  public Optional<String> dataFormat() {
+    return source instanceof Source.Rows rows
+        ? rows.query().format().filter(any -> takesData())
+        : ((Source.Data) source).name();
+  }
+
+  /** The calls of the table function {@code input} in its query. */
+  @Internal
+  public List<FunctionCall> inputCalls() {
+    List<FunctionCall> calls = new ArrayList<>();
+    if (source instanceof Source.Rows rows) {
+      new QueryRewriter() {
+        @Override
+        protected Select.Source source(Select.Source from, NameScope scope) {
+          if (from instanceof Select.Source.Function read
+              && read.call().name().equalsIgnoreCase("input")) {
+            calls.add(read.call());
+          }
+          return super.source(from, scope);
+        }
+      }.query(rows.query().body(), NameScope.of(name -> Optional.empty()));
+    }
+    return calls;
   }
 
   /** Where the rows come from. */
@@ -61,6 +111,7 @@ public record Insert(
     return "INSERT INTO "
         + table.map(TableName::text).orElse("")
         + function.map(f -> "FUNCTION " + f.text()).orElse("")
+        + partitionBy.map(key -> " PARTITION BY " + key.text()).orElse("")
         + (columns.isEmpty()
             ? ""
             : columns.stream().map(Insert::text).collect(Collectors.joining(", ", " (", ")")))

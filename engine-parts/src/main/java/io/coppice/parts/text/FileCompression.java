@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.compress.FileCodecs;
@@ -38,6 +39,12 @@ public enum FileCompression {
     return text;
   }
 
+  /** The ending of the names of its files, with the dot. */
+  @Internal
+  public String ending() {
+    return ending;
+  }
+
   /**
    * The compression of that name; {@code auto} and an empty name mean that the file's name tells.
    *
@@ -66,7 +73,8 @@ public enum FileCompression {
       default ->
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
-              "compression %s is not supported; there are none, gzip, deflate, zstd, xz, bz2 and lz4",
+              "compression %s is not supported; there are none, gzip, deflate, zstd, xz, bz2 and"
+                  + " lz4",
               name);
     };
   }

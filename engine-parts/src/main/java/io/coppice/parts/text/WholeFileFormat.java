@@ -1,8 +1,11 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import io.coppice.rowformat.columnar.ByteRanges;
+import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -29,6 +32,19 @@ public interface WholeFileFormat {
    *     damaged
    */
   Opened open(Path file, String name) throws IOException;
+
+  /**
+   * Opens a file for reading its row groups apart. The bytes are taken over, also after a failure.
+   */
+  @Internal
+  default ColumnarFile open(ByteRanges bytes, String name) throws IOException {
+    bytes.close();
+    throw EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "%s cannot read the row groups of %s",
+        getClass().getName(),
+        name);
+  }
 
   /** Opens a writer, as {@link BatchWriter#open} does. */
   BatchWriter writer(

@@ -22,6 +22,8 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.file.FileCall;
+import io.coppice.query.file.FilesSource;
 import io.coppice.query.physical.PhysicalPlanner;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
@@ -408,7 +410,12 @@ public final class QueryPlanner {
     if (function.call().name().equals(MergeFunction.NAME)) {
       return MergeFunction.of(context, withValues(function.call()), function.alias(), analysis);
     }
-    Rows rows = counted(new TableFunctions(context).open(withValues(function.call())));
+    TableFunctions functions = new TableFunctions(context);
+    if (FileCall.Kind.of(function.call().name()).isPresent()) {
+      FileCall files = functions.files(withValues(function.call()));
+      return analysis.own(new FilesSource(context, files, function.alias()));
+    }
+    Rows rows = counted(functions.open(withValues(function.call())));
     return analysis.own(new RowsSource(context, rows, function.alias()));
   }
 

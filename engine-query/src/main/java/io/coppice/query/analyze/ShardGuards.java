@@ -42,6 +42,9 @@ public final class ShardGuards {
   /** Refuses shards of which the user may read nothing; returns the tables that they read. */
   static List<TableName> requireSome(Context context, ShardedTable table) {
     Permissions access = context.access();
+    if (table.remote() instanceof Select.Source.Function function) {
+      TableFunctionRules.requireSources(context, function.call());
+    }
     if (access.readsAll()) {
       return List.of();
     }

@@ -1,7 +1,10 @@
 package io.coppice.query.analyze;
 
 import io.coppice.engine.access.Permissions;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.query.context.Context;
+import io.coppice.query.file.FileCall;
 import io.coppice.query.shard.ShardFunctions;
 import java.util.HashMap;
 import java.util.Locale;
@@ -16,9 +19,12 @@ public final class TableFunctionRules {
   static {
     // These make their rows up, or read them through guards.
     rule(
-        "numbers numbers_mt zeros zeros_mt generate_series generateSeries generateRandom values format null merge view viewExplain dictionary",
+        "numbers numbers_mt zeros zeros_mt generate_series generateSeries generateRandom values"
+            + " format input null merge view viewExplain dictionary",
         access -> {});
-    rule("file", access -> access.require("FILE"));
+    for (FileCall.Kind kind : FileCall.Kind.values()) {
+      rule(kind.function(), access -> access.require(kind.name()));
+    }
     rule(String.join(" ", ShardFunctions.NAMES), access -> access.require("REMOTE"));
     rule(SharedTableFunction.NAME, access -> access.requireReadsAll(SharedTableFunction.NAME));
     rule(
@@ -45,6 +51,19 @@ public final class TableFunctionRules {
       RULES.get(name.toLowerCase(Locale.ROOT)).accept(context.access());
     } else if (TableFunctions.NAMES.stream().anyMatch(name::equalsIgnoreCase)) {
       throw context.access().denied("no rule says who may use the table function " + name);
+    }
+  }
+
+  /**
+   * Checks the functions of files and URLs in a call that other servers will run with all rights. A
+   * user who may read all tables has no grant for them by that.
+   */
+  static void requireSources(Context context, FunctionCall call) {
+    FileCall.Kind.of(call.name()).ifPresent(kind -> context.access().require(kind.name()));
+    for (Expression argument : call.arguments()) {
+      if (argument.bare() instanceof FunctionCall inner) {
+        requireSources(context, inner);
+      }
     }
   }
 }

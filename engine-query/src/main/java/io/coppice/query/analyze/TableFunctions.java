@@ -15,6 +15,7 @@ import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.query.InputTable;
@@ -27,6 +28,7 @@ import io.coppice.query.exec.NumbersRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.file.FileCall;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.source.RandomTable;
 import io.coppice.query.source.ReaderRows;
@@ -36,13 +38,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.complex.ListVector;
 
 /** The table functions that generate or read rows, such as {@code numbers} and {@code file}. */
 public final class TableFunctions {
+  public static final String INPUT = "input";
+
+  /** The name among a statement's inputs of the rows of {@code input()}. No table has it. */
+  public static final String INSERTED_ROWS = "\0input";
+
   public static final List<String> NAMES =
       Stream.concat(
               Stream.of(
@@ -55,6 +64,9 @@ public final class TableFunctions {
                   "values",
                   "format",
                   "file",
+                  "s3",
+                  "url",
+                  INPUT,
                   "null",
                   "generateRandom",
                   "merge",
@@ -83,7 +95,7 @@ public final class TableFunctions {
       case "format" -> format(call);
       case "values" -> values(call);
       case "generaterandom" -> random(call);
-      case "file" -> InputFiles.of(context, call).open();
+      case INPUT -> input();
       case "null" -> FixedRows.empty(columns(text(call, 0, "structure")), context.allocator());
       default ->
           throw EngineException.of(
@@ -92,6 +104,21 @@ public final class TableFunctions {
               call.name(),
               NearNames.hint(call.name(), NAMES) + "; there are " + String.join(", ", NAMES));
     };
+  }
+
+  private Rows input() throws IOException {
+    InputTable rows = context.inputs().get(INSERTED_ROWS);
+    if (rows == null) {
+      throw new EngineException(
+          ErrorCode.INVALID_USAGE_OF_INPUT,
+          "input() has rows only in INSERT … SELECT … FROM input('structure') FORMAT name");
+    }
+    return rows.open(context);
+  }
+
+  /** The arguments of {@code file}, {@code s3} or {@code url}. */
+  public FileCall files(FunctionCall call) {
+    return new FileCall(call, this::texts);
   }
 
   /** {@code generateRandom([structure,] [seed[, longest string[, longest array]]])}. */
@@ -208,27 +235,43 @@ public final class TableFunctions {
           ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH, "%s: the %s is missing", call.text(), what);
     }
     Expression argument = call.arguments().get(index);
+    return texts(argument)
+        .filter(texts -> texts.size() == 1)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+                    "%s: the %s is %s, expected a text",
+                    call.text(),
+                    what,
+                    argument.text()))
+        .get(0);
+  }
+
+  /** The strings of a constant string or array of strings; empty if it is neither. */
+  private Optional<List<String>> texts(Expression argument) {
     if (argument.bare() instanceof Expression.Identifier name && name.parts().size() == 1) {
-      return name.parts().get(0); // a format may be written without quotes
+      return Optional.of(name.parts()); // a format may be written without quotes
+    }
+    if (argument.bare() instanceof Literal.StringLiteral text) {
+      return Optional.of(List.of(text.value()));
     }
     TypedExpression compiled =
         context.compiler(Map.of()).compile(Subqueries.inSession(context, argument));
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector value =
             compiled.evaluate(
-                one,
-                io.coppice.parts.table.ArrowMapping.field("argument", compiled.type()),
-                context.allocator())) {
-      if (value instanceof VarCharVector texts && !texts.isNull(0)) {
-        return ByteText.of(texts.get(0));
+                one, ArrowMapping.field("argument", compiled.type()), context.allocator())) {
+      if (!((value instanceof ListVector list ? list.getDataVector() : value)
+              instanceof VarCharVector texts)
+          || texts.getNullCount() > 0) {
+        return Optional.empty();
       }
+      return Optional.of(
+          IntStream.range(0, texts.getValueCount())
+              .mapToObj(i -> ByteText.of(texts.get(i)))
+              .toList());
     }
-    throw EngineException.of(
-        ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-        "%s: the %s is %s, expected a text",
-        call.text(),
-        what,
-        argument.text());
   }
 
   public static List<OutputColumn> columns(String structure) {

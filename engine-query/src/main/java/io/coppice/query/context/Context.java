@@ -176,6 +176,27 @@ public record Context(
         onBehalfOf);
   }
 
+  /** This context with one more input. */
+  public Context withInput(String name, InputTable input) {
+    Map<String, InputTable> all = new HashMap<>(inputs);
+    all.put(name, input);
+    return new Context(
+        engine,
+        database,
+        settings,
+        all,
+        surroundings,
+        formats,
+        read,
+        allocator,
+        client,
+        distributedDepth,
+        scope,
+        login,
+        access,
+        onBehalfOf);
+  }
+
   /** This context for checking the query of a new view. */
   public Context checkingView() {
     return with(settings, ReadProgress.ofViewCheck(read.cancellation()));

@@ -95,7 +95,7 @@ public final class ArrayJoinRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     int count = 0;
     while (count == 0) {
       check.run();

@@ -45,7 +45,7 @@ abstract class BlockRows extends ColumnRows {
   }
 
   @Override
-  final ColumnBatch nextBatch() throws IOException {
+  protected final ColumnBatch nextBatch() throws IOException {
     release();
     given = nextBlock();
     return given == null

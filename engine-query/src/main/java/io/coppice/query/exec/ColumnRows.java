@@ -7,19 +7,19 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** An operator that gives columns. Arrow vectors are made only if its consumer asks for them. */
-abstract class ColumnRows implements Rows {
+public abstract class ColumnRows implements Rows {
   /** Released before each batch that it gives. */
-  final BatchMemory memory;
+  protected final BatchMemory memory;
 
   private ColumnBatch batch;
   private VectorSchemaRoot vectors;
 
-  ColumnRows(BufferAllocator allocator) {
+  protected ColumnRows(BufferAllocator allocator) {
     this.memory = new BatchMemory(allocator);
   }
 
   /** Makes the next batch; null at the end. */
-  abstract ColumnBatch nextBatch() throws IOException;
+  protected abstract ColumnBatch nextBatch() throws IOException;
 
   @Override
   public boolean next() throws IOException {

@@ -103,7 +103,7 @@ public final class DistinctRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     while (partitions == null && from.next()) {
       // Tables double when they grow, so it spills at half the threshold.
       long held = seen.own.getAllocatedMemory();

@@ -73,7 +73,7 @@ public final class GroupingSetRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     check.run();
     while (!left.hasNext()) {
       inputMemory.release();

@@ -123,7 +123,7 @@ public final class JoinRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     table.build();
     if (table.hasSpilled()) {
       return nextOfPartitions();

@@ -167,7 +167,7 @@ public final class MergedRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     release();
     if (!started) {
       started = true;

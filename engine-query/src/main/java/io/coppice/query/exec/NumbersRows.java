@@ -43,7 +43,7 @@ public final class NumbersRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() {
+  protected ColumnBatch nextBatch() {
     if (left == 0) {
       return null;
     }

@@ -83,7 +83,7 @@ public final class PartitionTopRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     tops = tops == null ? newTops() : tops;
     while (!ended) {
       boolean passes = tops.passesAll();

@@ -42,7 +42,7 @@ abstract class PickRows extends ColumnRows {
   }
 
   @Override
-  final ColumnBatch nextBatch() throws IOException {
+  protected final ColumnBatch nextBatch() throws IOException {
     while (!exhausted() && from.next()) {
       ColumnBatch kept = keptOf(from.columnBatch(memory));
       if (kept != null) {

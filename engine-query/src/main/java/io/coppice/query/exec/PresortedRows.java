@@ -124,7 +124,7 @@ public final class PresortedRows extends ColumnRows {
 
   /** Batches end where a sort ends them, because inserts and some functions depend on that. */
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     releaseGiven();
     int wanted = (int) Math.min(batchRows, limit - rowsGiven);
     long maxBytes = SortRows.maxBatchBytes(allocator);
@@ -189,7 +189,7 @@ public final class PresortedRows extends ColumnRows {
     }
 
     @Override
-    ColumnBatch nextBatch() throws IOException {
+    protected ColumnBatch nextBatch() throws IOException {
       if (!loadInput()) {
         return null;
       }

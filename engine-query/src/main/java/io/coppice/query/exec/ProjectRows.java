@@ -49,7 +49,7 @@ public final class ProjectRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     if (!from.next()) {
       return null;
     }

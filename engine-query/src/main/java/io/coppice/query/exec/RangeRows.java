@@ -138,7 +138,7 @@ public final class RangeRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     // A query that is content with one batch reads nothing ahead.
     if (hasGiven && ahead < 0 && !readers.isEmpty()) {
       planMemory(readers.getFirst());

@@ -47,7 +47,7 @@ public final class ReadProgress {
     this(cancellation, progress, Optional.empty());
   }
 
-  /** A counter that also adds to the events of an engine. */
+  /** A counter that also adds to the events of an engine, as that of a session's statement does. */
   public ReadProgress(
       Cancellation cancellation, Runnable progress, Optional<EngineStatistics> statistics) {
     this.statistics = statistics;
@@ -159,6 +159,11 @@ public final class ReadProgress {
   /** Whether this comes from {@link #ofViewCheck}. */
   public boolean checksView() {
     return root().checksView;
+  }
+
+  /** False for a query that the engine runs by itself, such as that of a materialized view. */
+  public boolean isOfSession() {
+    return root().statistics.isPresent() || checksView();
   }
 
   /** The statement as the cache of columns knows it. */

@@ -35,7 +35,7 @@ public final class RewrittenRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     if (!source.next()) {
       return null;
     }

@@ -91,7 +91,7 @@ public final class RunRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     if (!begun) {
       Workers affordable = workers.atMost(memory.allocator().getHeadroom() / THREAD_BYTES);
       Optional<RunSource> source = runs(1);

@@ -16,7 +16,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Lets the threads of runs apply operators. Stateless. */
-final class RunStages {
+public final class RunStages {
   /** Batches of a run whose rows an operator holds, or whose result it merges. */
   static final int BATCHES = 4;
 
@@ -94,7 +94,7 @@ final class RunStages {
    * Runs of copies of a chain's batches, which the calling thread computes. The chain stays with
    * its owner.
    */
-  static RunSource ofCopies(Rows from, BufferAllocator allocator) {
+  public static RunSource ofCopies(Rows from, BufferAllocator allocator) {
     Schema schema = Batches.schema(from.columns());
     return new RunSource() {
       @Override

@@ -70,7 +70,7 @@ public final class ScanRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     if (counter.exhausted()) {
       return null;
     }

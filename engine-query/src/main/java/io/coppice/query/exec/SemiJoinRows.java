@@ -122,7 +122,7 @@ public final class SemiJoinRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     while (held == null || batchesGiven == held.batchCount()) {
       if (ended) {
         return null;

@@ -75,7 +75,7 @@ final class SortedStates implements GroupRows.States {
     }
 
     @Override
-    ColumnBatch nextBatch() throws IOException {
+    protected ColumnBatch nextBatch() throws IOException {
       if (complete) {
         return null;
       }

@@ -85,7 +85,7 @@ public final class WindowRows extends ColumnRows {
   }
 
   @Override
-  ColumnBatch nextBatch() throws IOException {
+  protected ColumnBatch nextBatch() throws IOException {
     while (!hasComputedRows()) {
       Slice slice = slices.next(this::isTooLarge);
       if (slice == null) {

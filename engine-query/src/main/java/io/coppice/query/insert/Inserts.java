@@ -10,7 +10,6 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ProducerSequence;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
-import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.InsertKeys;
@@ -28,21 +27,19 @@ import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.Caller;
-import io.coppice.query.InputTable;
 import io.coppice.query.InsertBlocks;
-import io.coppice.query.analyze.InputFiles;
 import io.coppice.query.analyze.QueryPlanner;
-import io.coppice.query.analyze.TableFunctions;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
-import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.file.LocalPaths;
 import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.ReplicationSettings;
 import io.coppice.query.source.RandomTable;
 import io.coppice.query.source.ReaderRows;
 import java.io.ByteArrayInputStream;
+import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -75,13 +72,19 @@ public final class Inserts {
           ErrorCode.NOT_IMPLEMENTED, "a table function takes no inserts of producers");
     }
     if (insert.function().isPresent()) {
-      return new InsertResult(
-          intoFunction(insert, insert.function().get(), data), List.of(), 0, 0, 0);
+      return new InsertResult(new FunctionInserts(context, insert, data).run(), List.of(), 0, 0, 0);
     }
     InsertRoute table = route(insert.table().orElseThrow());
     List<ColumnDefinition> columns = columns(table, insert.columns());
     if (insert.source() instanceof Insert.Source.Rows rows) {
-      return insert(table, columns, rows.query().body());
+      Query.Body query = rows.query().body();
+      if (!insert.takesData()) {
+        return insert(table, columns, query, () -> {});
+      }
+      try (SentRows sent = SentRows.ofInput(context, insert, data, Optional.of(columns))) {
+        return new Inserts(sent.readableIn(context))
+            .insert(table, columns, query, sent::receiveRest);
+      }
     }
     if (data.blocks().isPresent()) {
       return insert(insert, table, columns, data.blocks().get());
@@ -225,8 +228,17 @@ public final class Inserts {
   }
 
   /** The format of the data that comes with an INSERT. */
-  private static DataFormat format(Insert insert) {
-    return DataFormat.inputNamed(((Insert.Source.Data) insert.source()).name().orElse("Values"));
+  static DataFormat format(Insert insert) {
+    return DataFormat.inputNamed(insert.dataFormat().orElse("Values"));
+  }
+
+  /** The format of a file of FROM INFILE. */
+  static DataFormat format(Insert insert, Path file) {
+    return insert
+        .dataFormat()
+        .filter(name -> !name.equals("Values"))
+        .map(DataFormat::inputNamed)
+        .orElseGet(() -> DataFormat.ofFileName(file.toString()));
   }
 
   /** Takes the batches of an insert, which stay whose they are. */
@@ -235,79 +247,7 @@ public final class Inserts {
     void add(VectorSchemaRoot batch, boolean ends) throws IOException;
   }
 
-  private long intoFunction(Insert insert, FunctionCall call, InsertData given) throws IOException {
-    if (!insert.columns().isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "INSERT INTO FUNCTION with a list of columns is not supported");
-    }
-    TableFunctions functions = new TableFunctions(context);
-    boolean discard = call.name().equalsIgnoreCase("null");
-    if (!discard && !call.name().equalsIgnoreCase("file")) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "nothing can be inserted into the table function %s; there are file and null",
-          call.name());
-    }
-    QueryPlanner planner = QueryPlanner.of(context);
-    if (insert.source() instanceof Insert.Source.Rows source) {
-      Rows rows = planner.planResult(source.query().body());
-      try {
-        List<OutputColumn> wanted =
-            discard
-                ? TableFunctions.columns(functions.text(call, 0, "structure"))
-                : InputFiles.of(context, call).columns(rows.columns());
-        if (wanted.size() != rows.columns().size()) {
-          throw mismatch(call.text(), rows.columns().size(), wanted.size());
-        }
-        rows = planner.converted(rows, wanted);
-        return discard
-            ? count(rows)
-            : new OutputFiles(context)
-                .append(InputFiles.of(context, call).target(), new NamedRows(rows, wanted));
-      } finally {
-        rows.close();
-      }
-    }
-    String structure = functions.text(call, discard ? 0 : 2, "structure");
-    TableDefinition table = ReaderRows.table(structure);
-    List<ColumnDefinition> columns = table.storedColumns();
-    Optional<InputStream> data = given.stream();
-    if (given.blocks().isPresent()) {
-      if (!discard) {
-        context.requireFiles();
-        throw new EngineException(
-            ErrorCode.NOT_IMPLEMENTED, "blocks cannot be inserted into file()");
-      }
-      try (ReceivedBlocks blocks =
-          new ReceivedBlocks(context, given.blocks().get(), columns, columns)) {
-        return blocks.forEach(batch -> {});
-      }
-    }
-    if (discard) {
-      long[] count = {0};
-      read(insert, data, table, columns, (batch, ends) -> count[0] += batch.getRowCount());
-      return count[0];
-    }
-    try (InputStream in = data.orElse(InputStream.nullInputStream())) {
-      String format = ((Insert.Source.Data) insert.source()).name().orElse("Values");
-      InputTable input =
-          InputTable.once(DATA, DataFormat.inputNamed(format), Optional.of(structure), in);
-      try (Rows rows = input.open(context)) {
-        return new OutputFiles(context).append(InputFiles.of(context, call).target(), rows);
-      }
-    }
-  }
-
-  private static long count(Rows rows) throws IOException {
-    long count = 0;
-    while (rows.next()) {
-      count += rows.batch().getRowCount();
-    }
-    return count;
-  }
-
-  private static EngineException mismatch(String target, int given, int expected) {
+  static EngineException mismatch(String target, int given, int expected) {
     return EngineException.of(
         ErrorCode.NUMBER_OF_ARGUMENTS_DOESNT_MATCH,
         "INSERT INTO %s: the query gives %d columns, expected %d",
@@ -318,10 +258,14 @@ public final class Inserts {
 
   /** Puts the rows of a query into all columns of a table. */
   public InsertResult insert(InsertRoute table, Query.Body query) throws IOException {
-    return insert(table, columns(table, List.of()), query);
+    return insert(table, columns(table, List.of()), query, () -> {});
   }
 
-  private InsertResult insert(InsertRoute table, List<ColumnDefinition> columns, Query.Body query)
+  /**
+   * @param source closed after the last row of the query, before the rows are committed
+   */
+  private InsertResult insert(
+      InsertRoute table, List<ColumnDefinition> columns, Query.Body query, Closeable source)
       throws IOException {
     List<OutputColumn> named =
         columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
@@ -341,6 +285,7 @@ public final class Inserts {
         while (rows.next()) {
           add(rows.batch(), named, into);
         }
+        source.close();
         return into.finish();
       }
     } finally {
@@ -373,8 +318,14 @@ public final class Inserts {
 
   public static List<ColumnDefinition> columns(
       InsertRoute table, List<Insert.InsertColumn> listed) {
+    return columns(table.definition(), table.table().name().text(), listed);
+  }
+
+  /** The columns of a table that an INSERT lists. */
+  static List<ColumnDefinition> columns(
+      TableDefinition table, String tableName, List<Insert.InsertColumn> listed) {
     List<ColumnDefinition> all =
-        table.definition().columns().stream()
+        table.columns().stream()
             .filter(column -> column.defaultKind() == DefaultKind.DEFAULT)
             .toList();
     if (listed.isEmpty()) {
@@ -389,14 +340,13 @@ public final class Inserts {
       String name = ((Insert.InsertColumn.Named) element).name();
       columns.add(
           table
-              .definition()
               .column(name)
               .orElseThrow(
                   () ->
                       EngineException.of(
                           ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
                           "table %s has no column %s",
-                          table.table().name().text(),
+                          tableName,
                           name)));
     }
     Set<String> names = new HashSet<>();
@@ -405,7 +355,7 @@ public final class Inserts {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN,
             "INSERT INTO %s lists column %s twice",
-            table.table().name().text(),
+            tableName,
             column.name());
       }
     }
@@ -419,15 +369,11 @@ public final class Inserts {
       List<ColumnDefinition> columns,
       Taking to)
       throws IOException {
-    Optional<String> named = ((Insert.Source.Data) insert.source()).name();
+
     if (insert.infile().isPresent()) {
-      for (Path file : InputFiles.found(insert.infile().get())) {
-        DataFormat format =
-            named
-                .filter(name -> !name.equals("Values"))
-                .map(DataFormat::inputNamed)
-                .orElseGet(() -> DataFormat.ofFileName(file.toString()));
-        try (InputStream in = InputFiles.open(file, insert.compression().orElse("auto"))) {
+      for (Path file : LocalPaths.ANYWHERE.require(insert.infile().get())) {
+        DataFormat format = format(insert, file);
+        try (InputStream in = LocalPaths.open(file, insert.compression().orElse("auto"))) {
           BlockLimits blocks = InsertSetting.fileBlocks(context.settings());
           read(format, in, file.toString(), table, columns, blocks, to);
         } catch (EOFException | ZipException e) {

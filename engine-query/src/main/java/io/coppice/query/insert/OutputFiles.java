@@ -8,10 +8,10 @@ import io.coppice.language.statement.Query;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
-import io.coppice.query.analyze.InputFiles;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.file.LocalPaths;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -22,7 +22,7 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Results that go to files: INTO OUTFILE, and what is inserted into {@code file(…)}. */
+/** Writes the result of a query with INTO OUTFILE. */
 public final class OutputFiles {
   private static final int BUFFER_BYTES = 1 << 16;
 
@@ -41,7 +41,7 @@ public final class OutputFiles {
   public long write(Query query, Rows rows) throws IOException {
     try (rows) {
       Query.Outfile outfile = query.outfile().orElseThrow();
-      Path file = InputFiles.named(outfile.path());
+      Path file = LocalPaths.ANYWHERE.named(outfile.path());
       if (Files.exists(file) && !outfile.append() && !outfile.truncate()) {
         throw EngineException.of(
             ErrorCode.FILE_ALREADY_EXISTS,
@@ -61,12 +61,6 @@ public final class OutputFiles {
     } catch (EngineException e) {
       return DataFormat.TSV; // as ClickHouse takes it
     }
-  }
-
-  /** Appends rows to the file of {@code file(…)}, and returns their number. */
-  long append(InputFiles.Target target, Rows rows) throws IOException {
-    boolean hasRows = Files.exists(target.file()) && Files.size(target.file()) > 0;
-    return write(target.file(), target.format(), target.compression(), 0, hasRows, rows);
   }
 
   /** Writes all rows to a file, after its contents or in their place. Returns their number. */

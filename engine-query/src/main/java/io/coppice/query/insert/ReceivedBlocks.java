@@ -81,6 +81,7 @@ final class ReceivedBlocks implements AutoCloseable {
     List<VectorSchemaRoot> all = new ArrayList<>();
     while (!ahead.isEmpty()) {
       try (VectorSchemaRoot block = ahead.remove()) {
+        context.read().add(block.getRowCount(), sizeBytes(block));
         List<FieldVector> moved = new ArrayList<>();
         for (FieldVector vector : block.getFieldVectors()) {
           FieldVector target = vector.getField().createVector(context.engine().allocator());
@@ -96,18 +97,27 @@ final class ReceivedBlocks implements AutoCloseable {
   /** Gives each remaining block to a receiver; returns the number of rows. */
   long forEach(Receiver to) throws IOException {
     long rows = 0;
-    while (!ended || !ahead.isEmpty()) {
-      if (ahead.isEmpty()) {
-        receive();
-      } else {
-        try (VectorSchemaRoot block = ahead.remove()) {
-          rows += block.getRowCount();
-          to.add(block);
-        }
+    for (Optional<VectorSchemaRoot> next = take(); next.isPresent(); next = take()) {
+      try (VectorSchemaRoot block = next.get()) {
+        context.read().add(block.getRowCount(), sizeBytes(block));
+        rows += block.getRowCount();
+        to.add(block);
       }
     }
-    context.read().refuseIfCancelled();
     return rows;
+  }
+
+  /** The next block, which the caller closes and counts; empty at the end. */
+  Optional<VectorSchemaRoot> take() throws IOException {
+    while (!ended && ahead.isEmpty()) {
+      receive();
+    }
+    context.read().refuseIfCancelled();
+    return Optional.ofNullable(ahead.poll());
+  }
+
+  private static long sizeBytes(VectorSchemaRoot block) {
+    return block.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum();
   }
 
   private void receive() throws IOException {
@@ -130,9 +140,7 @@ final class ReceivedBlocks implements AutoCloseable {
           given,
           names);
     }
-    long bytes = block.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum();
-    sizeBytes += bytes;
-    context.read().add(block.getRowCount(), bytes);
+    sizeBytes += sizeBytes(block);
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.parts.text.BatchReader;
+import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
@@ -20,6 +21,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.settings.InsertSetting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -54,6 +56,39 @@ public final class ReaderRows implements Rows {
     this.table = table;
     this.reader = reader;
     this.in = in;
+  }
+
+  /**
+   * The rows of a stream, which is closed with them.
+   *
+   * @param inferred whether the table's columns were inferred, from this input or from another
+   * @param listed the columns that the input has; none stands for all
+   */
+  public static Rows open(
+      Context context,
+      DataFormat format,
+      InputStream in,
+      String name,
+      TableDefinition table,
+      boolean inferred,
+      List<String> listed,
+      Workers parsers) {
+    BatchReader.Options options =
+        options(
+                context,
+                inferred ? context.formats().withInferredColumns() : context.formats(),
+                listed)
+            .within(
+                context.blockRows(),
+                InsertSetting.segment(
+                    context.settings(), InsertSetting.fileBlocks(context.settings())));
+    BatchReader reader = BatchReader.open(format, in, name, table, options, context.allocator());
+    List<OutputColumn> columns =
+        table.storedColumns().stream()
+            .map(column -> new OutputColumn(column.name(), column.type()))
+            .toList();
+    return new ReaderRows(
+        context, columns, table, reader.on(parsers.executor(), parsers.threads()), in);
   }
 
   @Override

@@ -3,17 +3,20 @@ package io.coppice.query.system;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.text.Quoted;
 import io.coppice.parts.function.FunctionCatalog;
+import io.coppice.parts.text.DataFormat;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Hides exactly the secrets that a definition can hold: the keys of ciphers and keyed hashes, and
- * the passwords of {@code remote} and of a dictionary's source. The text may also be an error that
- * quotes such a call, or a string or a name with one inside. Used once.
+ * Hides exactly the secrets that a definition can hold: the keys of ciphers and keyed hashes, the
+ * passwords of {@code remote} and of a dictionary's source, and the keys, headers and queries of
+ * {@code s3} and {@code url}. The text may also be an error that quotes such a call, or a string or
+ * a name with one inside. Used once.
  */
 final class SecretArguments {
   private static final String HIDDEN = "'[HIDDEN]'";
@@ -22,7 +25,17 @@ final class SecretArguments {
   private static final Set<String> CIPHERS =
       Set.of("encrypt", "decrypt", "trydecrypt", "aes_encrypt_mysql", "aes_decrypt_mysql", "hmac");
 
-  private static final Pattern CANDIDATE = Pattern.compile("(?i)crypt|hmac|keyed|remote|password");
+  private static final Pattern CANDIDATE =
+      Pattern.compile("(?i)crypt|hmac|keyed|remote|password|s3|url");
+
+  /** The named arguments of {@code s3} that are no secrets, and those that may be. */
+  private static final Pattern PLAIN_NAMES =
+      Pattern.compile("format|structure|compression\\w*|partition_\\w+");
+
+  private static final Pattern SECRET_NAMES =
+      Pattern.compile("secret_access_key|session_token|equals");
+  private static final Pattern USER = Pattern.compile("(://(?:[^/:@]*:)?)[^/]*@");
+  private static final Pattern QUERY = Pattern.compile("(?s)\\?.+");
 
   /** Strings inside strings, beyond which an inner one is hidden as a whole. */
   private static final int MAX_NESTING = 4;
@@ -60,6 +73,14 @@ final class SecretArguments {
     final boolean insideSource;
     int argument;
 
+    /** Whether it computes the address of {@code url}. */
+    boolean insideAddress;
+
+    /** For {@code s3}: whether the keys have ended, and whether this argument is no secret. */
+    boolean afterKeys;
+
+    boolean plain = true;
+
     /** The arguments of {@code remote} that may be the password: a table takes one or two. */
     int firstPassword = 4;
 
@@ -75,8 +96,24 @@ final class SecretArguments {
       return name.equals("remote") || name.equals("remotesecure");
     }
 
+    boolean atAddress() {
+      return insideAddress || (argument == 0 && name.equals("url"));
+    }
+
+    /** Notes the first token of an argument of {@code s3}. */
+    void beginArgument(String token) {
+      String word = unquoted(token).replace("'", "");
+      afterKeys |=
+          word.matches("nosign|auto")
+              || DataFormat.names(false).stream().anyMatch(word::equalsIgnoreCase);
+      plain =
+          (afterKeys || PLAIN_NAMES.matcher(word).matches())
+              && !SECRET_NAMES.matcher(word).matches();
+    }
+
     boolean atSecret() {
       return insideSecret
+          || !plain
           || CIPHERS.contains(name) && argument >= 2
           || name.startsWith("siphash") && name.endsWith("keyed") && argument == 0
           || isRemote() && argument >= firstPassword && argument <= lastPassword;
@@ -95,13 +132,19 @@ final class SecretArguments {
       if (call.isRemote() && call.argument == 1) {
         notePassword(call, token, before);
       }
+      if (call.name.equals("s3") && before.equals(",")) {
+        call.beginArgument(token);
+      }
       if (token.equals("(") || token.equals("[")) {
         String name = token.equals("(") ? unquoted(before) : "";
         open.add(
             new Call(
                 name,
-                call.atSecret() || call.insideSource && name.equals("password"),
+                call.atSecret()
+                    || call.insideSource && name.equals("password")
+                    || call.name.matches("url|s3") && name.equals("headers"),
                 call.insideSource));
+        open.get(open.size() - 1).insideAddress = call.atAddress();
       } else if ((token.equals(")") || token.equals("]")) && open.size() > 1) {
         open.remove(open.size() - 1);
       } else if (token.equals(",")) {
@@ -120,6 +163,9 @@ final class SecretArguments {
         tokens.set(index, hidden(token));
       } else if (call.atSecret()) {
         aliases.add(token);
+      } else if (Secrets.isString(token)
+          && (call.atAddress() || (call.name.equals("s3") && call.argument == 0))) {
+        tokens.set(index, address(token, call.atAddress()));
       } else if ("'`\"".indexOf(token.charAt(0)) >= 0) {
         tokens.set(index, inside(token, nesting));
       }
@@ -127,6 +173,22 @@ final class SecretArguments {
     }
     hideAliased();
     return String.join("", tokens);
+  }
+
+  /**
+   * A string with an address, without its password.
+   *
+   * @param hasQuery false where a question mark is a wildcard
+   */
+  private static String address(String token, boolean hasQuery) {
+    String shown = USER.matcher(token).replaceAll("$1[HIDDEN]@");
+    String closing =
+        token.startsWith("$")
+            ? token.substring(0, token.indexOf('$', 1) + 1)
+            : token.substring(0, token.indexOf('\'') + 1);
+    return hasQuery
+        ? QUERY.matcher(shown).replaceFirst(Matcher.quoteReplacement("?[HIDDEN]" + closing))
+        : shown;
   }
 
   private static void notePassword(Call remote, String token, String before) {

@@ -163,17 +163,21 @@ final class StaticTables {
             "generateRandom",
             "generateSeries",
             "generate_series",
+            "input",
             "merge",
             "null",
             "numbers",
             "numbers_mt",
+            "s3",
             "sharedLocation",
             "sharedTable",
+            "url",
             "values",
             "view",
             "zeros",
             "zeros_mt")) {
-      rows.add(new SystemRow().set("name", name).set("allow_readonly", !name.equals("file")));
+      rows.add(
+          new SystemRow().set("name", name).set("allow_readonly", !name.matches("file|s3|url")));
     }
     return rows;
   }

@@ -211,7 +211,7 @@ final class NativeQuery implements AutoCloseable {
     byte[] inline = text.data().readAllBytes();
     boolean ofBlocks =
         statement instanceof Insert insert
-            && insert.source() instanceof Insert.Source.Data
+            && insert.takesData()
             && (isBlank(inline) || client.hello().alwaysSendsBlocks());
     setWatched(true, !ofBlocks); // old clients refuse progress amid an INSERT
     try (QueryResult result =
@@ -269,7 +269,8 @@ final class NativeQuery implements AutoCloseable {
           Optional.empty(),
           Optional.empty(),
           insert.settings(),
-          insert.source());
+          insert.source(),
+          insert.partitionBy());
     }
     return statement;
   }

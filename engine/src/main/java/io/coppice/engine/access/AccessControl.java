@@ -39,6 +39,7 @@ public final class AccessControl {
   private volatile List<String> customSettingsPrefixes = List.of("SQL_");
 
   private volatile Duration gracePeriod = Duration.ZERO;
+  private volatile Optional<SourceLimits> sourceLimits = Optional.empty();
 
   /** Counts the renames that restrictions have followed. */
   private final AtomicLong renames = new AtomicLong();
@@ -74,6 +75,16 @@ public final class AccessControl {
     this.directory = new DiskStore(disk, writer, random);
     this.store = directory;
     this.quotas = new Quotas(time);
+  }
+
+  /** Says that a server has the engine, and which sources its clients may name. */
+  public void limitSources(SourceLimits allowed) {
+    sourceLimits = Optional.of(allowed);
+  }
+
+  /** Empty unless a server has the engine. */
+  public Optional<SourceLimits> sourceLimits() {
+    return sourceLimits;
   }
 
   /** Keeps the entities of SQL below a znode from now on. If ZooKeeper is away, they come later. */
@@ -242,7 +253,8 @@ public final class AccessControl {
     if (!now.unreadable().isEmpty() && !now.isConfigured(access.user())) {
       throw EngineException.of(
           ErrorCode.ACCESS_DENIED,
-          "%s is not understood and may hold a restriction, so only the users of the configuration can work; the log says why",
+          "%s is not understood and may hold a restriction, so only the users of the configuration"
+              + " can work; the log says why",
           now.unreadable().get(0));
     }
     return access;

@@ -1,0 +1,85 @@
+package io.coppice.language.setting;
+
+/** The query settings of the table functions {@code file}, {@code s3} and {@code url}. */
+public final class FileKeys {
+  static final SettingTopic KEYS = new SettingTopic("Files, buckets and URLs");
+
+  public static final SettingKey<Boolean> USE_HIVE_PARTITIONING =
+      KEYS.flag(
+          "use_hive_partitioning",
+          true,
+          "Directories named key=value give columns to file(), s3() and url().");
+  public static final SettingKey<String> SCHEMA_INFERENCE_MODE =
+      KEYS.choice(
+          "schema_inference_mode",
+          "SchemaInferenceMode",
+          "default|union",
+          "Whether the columns of several files are those of the first, or the union of all.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_PARQUET_FILTER_PUSH_DOWN =
+      KEYS.flag(
+          "input_format_parquet_filter_push_down",
+          true,
+          "Row groups of Parquet are skipped by their statistics.");
+  public static final SettingKey<Boolean> ENGINE_FILE_EMPTY_IF_NOT_EXISTS =
+      KEYS.flag(
+          "engine_file_empty_if_not_exists",
+          false,
+          "file() with a structure has no rows if its file does not exist.");
+  public static final SettingKey<Boolean> ENGINE_FILE_SKIP_EMPTY_FILES =
+      KEYS.flag(
+          "engine_file_skip_empty_files",
+          false,
+          "file() passes over files without bytes, which Parquet and Arrow refuse.");
+  public static final SettingKey<Boolean> ENGINE_FILE_TRUNCATE_ON_INSERT =
+      KEYS.flag(
+          "engine_file_truncate_on_insert",
+          false,
+          "An INSERT into file() replaces a file that exists.");
+  public static final SettingKey<Boolean> ENGINE_FILE_ALLOW_CREATE_MULTIPLE_FILES =
+      KEYS.flag(
+          "engine_file_allow_create_multiple_files",
+          false,
+          "An INSERT into file() that cannot append writes name.1.ext, name.2.ext and so on.");
+  public static final SettingKey<Boolean> S3_SKIP_EMPTY_FILES =
+      KEYS.flag("s3_skip_empty_files", true, "s3() passes over objects without bytes.");
+  public static final SettingKey<Boolean> S3_IGNORE_FILE_DOESNT_EXIST =
+      KEYS.flag(
+          "s3_ignore_file_doesnt_exist",
+          false,
+          "s3() passes over a named object that does not exist.");
+  public static final SettingKey<Boolean> S3_THROW_ON_ZERO_FILES_MATCH =
+      KEYS.flag(
+          "s3_throw_on_zero_files_match",
+          false,
+          "A pattern of s3() that matches no object is an error.");
+  public static final SettingKey<Boolean> S3_TRUNCATE_ON_INSERT =
+      KEYS.flag(
+          "s3_truncate_on_insert", false, "An INSERT into s3() replaces an object that exists.");
+  public static final SettingKey<Boolean> S3_CREATE_NEW_FILE_ON_INSERT =
+      KEYS.flag(
+          "s3_create_new_file_on_insert",
+          false,
+          "An INSERT into s3() whose object exists writes name.1.ext, name.2.ext and so on.");
+  public static final SettingKey<String> FILE_LIKE_ENGINE_DEFAULT_PARTITION_STRATEGY =
+      KEYS.choice(
+          "file_like_engine_default_partition_strategy",
+          "FileLikeEngineDefaultPartitionStrategy",
+          "hive|wildcard",
+          "The layout of an INSERT into s3() with PARTITION BY whose URL has no {_partition_id}.");
+  public static final SettingKey<Boolean> ENGINE_URL_SKIP_EMPTY_FILES =
+      KEYS.flag("engine_url_skip_empty_files", false, "url() passes over responses without bytes.");
+  public static final SettingKey<Boolean> HTTP_SKIP_NOT_FOUND_URL_FOR_GLOBS =
+      KEYS.flag(
+          "http_skip_not_found_url_for_globs",
+          true,
+          "url() passes over the addresses of a pattern that answer 404.");
+  public static final SettingKey<Long> MAX_HTTP_GET_REDIRECTS =
+      KEYS.count("max_http_get_redirects", 0, "How many redirects a request of url() follows.");
+  public static final SettingKey<Long> GLOB_EXPANSION_MAX_ELEMENTS =
+      KEYS.count(
+          "glob_expansion_max_elements",
+          1000,
+          "The most addresses that a pattern of url() may stand for.");
+
+  private FileKeys() {}
+}

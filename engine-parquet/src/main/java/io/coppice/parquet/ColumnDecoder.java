@@ -1,0 +1,20 @@
+package io.coppice.parquet;
+
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import java.io.IOException;
+
+/** Reads one column of a row group. Confined to one thread. */
+interface ColumnDecoder {
+  /** How many rows the next call of {@link #read} can give at most; one at least. */
+  int available() throws IOException;
+
+  BatchColumn read(int rows, BatchMemory memory) throws IOException;
+
+  /** Passes over whole pages at the start, of up to so many rows. Returns how many they have. */
+  default long skipPages(long maxRows) throws IOException {
+    return 0;
+  }
+
+  default void close() {}
+}

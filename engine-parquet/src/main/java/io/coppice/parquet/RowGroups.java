@@ -1,0 +1,264 @@
+package io.coppice.parquet;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.stream.DirectMemory;
+import io.coppice.rowformat.columnar.ByteRanges;
+import io.coppice.rowformat.columnar.ColumnarFile;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.util.OversizedAllocationException;
+import org.apache.parquet.format.ColumnChunk;
+import org.apache.parquet.format.ColumnMetaData;
+import org.apache.parquet.format.FileMetaData;
+import org.apache.parquet.format.RowGroup;
+
+/** A Parquet file whose footer has been read. Thread-safe; the owner closes it. */
+final class RowGroups implements ColumnarFile {
+  /** A reader that begins within a page decodes that page's earlier rows again. */
+  private static final int MAX_SKIPPED_PAGE_BYTES = 2 << 20;
+
+  private static final int SKIPPED_BATCH_ROWS = 8192;
+
+  private final ParquetFile file;
+  private final String name;
+  private final FileMetaData footer;
+  private final Map<String, Node> nodes = new LinkedHashMap<>();
+
+  private RowGroups(ParquetFile file, String name) throws IOException {
+    this.file = file;
+    this.name = name;
+    this.footer = file.footer();
+    for (Node node : FileSchema.of(footer.getSchema())) {
+      if (nodes.put(node.name(), node) != null) {
+        throw EngineException.of(
+            ErrorCode.DUPLICATE_COLUMN, "column %s is in the file twice", node.name());
+      }
+    }
+    for (int i = 0; i < groupCount(); i++) {
+      RowGroup group = footer.getRow_groups().get(i);
+      // count() reads no page, so only this would notice a wrong number.
+      boolean tooMany =
+          group.getColumns().stream()
+              .allMatch(
+                  chunk ->
+                      chunk.isSetMeta_data()
+                          && chunk.getMeta_data().getNum_values() < group.getNum_rows());
+      if (group.getNum_rows() < 0 || (tooMany && group.getNum_rows() > 0)) {
+        throw Damage.broken("row group %d has %d rows", i + 1, group.getNum_rows());
+      }
+    }
+  }
+
+  /** Reads the footer. The bytes are taken over, also after a failure. */
+  static RowGroups open(ByteRanges bytes, String name) throws IOException {
+    try {
+      return Damage.named(name, () -> new RowGroups(new ParquetFile(bytes), name));
+    } catch (IOException | RuntimeException | Error e) {
+      bytes.close();
+      throw e;
+    }
+  }
+
+  @Override
+  public Map<String, DataType> columns() {
+    Map<String, DataType> types = new LinkedHashMap<>();
+    nodes.forEach((column, node) -> types.put(column, node.type()));
+    return types;
+  }
+
+  @Override
+  public boolean isJsonText(String column) {
+    return nodes.containsKey(column) && nodes.get(column).hasJsonText();
+  }
+
+  @Override
+  public DataType givenType(String column, DataType wanted, boolean nullAsDefault) {
+    return LeafTypes.given(nodes.get(column), wanted, nullAsDefault);
+  }
+
+  @Override
+  public int groupCount() {
+    return footer.getRow_groupsSize();
+  }
+
+  @Override
+  public long rowCount(int group) {
+    return footer.getRow_groups().get(group).getNum_rows();
+  }
+
+  private static Stream<Node> leaves(Node node) {
+    return node.leaf().isPresent()
+        ? Stream.of(node)
+        : node.children().stream().flatMap(RowGroups::leaves);
+  }
+
+  private Optional<ColumnChunk> findChunk(int group, Node leaf) {
+    List<ColumnChunk> chunks = footer.getRow_groups().get(group).getColumns();
+    int number = leaf.leaf().orElseThrow().number();
+    return number < chunks.size() ? Optional.of(chunks.get(number)) : Optional.empty();
+  }
+
+  private ColumnMetaData chunk(int group, Node leaf) throws IOException {
+    Optional<ColumnChunk> chunk = findChunk(group, leaf);
+    if (chunk.filter(ColumnChunk::isSetCrypto_metadata).isPresent()) {
+      throw Damage.unsupported("the encryption of column %s", leaf.name());
+    }
+    if (chunk.map(ColumnChunk::getFile_path).filter(path -> !path.isEmpty()).isPresent()) {
+      throw Damage.unsupported(
+          "column %s in another file, %s,", leaf.name(), chunk.get().getFile_path());
+    }
+    return chunk
+        .map(ColumnChunk::getMeta_data)
+        .orElseThrow(
+            () ->
+                Damage.broken(
+                    "row group %d lacks column %s", group + 1, leaf.leaf().orElseThrow().path()));
+  }
+
+  @Override
+  public long sizeBytes(int group, String column) {
+    double size = 0;
+    for (Node leaf : leaves(nodes.get(column)).toList()) {
+      ColumnMetaData chunk = findChunk(group, leaf).map(ColumnChunk::getMeta_data).orElse(null);
+      if (chunk == null) {
+        continue; // its reader refuses it
+      }
+      int width = leaf.type().withoutNullable().widthBytes();
+      size += (double) chunk.getNum_values() * (width > 0 ? width : Long.BYTES);
+      if (width <= 0) {
+        long unencoded =
+            chunk.isSetSize_statistics()
+                ? chunk.getSize_statistics().getUnencoded_byte_array_data_bytes()
+                : 0;
+        size += (double) Math.max(unencoded, chunk.getTotal_uncompressed_size());
+      }
+    }
+    return (long) Math.max(0, Math.min(size, 1e15));
+  }
+
+  @Override
+  public boolean canSkip(int group, String column) throws IOException {
+    Node node = nodes.get(column);
+    return !file.isRemote()
+        && node.leaf().isPresent()
+        && Damage.named(
+            name,
+            () -> {
+              ColumnMetaData chunk = chunk(group, node);
+              return FlatColumn.reads(node, node.type(), chunk)
+                  && new PageStream(file, chunk, column).nextSizeBytes() <= MAX_SKIPPED_PAGE_BYTES;
+            });
+  }
+
+  @Override
+  public Optional<Statistics> statistics(int group, String column) {
+    Node node = nodes.get(column);
+    return node.leaf()
+        .flatMap(leaf -> findChunk(group, node))
+        .map(ColumnChunk::getMeta_data)
+        .flatMap(chunk -> ChunkStatistics.read(footer, node, chunk));
+  }
+
+  @Override
+  public GroupReader read(int group, Map<String, DataType> wanted, boolean nullAsDefault)
+      throws IOException {
+    return Damage.named(name, () -> new Reader(group, wanted, nullAsDefault));
+  }
+
+  /** A page of each wanted column is in memory. */
+  private final class Reader implements GroupReader {
+    private final List<ColumnDecoder> decoders = new ArrayList<>();
+    private List<BatchColumn> columns = List.of();
+    private long rowsLeft;
+
+    Reader(int group, Map<String, DataType> wanted, boolean nullAsDefault) throws IOException {
+      rowsLeft = rowCount(group);
+      if (rowsLeft == 0) {
+        return;
+      }
+      List<ColumnMetaData> chunks = new ArrayList<>();
+      for (Node leaf :
+          wanted.keySet().stream().map(nodes::get).flatMap(RowGroups::leaves).toList()) {
+        chunks.add(chunk(group, leaf));
+      }
+      ParquetFile fetched = file.fetching(chunks);
+      VectorColumn.Pages pages = leaf -> new PageStream(fetched, chunk(group, leaf), leaf.name());
+      for (Map.Entry<String, DataType> column : wanted.entrySet()) {
+        Node node = nodes.get(column.getKey());
+        DataType type = LeafTypes.given(node, column.getValue(), nullAsDefault);
+        decoders.add(
+            node.leaf().isPresent() && FlatColumn.reads(node, type, chunk(group, node))
+                ? new FlatColumn(node, type, pages.of(node))
+                : new VectorColumn(node, type, pages, footer.getCreated_by()));
+      }
+    }
+
+    @Override
+    public int next(int maxRows, BatchMemory memory) throws IOException {
+      return rowsLeft == 0 ? 0 : decoding(() -> decode(maxRows, memory));
+    }
+
+    private int decoding(Damage.Work<Integer> work) throws IOException {
+      try {
+        return Damage.named(name, work);
+      } catch (OutOfMemoryException | OversizedAllocationException e) {
+        throw DirectMemory.lacking(e, "reading " + name);
+      }
+    }
+
+    /** A batch ends where a page of any column does, so that each column has one form. */
+    private int decode(int maxRows, BatchMemory memory) throws IOException {
+      int rows = (int) Math.min(maxRows, rowsLeft);
+      for (ColumnDecoder decoder : decoders) {
+        rows = Math.min(rows, decoder.available());
+      }
+      columns = new ArrayList<>(decoders.size());
+      for (ColumnDecoder decoder : decoders) {
+        columns.add(decoder.read(rows, memory));
+      }
+      rowsLeft -= rows;
+      return rows;
+    }
+
+    @Override
+    public List<BatchColumn> columns() {
+      return columns;
+    }
+
+    @Override
+    public void skip(long rows, BatchMemory memory) throws IOException {
+      for (ColumnDecoder decoder : decoders) {
+        decoding(
+            () -> {
+              for (long left = rows - decoder.skipPages(rows); left > 0; memory.release()) {
+                int some = (int) Math.min(left, Math.min(SKIPPED_BATCH_ROWS, decoder.available()));
+                decoder.read(some, memory);
+                left -= some;
+              }
+              return 0;
+            });
+      }
+      rowsLeft -= rows;
+    }
+
+    @Override
+    public void close() {
+      decoders.forEach(ColumnDecoder::close);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}

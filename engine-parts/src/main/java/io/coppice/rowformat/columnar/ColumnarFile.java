@@ -1,0 +1,69 @@
+package io.coppice.rowformat.columnar;
+
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Values;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** An open file of row groups, whose columns are stored apart. Thread-safe; its owner closes it. */
+public interface ColumnarFile extends Closeable {
+  /** The types of its columns by name, in order. */
+  Map<String, DataType> columns();
+
+  /** Whether the file marks the strings of a column as JSON. */
+  boolean isJsonText(String column);
+
+  int groupCount();
+
+  long rowCount(int group);
+
+  /** About how much memory all values of a column in a row group take. */
+  long sizeBytes(int group, String column);
+
+  /** Whether a reader of a column can begin in the middle of a row group at little cost. */
+  boolean canSkip(int group, String column) throws IOException;
+
+  /** What the file states about a column in a row group; empty if it cannot be relied on. */
+  Optional<Statistics> statistics(int group, String column);
+
+  /**
+   * Begins to read a row group. The caller closes the result before the file.
+   *
+   * @param wanted the types that are wanted of columns. A column whose bytes are not of that type
+   *     is given in its own
+   * @param nullAsDefault whether NULL stands for the default of a wanted type without NULL
+   */
+  GroupReader read(int group, Map<String, DataType> wanted, boolean nullAsDefault)
+      throws IOException;
+
+  /** The type in which {@link #read} gives a column. */
+  DataType givenType(String column, DataType wanted, boolean nullAsDefault);
+
+  /**
+   * The statistics of a column in a row group.
+   *
+   * @param extremes a lower and an upper bound of the values that are neither NULL nor NaN, in the
+   *     column's type; empty if all are NULL
+   */
+  record Statistics(Optional<Values> extremes, boolean mayHaveNull) {}
+
+  /** The rows of a row group. Confined to one thread. */
+  interface GroupReader extends AutoCloseable {
+    /** Moves to the next rows, and returns their number; 0 at the end. */
+    int next(int maxRows, BatchMemory memory) throws IOException;
+
+    /** The wanted columns of those rows, in their order. They are valid as long as the memory. */
+    List<BatchColumn> columns();
+
+    /** Passes over the first rows. */
+    void skip(long rows, BatchMemory memory) throws IOException;
+
+    @Override
+    void close();
+  }
+}

@@ -1,0 +1,210 @@
+package io.coppice.rowformat.read;
+
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.ResultVectors;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExactConversion;
+import io.coppice.parts.expression.RefusedValue;
+import io.coppice.parts.expression.Values;
+import io.coppice.parts.scan.ExtremesFilter;
+import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.text.BatchReader;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.rowformat.columnar.ColumnarFile;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.util.OversizedAllocationException;
+
+/**
+ * A {@link ColumnarFile} read as the columns of a table. Names are matched and values are converted
+ * as by {@link WholeFileInput}. Thread-safe; it borrows the file.
+ */
+public final class ColumnarInput {
+  private final ColumnarFile file;
+  private final String name;
+  private final BatchReader.Options options;
+  private final boolean nullAsDefault;
+  private final Map<String, DataType> fileTypes;
+
+  /** By the table's name of each column that the file has: its name there, and the table's type. */
+  private final Map<String, String> names = new HashMap<>();
+
+  private final Map<String, DataType> types = new LinkedHashMap<>();
+
+  public ColumnarInput(
+      ColumnarFile file, String name, TableDefinition table, BatchReader.Options options) {
+    this.file = file;
+    this.name = name;
+    this.options = options;
+    this.nullAsDefault = options.settings().is(FormatSetting.NULL_AS_DEFAULT);
+    this.fileTypes = file.columns();
+    List<String> own = List.copyOf(fileTypes.keySet());
+    List<Optional<ColumnDefinition>> found = WholeFileInput.columns(table, own, options, name);
+    for (int i = 0; i < own.size(); i++) {
+      if (found.get(i).isPresent()) {
+        names.put(found.get(i).get().name(), own.get(i));
+        types.put(found.get(i).get().name(), found.get(i).get().type());
+      }
+    }
+  }
+
+  /** The columns of the table that the file has. */
+  public Map<String, DataType> types() {
+    return Collections.unmodifiableMap(types);
+  }
+
+  /** About how much memory some columns take for a row of a row group that has rows. */
+  public double rowBytes(int group, List<String> columns) {
+    return columns.stream().mapToDouble(column -> file.sizeBytes(group, names.get(column))).sum()
+        / file.rowCount(group);
+  }
+
+  /** Whether a reader of some columns can begin in the middle of a row group at little cost. */
+  public boolean canSkip(int group, List<String> columns) throws IOException {
+    for (String column : columns) {
+      if (!file.canSkip(group, names.get(column))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether a row of a row group may pass a filter. */
+  public boolean mayPass(int group, ExtremesFilter filter, BufferAllocator allocator) {
+    return filter.mayPass(
+        filter.columns().stream().map(column -> statistics(group, column, allocator)).toList(),
+        allocator);
+  }
+
+  private Optional<ColumnarFile.Statistics> statistics(
+      int group, String column, BufferAllocator allocator) {
+    if (!names.containsKey(column)) {
+      return Optional.empty();
+    }
+    DataType from = fileTypes.get(names.get(column)).bare();
+    DataType to = types.get(column).bare();
+    Optional<ColumnarFile.Statistics> stated =
+        keepsOrder(from, to) ? file.statistics(group, names.get(column)) : Optional.empty();
+    if (from.equals(to) || stated.flatMap(ColumnarFile.Statistics::extremes).isEmpty()) {
+      return stated;
+    }
+    try (FieldVector bounds = ArrowMapping.field(column, from).createVector(allocator)) {
+      ResultVectors.write(stated.get().extremes().get(), from, bounds, 2);
+      try (FieldVector converted = convert(bounds, from, column, to, allocator)) {
+        return Optional.of(
+            new ColumnarFile.Statistics(
+                Optional.of(Values.of(converted, to)), stated.get().mayHaveNull()));
+      }
+    } catch (RefusedValue e) {
+      return Optional.empty(); // a bound need not be the value of a row
+    }
+  }
+
+  /** Whether the conversion, which refuses a value that would change, keeps values in order. */
+  private static boolean keepsOrder(DataType from, DataType to) {
+    return from.equals(to)
+        || ((from.isInteger() || from.isDecimal()) && (to.isInteger() || to.isDecimal()))
+        || (from == PlainType.FLOAT32 && to == PlainType.FLOAT64)
+        || (from.isDateOrDate32() && to.isDateOrDate32())
+        || (from.isDateTime64() && (to.isDateTime() || to.isDateTime64()));
+  }
+
+  private FieldVector convert(
+      FieldVector vector, DataType from, String column, DataType to, BufferAllocator allocator) {
+    boolean jsonText = file.isJsonText(names.get(column));
+    return ExactConversion.convert(
+        vector, from, column, to, jsonText, options.surroundings(), allocator);
+  }
+
+  /**
+   * Reads some of the {@link #types} of a row group. The caller closes the result.
+   *
+   * @param rowsBefore how many rows the earlier row groups have, for messages
+   */
+  public ColumnarFile.GroupReader read(int group, List<String> columns, long rowsBefore)
+      throws IOException {
+    Map<String, DataType> wanted = new LinkedHashMap<>();
+    columns.forEach(column -> wanted.put(names.get(column), types.get(column)));
+    return new Converting(file.read(group, wanted, nullAsDefault), columns, rowsBefore);
+  }
+
+  /** Gives the columns of a row group in the types of the table. */
+  private final class Converting implements ColumnarFile.GroupReader {
+    private final ColumnarFile.GroupReader from;
+    private final List<String> wanted;
+    private final List<DataType> given;
+    private List<BatchColumn> columns = List.of();
+    private long rowsBefore;
+
+    Converting(ColumnarFile.GroupReader from, List<String> wanted, long rowsBefore) {
+      this.from = from;
+      this.wanted = wanted;
+      this.rowsBefore = rowsBefore;
+      this.given =
+          wanted.stream()
+              .map(column -> file.givenType(names.get(column), types.get(column), nullAsDefault))
+              .toList();
+    }
+
+    @Override
+    public int next(int maxRows, BatchMemory memory) throws IOException {
+      int rows = from.next(maxRows, memory);
+      columns = new ArrayList<>(wanted.size());
+      for (int i = 0; rows > 0 && i < wanted.size(); i++) {
+        try {
+          columns.add(converted(from.columns().get(i), given.get(i), wanted.get(i), memory));
+        } catch (RefusedValue e) {
+          throw e.in(wanted.get(i), rowsBefore).within(name);
+        } catch (OutOfMemoryException | OversizedAllocationException e) {
+          throw DirectMemory.lacking(e, "reading " + name);
+        }
+      }
+      rowsBefore += rows;
+      return rows;
+    }
+
+    private BatchColumn converted(
+        BatchColumn column, DataType own, String columnName, BatchMemory memory) {
+      DataType type = types.get(columnName);
+      if (column.isVector()
+          || !own.bare().equals(type.bare())
+          || (own.nullable() && !type.holdsNull())) {
+        FieldVector vector = convert(column.vector(), own, columnName, type, memory.allocator());
+        return BatchColumn.of(memory.own(vector), column.rows(), memory);
+      }
+      return column.coded() != null
+          ? BatchColumn.of(column.coded(), type, memory)
+          : BatchColumn.of(column.values(own), type, column.rows(), memory);
+    }
+
+    @Override
+    public List<BatchColumn> columns() {
+      return columns;
+    }
+
+    @Override
+    public void skip(long rows, BatchMemory memory) throws IOException {
+      from.skip(rows, memory);
+      rowsBefore += rows;
+    }
+
+    @Override
+    public void close() {
+      from.close();
+    }
+  }
+}

@@ -1,0 +1,331 @@
+package io.coppice.query.file;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.coppice.backup.store.S3Endpoint;
+import io.coppice.backup.store.S3Provider;
+import io.coppice.backup.store.S3Retries;
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.object.BucketFiles;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.FileKeys;
+import io.coppice.language.setting.ServerKeys;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.query.context.Context;
+import io.coppice.rowformat.columnar.ByteRanges;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The objects of {@code s3(…)}. Thread-safe; its owner closes it. */
+final class BucketLocation implements FileLocation {
+  private static final Pattern URL = Pattern.compile("(?s)(https?://[\\w.:\\[\\]-]+)/(.+)");
+  private static final Pattern SHORT_URL = Pattern.compile("(?s)(s3|gs)://([\\w.-]+)/(.+)");
+  private static final Pattern SIGNED =
+      Pattern.compile("(?i)\\?(X-Amz-|AWSAccessKeyId=|versionId=)");
+  private static final Pattern ESCAPES = Pattern.compile("(%\\p{XDigit}{2})++");
+  private static final Pattern DOTS = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
+
+  /** An object up to this size is fetched whole. Of a larger one, the tail has the footer. */
+  private static final int MAX_WHOLE_BYTES = 1 << 20;
+
+  private static final int TAIL_BYTES = 64 << 10;
+  private static final int MAX_REQUEST_BYTES = 16 << 20;
+  private static final int ENTRY_BYTES = 512;
+
+  private final Map<String, Literal> settings;
+  private final BucketFiles bucket;
+
+  /** The key or the pattern of the call. */
+  private final String pattern;
+
+  BucketLocation(Context context, FileCall call, SourceAccess access) {
+    this.settings = context.settings();
+    Matcher parts = URL.matcher(longForm(call.paths().get(0)));
+    if (!parts.matches() || SIGNED.matcher(parts.group(2)).find()) {
+      throw badUrl();
+    }
+    URI server = server(parts.group(1));
+    String path = unescaped(parts.group(2));
+    boolean root = call.wantsHive().orElse(false) && !PathPattern.isPattern(path);
+    String fixed = root ? path + "/" : PathPattern.prefix(path);
+    String directory = parts.group(1) + "/" + fixed.substring(0, fixed.lastIndexOf('/') + 1);
+    PathPattern.alternatives(path).forEach(BucketLocation::requirePlain);
+    Optional<S3Endpoint> configured = access.requireBucket(server, directory);
+    String region = configured.map(S3Endpoint::region).orElse("");
+    S3Endpoint endpoint =
+        call.ownKeys(directory, region)
+            .or(() -> configured.map(known -> known.at(directory)))
+            .orElseGet(() -> new S3Endpoint(directory, "", "", region));
+    S3Provider provider = S3Provider.load("s3()");
+    String keyPrefix = provider.keyPrefix(endpoint);
+    this.pattern = keyPrefix + path.substring(Math.min(path.length(), fixed.lastIndexOf('/') + 1));
+    this.bucket =
+        provider.files(
+            endpoint,
+            new S3Retries(
+                S3Retries.OF_DISKS.count(),
+                S3Retries.OF_DISKS.backoff(),
+                Duration.ofMillis(
+                    Math.min(Integer.MAX_VALUE, ServerKeys.S3_REQUEST_TIMEOUT_MS.in(settings)))));
+  }
+
+  private static String longForm(String url) {
+    Matcher parts = SHORT_URL.matcher(url);
+    if (!parts.matches()) {
+      return url;
+    }
+    return parts.group(1).equals("s3")
+        ? "https://" + parts.group(2) + ".s3.amazonaws.com/" + parts.group(3)
+        : "https://storage.googleapis.com/" + parts.group(2) + "/" + parts.group(3);
+  }
+
+  private static URI server(String text) {
+    try {
+      return new URI(text).parseServerAuthority();
+    } catch (URISyntaxException e) {
+      throw badUrl();
+    }
+  }
+
+  private static EngineException badUrl() {
+    return new EngineException(
+        ErrorCode.BAD_ARGUMENTS,
+        "s3: expected a URL like https://host/bucket/key, without a user or a query; read a signed"
+            + " URL with url()");
+  }
+
+  private static String unescaped(String path) {
+    return ESCAPES
+        .matcher(path)
+        .replaceAll(escapes -> Matcher.quoteReplacement(URLDecoder.decode(escapes.group(), UTF_8)));
+  }
+
+  /** A store or a proxy may resolve dots, which would lead out of an allowed prefix. */
+  private static void requirePlain(String key) {
+    if (DOTS.matcher(key).find()) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "s3: a key may not have '.' or '..' as a name");
+    }
+  }
+
+  @Override
+  public List<FileEntry> list() {
+    SortedMap<String, BucketFiles.Entry> found = new TreeMap<>();
+    Map<String, List<PathPattern>> byPrefix = new TreeMap<>();
+    for (String one : PathPattern.alternatives(pattern)) {
+      if (PathPattern.isPattern(one)) {
+        byPrefix
+            .computeIfAbsent(PathPattern.prefix(one), any -> new ArrayList<>())
+            .add(new PathPattern(one));
+        continue;
+      }
+      Optional<BucketFiles.Entry> named = one.isEmpty() ? Optional.empty() : bucket.find(one);
+      named.ifPresent(entry -> found.put(one, entry));
+      if (named.isEmpty() && !FileKeys.S3_IGNORE_FILE_DOESNT_EXIST.in(settings)) {
+        throw EngineException.of(
+            ErrorCode.S3_ERROR, "can't read %s: it does not exist", bucket.describe(one));
+      }
+    }
+    byPrefix.forEach(
+        (prefix, patterns) ->
+            bucket.list(
+                prefix,
+                entry -> {
+                  if (!entry.key().endsWith("/") // the marker of a directory
+                      && patterns.stream().anyMatch(one -> one.matches(entry.key()))) {
+                    requirePlain(entry.key());
+                    Heap.taking(ENTRY_BYTES);
+                    found.put(entry.key(), entry);
+                  }
+                }));
+    if (found.isEmpty() && FileKeys.S3_THROW_ON_ZERO_FILES_MATCH.in(settings)) {
+      throw EngineException.of(
+          ErrorCode.FILE_DOESNT_EXIST, "no object matches %s", bucket.describe(pattern));
+    }
+    return found.values().stream().<FileEntry>map(StoredObject::new).toList();
+  }
+
+  /** One version of an object. */
+  private final class StoredObject implements FileEntry, ByteRanges {
+    private final BucketFiles.Entry entry;
+
+    StoredObject(BucketFiles.Entry entry) {
+      this.entry = entry;
+    }
+
+    @Override
+    public String name() {
+      return bucket.describe(entry.key());
+    }
+
+    @Override
+    public String path() {
+      return bucket.name() + "/" + entry.key();
+    }
+
+    @Override
+    public Facts facts() {
+      return new Facts(entry.sizeBytes(), entry.modifiedMillis());
+    }
+
+    @Override
+    public Optional<InputStream> openStream(String compression) throws IOException {
+      return Optional.of(FileEntry.decompressed(new Download(entry), compression, path()));
+    }
+
+    @Override
+    public Optional<ByteRanges> openRanges() {
+      byte[] tail = Heap.bytes(sizeBytes() <= MAX_WHOLE_BYTES ? (int) sizeBytes() : TAIL_BYTES);
+      read(sizeBytes() - tail.length, tail, 0, tail.length);
+      return Optional.of(having(sizeBytes() - tail.length, tail));
+    }
+
+    @Override
+    public long sizeBytes() {
+      return entry.sizeBytes();
+    }
+
+    @Override
+    public void read(long offset, byte[] to, int at, int count) {
+      bucket.read(entry, offset, ByteBuffer.wrap(to, at, count));
+    }
+
+    @Override
+    public boolean isRemote() {
+      return true;
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  /** An object from its start, in ranges that grow. */
+  private final class Download extends BufferedParts {
+    private final BucketFiles.Entry entry;
+    private long offset;
+
+    Download(BucketFiles.Entry entry) {
+      this.entry = entry;
+    }
+
+    @Override
+    ByteBuffer nextPart() {
+      long wanted = Math.max(MAX_WHOLE_BYTES, Math.min(MAX_REQUEST_BYTES, offset));
+      byte[] part = Heap.bytes((int) Math.min(wanted, entry.sizeBytes() - offset));
+      bucket.read(entry, offset, ByteBuffer.wrap(part));
+      offset += part.length;
+      return part.length == 0 ? null : ByteBuffer.wrap(part);
+    }
+  }
+
+  @Override
+  public boolean skipsEmptyFiles() {
+    return FileKeys.S3_SKIP_EMPTY_FILES.in(settings);
+  }
+
+  @Override
+  public String targetPath() {
+    return pattern;
+  }
+
+  @Override
+  public StagedFile begin(String path, DataFormat format) throws IOException {
+    requirePlain(path);
+    if (path.isEmpty() || path.endsWith("/")) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s is not the name of an object", bucket.describe(path));
+    }
+    if (FileKeys.S3_TRUNCATE_ON_INSERT.in(settings)) {
+      return new Upload(path, true);
+    }
+    String key = path;
+    for (int number = 1; bucket.find(key).isPresent(); number++) {
+      if (!FileKeys.S3_CREATE_NEW_FILE_ON_INSERT.in(settings)) {
+        throw exists(key);
+      }
+      key = FileLocation.numbered(path, number);
+    }
+    return new Upload(key, false);
+  }
+
+  private EngineException exists(String key) {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "%s already exists; set %s or %s",
+        bucket.describe(key),
+        FileKeys.S3_TRUNCATE_ON_INSERT,
+        FileKeys.S3_CREATE_NEW_FILE_ON_INSERT);
+  }
+
+  private final class Upload implements StagedFile {
+    private final String key;
+    private final boolean replaces;
+    private final Path content;
+
+    Upload(String key, boolean replaces) throws IOException {
+      this.key = key;
+      this.replaces = replaces;
+      this.content = Files.createTempFile(LocalPaths.STAGED_PREFIX, "");
+    }
+
+    @Override
+    public Path content() {
+      return content;
+    }
+
+    @Override
+    public boolean appends() {
+      return false;
+    }
+
+    @Override
+    public boolean replaces() {
+      return replaces;
+    }
+
+    @Override
+    public void publish() throws IOException {
+      try {
+        bucket.write(key, content, replaces);
+      } catch (FileAlreadyExistsException e) {
+        throw exists(key);
+      }
+    }
+
+    @Override
+    public void takeBack() throws IOException {
+      if (replaces) {
+        throw new IOException(bucket.describe(key) + " keeps the rows of the insert");
+      }
+      bucket.delete(key);
+    }
+
+    @Override
+    public void close() throws IOException {
+      Files.deleteIfExists(content);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    bucket.close();
+  }
+}

@@ -1,0 +1,378 @@
+package io.coppice.query.file;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.Closing;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.expression.Values;
+import io.coppice.parts.scan.ExtremesFilter;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.Workers;
+import io.coppice.query.context.Context;
+import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.ColumnRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.source.ColumnSupply;
+import io.coppice.query.source.DeclaredColumns;
+import io.coppice.query.source.ReaderRows;
+import io.coppice.rowformat.columnar.ColumnarFile;
+import io.coppice.rowformat.read.ColumnarInput;
+import java.io.EOFException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.zip.ZipException;
+import org.apache.arrow.vector.types.pojo.Schema;
+
+/**
+ * Cuts files into the pieces that are read, and opens those: the row groups that may pass the
+ * filter, or a whole stream. Thread-safe.
+ */
+final class FilePieces {
+  /** So many rows of each column stay in the processor's cache. */
+  private static final int BATCH_ROWS = 8192;
+
+  /** About how many bytes of memory the rows take for each byte of a file. */
+  private static final int STREAM_EXPANSION = 2;
+
+  private static final int COMPRESSED_EXPANSION = 16;
+  private static final int STREAM_ROW_BYTES = 50;
+
+  private final Context context;
+  private final TableDefinition table;
+  private final boolean inferred;
+  private final List<OutputColumn> columns;
+  private final Schema schema;
+  private final Optional<ExtremesFilter> filter;
+
+  /** The columns of the table that the files have. None stands for all. */
+  private final List<String> listed;
+
+  /** The path columns that are needed, with a value for each file. */
+  private final Map<String, Values> constants = new HashMap<>();
+
+  /** Rows of a file that one reader gives. */
+  interface Piece {
+    /** About how much memory its rows take. */
+    long sizeBytes();
+
+    /** How many rows it has, at least about. */
+    long rowCount();
+
+    /** Its rows in so many pieces that can be read at the same time; empty if they cannot. */
+    Optional<List<Piece>> divided(int count) throws IOException;
+
+    /**
+     * Its rows. The caller closes them before the file.
+     *
+     * @param alone whether no other piece is read meanwhile, so that it may use the workers
+     */
+    Rows open(boolean alone) throws IOException;
+  }
+
+  /**
+   * @param inferred whether the table's columns are those that a file has shown
+   * @param columns to give, of the table and of the paths
+   */
+  FilePieces(
+      Context context,
+      TableDefinition table,
+      boolean inferred,
+      PathColumns paths,
+      List<FileEntry> files,
+      List<OutputColumn> columns,
+      Optional<ExtremesFilter> filter) {
+    this.context = context;
+    this.table = table;
+    this.inferred = inferred;
+    this.columns = columns;
+    this.schema = Batches.schema(columns);
+    this.filter = filter;
+    this.listed =
+        inferred
+                || paths.partitions().keySet().stream().allMatch(key -> table.column(key).isEmpty())
+            ? List.of()
+            : table.columns().stream()
+                .filter(one -> one.defaultKind() == DefaultKind.DEFAULT && !paths.has(one.name()))
+                .map(ColumnDefinition::name)
+                .toList();
+    for (OutputColumn column : columns) {
+      if (paths.has(column.name()) && !files.isEmpty()) {
+        constants.put(column.name(), paths.values(column.name(), files));
+      }
+    }
+  }
+
+  List<OutputColumn> columns() {
+    return columns;
+  }
+
+  /**
+   * The pieces of a file, in order.
+   *
+   * @param number of the file among those that were given
+   */
+  List<Piece> of(OpenFile file, int number) {
+    Map<String, Values> own = new HashMap<>();
+    constants.forEach(
+        (name, all) -> own.put(name, ScratchArrays.unlent(() -> all.pick(new int[] {number}, 1))));
+    if (file.stream != null) {
+      return List.of(new StreamPiece(file, own));
+    }
+    Groups groups = new Groups(file, own);
+    List<Piece> pieces = new ArrayList<>();
+    long rowsBefore = 0;
+    for (int group = 0; group < file.columnar.groupCount(); group++) {
+      Cancellation.current().check();
+      long rows = file.columnar.rowCount(group);
+      if (rows > 0
+          && (filter.isEmpty() || groups.input.mayPass(group, filter.get(), context.allocator()))) {
+        pieces.add(new GroupPiece(groups, group, rowsBefore, 0, rows));
+      }
+      rowsBefore += rows;
+    }
+    return pieces;
+  }
+
+  /** The wanted columns of the batches of a piece, which it counts as read. */
+  private abstract class PieceRows extends ColumnRows {
+    private final DictionaryResults results = new DictionaryResults();
+    private final Map<String, Values> own;
+
+    PieceRows(Map<String, Values> own) {
+      super(context.allocator());
+      this.own = own;
+    }
+
+    @Override
+    public List<OutputColumn> columns() {
+      return columns;
+    }
+
+    /**
+     * @param ofFile gives each column that is not one of the path
+     */
+    ColumnBatch counted(int rows, long sizeBytes, Function<String, BatchColumn> ofFile) {
+      context.read().add(rows, sizeBytes);
+      List<BatchColumn> all = new ArrayList<>(columns.size());
+      for (OutputColumn column : columns) {
+        Values constant = own.get(column.name());
+        all.add(
+            constant != null
+                ? BatchColumn.repeating(constant, column.type(), rows, memory)
+                : ofFile.apply(column.name()));
+      }
+      return new ColumnBatch(schema, all, rows, results);
+    }
+  }
+
+  /** A file that is read from its start to its end. */
+  private final class StreamPiece implements Piece {
+    private final OpenFile file;
+    private final Map<String, Values> own;
+
+    StreamPiece(OpenFile file, Map<String, Values> own) {
+      this.file = file;
+      this.own = own;
+    }
+
+    @Override
+    public long sizeBytes() {
+      long size = Math.min(1L << 50, file.entry.facts().sizeBytes().orElse(Long.MAX_VALUE));
+      return size * (file.compressed ? COMPRESSED_EXPANSION : STREAM_EXPANSION);
+    }
+
+    @Override
+    public long rowCount() {
+      return file.entry.facts().sizeBytes().isPresent()
+          ? sizeBytes() / STREAM_EXPANSION / STREAM_ROW_BYTES
+          : 0;
+    }
+
+    @Override
+    public Optional<List<Piece>> divided(int count) {
+      return Optional.empty();
+    }
+
+    @Override
+    public Rows open(boolean alone) throws IOException {
+      Rows all =
+          ReaderRows.open(
+              context,
+              file.format,
+              file.stream,
+              file.entry.name(),
+              table,
+              inferred,
+              listed,
+              alone ? ReaderRows.parsers(context) : Workers.NONE);
+      return new PieceRows(own) {
+        @Override
+        protected ColumnBatch nextBatch() throws IOException {
+          try {
+            if (!all.next()) {
+              return null;
+            }
+          } catch (EOFException | ZipException e) {
+            throw OpenFile.damaged(file.entry, e);
+          }
+          ColumnBatch batch = all.columnBatch(memory);
+          return counted(batch.rows(), all.batchBytes(), batch::column);
+        }
+
+        @Override
+        public void close() throws IOException {
+          Closing.all(memory, all);
+        }
+      };
+    }
+  }
+
+  /** What the row groups of one file share. */
+  private final class Groups {
+    final ColumnarInput input;
+    final Map<String, Values> own;
+
+    /** The columns that are read from the file. */
+    final List<String> read;
+
+    final Schema readSchema;
+
+    /** The wanted columns that the file lacks, over those that it has. */
+    final Map<String, TypedExpression> missing = new HashMap<>();
+
+    Groups(OpenFile file, Map<String, Values> own) {
+      this.own = own;
+      this.input =
+          new ColumnarInput(
+              file.columnar,
+              file.entry.name(),
+              table,
+              ReaderRows.options(
+                  context,
+                  inferred ? context.formats().withInferredColumns() : context.formats(),
+                  listed));
+      Map<String, DataType> given = input.types();
+      Set<String> names = new LinkedHashSet<>();
+      for (OutputColumn column : columns) {
+        if (own.containsKey(column.name())) {
+          continue;
+        }
+        if (given.containsKey(column.name())) {
+          names.add(column.name());
+          continue;
+        }
+        DeclaredColumns declared =
+            new DeclaredColumns(TableName.of("file"), Optional.empty(), table.columns());
+        TypedExpression value =
+            context
+                .compiler(given)
+                .compile(new ColumnSupply(declared, given, Map.of()).value(column.name()));
+        missing.put(column.name(), value);
+        names.addAll(value.columns());
+      }
+      this.read = List.copyOf(names);
+      this.readSchema =
+          Batches.schema(
+              read.stream().map(name -> new OutputColumn(name, given.get(name))).toList());
+    }
+  }
+
+  /** The rows of a row group from one on, and before another. */
+  private final class GroupPiece implements Piece {
+    private final Groups groups;
+    private final int group;
+    private final long rowsBefore;
+    private final long from;
+    private final long to;
+    private final double rowBytes;
+
+    GroupPiece(Groups groups, int group, long rowsBefore, long from, long to) {
+      this.groups = groups;
+      this.group = group;
+      this.rowsBefore = rowsBefore;
+      this.from = from;
+      this.to = to;
+      this.rowBytes = groups.input.rowBytes(group, groups.read);
+    }
+
+    @Override
+    public long sizeBytes() {
+      return (long) (rowBytes * rowCount());
+    }
+
+    @Override
+    public long rowCount() {
+      return to - from;
+    }
+
+    @Override
+    public Optional<List<Piece>> divided(int count) throws IOException {
+      if (!groups.input.canSkip(group, groups.read)) {
+        return Optional.empty();
+      }
+      List<Piece> pieces = new ArrayList<>();
+      long step = (rowCount() - 1) / count + 1;
+      for (long start = from; start < to; start += Math.min(step, to - start)) {
+        pieces.add(
+            new GroupPiece(groups, group, rowsBefore, start, start + Math.min(step, to - start)));
+      }
+      return Optional.of(pieces);
+    }
+
+    @Override
+    public Rows open(boolean alone) throws IOException {
+      ColumnarFile.GroupReader reader = groups.input.read(group, groups.read, rowsBefore);
+      // The batches of a piece that is read alone are copied to other threads, which pays for large
+      // ones.
+      int batchRows =
+          Math.min(
+              context.blockRows(),
+              alone || groups.read.isEmpty() ? Scan.DEFAULT_BATCH_ROWS : BATCH_ROWS);
+      return new PieceRows(groups.own) {
+        private final DictionaryResults ofMissing = new DictionaryResults();
+        private long next = from;
+
+        @Override
+        protected ColumnBatch nextBatch() throws IOException {
+          if (next == from && from > 0) {
+            reader.skip(from, memory);
+          }
+          int rows = next == to ? 0 : reader.next((int) Math.min(batchRows, to - next), memory);
+          if (rows == 0) {
+            return null;
+          }
+          next += rows;
+          ColumnBatch batch = new ColumnBatch(groups.readSchema, reader.columns(), rows, ofMissing);
+          return counted(
+              rows,
+              (long) (rowBytes * rows),
+              name ->
+                  groups.missing.containsKey(name)
+                      ? groups.missing.get(name).column(new TypedExpression.Batch(batch, memory))
+                      : batch.column(name));
+        }
+
+        @Override
+        public void close() throws IOException {
+          Closing.all(memory, reader);
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package io.coppice.query.file;
+
+import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.FileKeys;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.scan.ExtremesFilter;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.parts.text.StructureReader;
+import io.coppice.query.context.Conditions;
+import io.coppice.query.context.Conjuncts;
+import io.coppice.query.context.Context;
+import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.RunRows;
+import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.Source;
+import io.coppice.query.source.ReaderRows;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The rows of {@code file}, {@code s3} or {@code url}. The files are listed when the query is
+ * analysed. Without a structure, the first one that shows columns is opened then, and kept open.
+ */
+public final class FilesSource implements Source {
+  private final Context context;
+  private final FileCall call;
+  private final FileLocation location;
+  private final List<FileEntry> files;
+  private final TableDefinition table;
+  private final PathColumns pathColumns;
+  private final Map<String, DataType> types;
+  private final Optional<String> alias;
+  private final List<OutputColumn> visible = new ArrayList<>();
+
+  /** The file that has given the columns, until the rows take it over; or null. */
+  private OpenFile first;
+
+  private OptionalLong estimatedRows = OptionalLong.empty();
+  private boolean opened;
+
+  /** Lists the files of a call, if the statement may read them. */
+  public FilesSource(Context context, FileCall call, Optional<String> alias) throws IOException {
+    this.context = context;
+    this.call = call;
+    this.alias = alias;
+    this.location = FileLocation.of(context, call);
+    try {
+      call.format().ifPresent(DataFormat::inputNamed);
+      this.files = location.list();
+      this.table =
+          ReaderRows.table(call.structure().isPresent() ? call.structure().get() : infer());
+      this.pathColumns = new PathColumns(context, files, table);
+    } catch (IOException | RuntimeException | Error e) {
+      close();
+      throw e;
+    }
+    table.storedColumns().forEach(one -> visible.add(new OutputColumn(one.name(), one.type())));
+    pathColumns
+        .partitions()
+        .forEach(
+            (name, type) -> {
+              if (call.structure().isEmpty() && table.column(name).isEmpty()) {
+                visible.add(new OutputColumn(name, type));
+              }
+            });
+    Map<String, DataType> all = new LinkedHashMap<>();
+    visible.forEach(column -> all.put(column.name(), column.type()));
+    all.putAll(pathColumns.partitions());
+    all.putAll(pathColumns.virtual());
+    this.types = Collections.unmodifiableMap(all);
+  }
+
+  /** The columns of the first file that shows any, or the union of those of all files. */
+  private String infer() throws IOException {
+    boolean union = FileKeys.SCHEMA_INFERENCE_MODE.in(context.settings()).equals("union");
+    UnionSchema all = new UnionSchema();
+    List<EngineException> failures = new ArrayList<>();
+    for (FileEntry entry : files) {
+      context.read().refuseIfCancelled();
+      try (OpenFile file = openToInfer(entry).orElse(null)) {
+        if (file == null) {
+          continue;
+        }
+        String structure = file.structure(context);
+        if (first == null) {
+          first = file.retained();
+          estimatedRows = estimate(file);
+        }
+        if (!union) {
+          return structure;
+        }
+        all.add(structure, file);
+      } catch (EngineException e) {
+        boolean empty = entry.facts().sizeBytes().equals(OptionalLong.of(0));
+        if (e.code() != ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE || (union && !empty)) {
+          throw e;
+        }
+        failures.add(e);
+      }
+    }
+    if (!all.isEmpty()) {
+      return all.structure();
+    }
+    throw !failures.isEmpty()
+        ? failures.get(0)
+        : EngineException.of(
+            ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
+            "%s: no file with rows matches %s, so the columns can't be inferred",
+            call.kind().function(),
+            call.kind() == FileCall.Kind.FILE ? String.join(", ", call.paths()) : "the URL");
+  }
+
+  private Optional<OpenFile> openToInfer(FileEntry entry) throws IOException {
+    try {
+      return OpenFile.open(call, entry, location.skipsEmptyFiles());
+    } catch (EngineException e) {
+      throw e.code() == ErrorCode.INCORRECT_DATA
+          ? StructureReader.unknown(OpenFile.format(call, entry), entry.name(), e.getMessage())
+          : e;
+    }
+  }
+
+  private OptionalLong estimate(OpenFile sample) {
+    if (sample.columnar == null) {
+      return OptionalLong.empty();
+    }
+    double rows =
+        IntStream.range(0, sample.columnar.groupCount())
+            .mapToDouble(sample.columnar::rowCount)
+            .sum();
+    return OptionalLong.of(FileRows.scaled(rows, sample.entry, files));
+  }
+
+  @Override
+  public List<OutputColumn> visible() {
+    return visible;
+  }
+
+  @Override
+  public Map<String, DataType> types() {
+    return types;
+  }
+
+  @Override
+  public List<List<String>> qualifiers() {
+    return alias.stream().map(List::of).toList();
+  }
+
+  @Override
+  public OptionalLong estimatedRows() {
+    return estimatedRows;
+  }
+
+  @Override
+  public Rows openAll() throws IOException {
+    return open(visible.stream().map(OutputColumn::name).toList(), Optional.empty());
+  }
+
+  @Override
+  public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
+    Set<String> needed = new LinkedHashSet<>(wanted);
+    needed.addAll(Needed.columns(filter.stream().toList(), this));
+    List<OutputColumn> read =
+        needed.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
+    Map<String, DataType> readTypes = new LinkedHashMap<>(types);
+    readTypes.keySet().retainAll(needed);
+    Optional<TypedExpression> condition =
+        filter.map(given -> Conditions.compile(context, given, readTypes));
+    List<FileEntry> passing = pathColumns.passing(files, filter);
+    FilePieces pieces =
+        new FilePieces(
+            context,
+            table,
+            call.structure().isEmpty(),
+            pathColumns,
+            passing,
+            read,
+            groupFilter(filter));
+    Rows rows = new FileRows(context, call, location, passing, Optional.ofNullable(first), pieces);
+    opened = true;
+    if (condition.isPresent()) {
+      rows = new FilterRows(rows, condition.get(), context.allocator());
+    }
+    return new RunRows(rows, true, context.workers(), context.read(), context.allocator());
+  }
+
+  private Optional<ExtremesFilter> groupFilter(Optional<Expression> filter) {
+    if (!FileKeys.INPUT_FORMAT_PARQUET_FILTER_PUSH_DOWN.in(context.settings())) {
+      return Optional.empty();
+    }
+    return Conjuncts.joined(Conjuncts.of(context, filter))
+        .flatMap(
+            condition ->
+                ExtremesFilter.of(
+                    condition,
+                    table,
+                    types,
+                    name -> !pathColumns.has(name),
+                    context.surroundings()));
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (!opened) {
+      opened = true;
+      Closing.all(Stream.<AutoCloseable>of(first, location).filter(Objects::nonNull).toList());
+    }
+  }
+}
