@@ -35,6 +35,7 @@
     <module>embedded</module>
     <module>engine-simulation</module>
     <module>engine-s3</module>
+    <module>driver</module>
     <module>engine-calcite</module>
     <module>engine-server</module>
     <module>engine-cli</module>

@@ -1,5 +1,6 @@
 package io.coppice.jdbc;
 
+import io.coppice.base.duty.ClassPreloading;
 import io.coppice.query.Session;
 import java.sql.Connection;
 import java.sql.Driver;
@@ -41,6 +42,7 @@ public final class CoppiceDriver implements Driver {
     if (!acceptsURL(url)) {
       return null;
     }
+    ClassPreloading.start();
     ConnectionUrl parsed = Errors.translated(() -> ConnectionUrl.parse(url, properties));
     SharedEngine shared = Errors.translated(() -> SharedEngine.acquire(parsed));
     Session session =

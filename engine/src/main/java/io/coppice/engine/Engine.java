@@ -4,6 +4,7 @@ import io.coppice.backup.io.Scratch;
 import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.ClassPreloading;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -97,6 +98,7 @@ public final class Engine implements AutoCloseable {
    *     opened is no reason: it is listed by {@link #unserved}
    */
   public static Engine open(EngineConfig config) {
+    ClassPreloading.start();
     try {
       Engine engine = new Engine(config);
       engine.housekeeping.start();

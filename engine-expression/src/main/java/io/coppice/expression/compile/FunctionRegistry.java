@@ -4,83 +4,17 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.NULL_AS_DEFAULT;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
 
+import io.coppice.base.check.Check;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
-import io.coppice.expression.call.Family;
 import io.coppice.expression.call.Function;
 import io.coppice.expression.call.Function.Argument;
 import io.coppice.expression.call.Function.Resolved;
-import io.coppice.expression.compare.ComparisonFunctions;
 import io.coppice.expression.function.PerTypeCalls;
-import io.coppice.expression.function.array.ArrayFormulas;
-import io.coppice.expression.function.array.ArrayFunctions;
-import io.coppice.expression.function.array.ArrayMoves;
-import io.coppice.expression.function.array.ArrayReshaping;
-import io.coppice.expression.function.array.ArraySets;
-import io.coppice.expression.function.array.BitmapFunctions;
-import io.coppice.expression.function.array.CollectionFunctions;
-import io.coppice.expression.function.array.CumulativeArrays;
-import io.coppice.expression.function.array.LambdaFunctions;
-import io.coppice.expression.function.array.LambdaRewrites;
-import io.coppice.expression.function.array.MapArithmetic;
-import io.coppice.expression.function.array.TransformFunctions;
-import io.coppice.expression.function.array.TupleFunctions;
-import io.coppice.expression.function.array.VectorFunctions;
-import io.coppice.expression.function.cast.AccurateCasts;
-import io.coppice.expression.function.cast.ConversionFunctions;
-import io.coppice.expression.function.cast.Reinterpretations;
-import io.coppice.expression.function.context.BlockFunctions;
-import io.coppice.expression.function.context.ContextFunctions;
-import io.coppice.expression.function.context.EffectFunctions;
 import io.coppice.expression.function.context.PlannerFunctions;
-import io.coppice.expression.function.context.RandomFunctions;
-import io.coppice.expression.function.context.StateFunctions;
-import io.coppice.expression.function.hash.CipherFunctions;
-import io.coppice.expression.function.hash.DigestFunctions;
-import io.coppice.expression.function.hash.HashFunctions;
-import io.coppice.expression.function.json.DocumentFunctions;
-import io.coppice.expression.function.json.JsonFunctions;
-import io.coppice.expression.function.json.JsonPaths;
-import io.coppice.expression.function.json.SimpleJsonFunctions;
-import io.coppice.expression.function.json.SubcolumnFunctions;
-import io.coppice.expression.function.json.VariantFunctions;
-import io.coppice.expression.function.logic.ConditionalFunctions;
-import io.coppice.expression.function.logic.LogicFunctions;
 import io.coppice.expression.function.lookup.LookupFunctions;
-import io.coppice.expression.function.number.ArithmeticFunctions;
-import io.coppice.expression.function.number.BitFunctions;
-import io.coppice.expression.function.number.GeoFunctions;
-import io.coppice.expression.function.number.MathFunctions;
-import io.coppice.expression.function.number.NumberFunctions;
-import io.coppice.expression.function.number.RoundingFunctions;
-import io.coppice.expression.function.text.ConcatFunctions;
-import io.coppice.expression.function.text.EncodingFunctions;
-import io.coppice.expression.function.text.ErrorNames;
-import io.coppice.expression.function.text.KeyValuePairs;
-import io.coppice.expression.function.text.NeedleFunctions;
-import io.coppice.expression.function.text.PatternFunctions;
-import io.coppice.expression.function.text.PrintfFormat;
-import io.coppice.expression.function.text.QueryTexts;
-import io.coppice.expression.function.text.RadixFunctions;
-import io.coppice.expression.function.text.ReadableFunctions;
-import io.coppice.expression.function.text.ReadableParsers;
-import io.coppice.expression.function.text.SearchFunctions;
-import io.coppice.expression.function.text.SplitFunctions;
-import io.coppice.expression.function.text.StringFunctions;
-import io.coppice.expression.function.text.TextEdits;
-import io.coppice.expression.function.text.TokenFunctions;
-import io.coppice.expression.function.text.Utf8Functions;
-import io.coppice.expression.function.time.CalendarFunctions;
-import io.coppice.expression.function.time.CalendarText;
-import io.coppice.expression.function.time.EpochFunctions;
-import io.coppice.expression.function.time.TimeFunctions;
-import io.coppice.expression.function.time.TimePatternFunctions;
-import io.coppice.expression.function.web.AddressFunctions;
-import io.coppice.expression.function.web.IdentifierFunctions;
-import io.coppice.expression.function.web.UrlFunctions;
-import io.coppice.expression.function.web.UrlHierarchy;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.DefaultValues;
@@ -98,134 +32,120 @@ import io.coppice.parts.function.FunctionDeclaration.Kind;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The supported scalar and window functions, by ClickHouse's names. Immutable after loading. */
+/**
+ * The supported scalar and window functions, by ClickHouse's names. A family is loaded when a name
+ * is first looked for in it. Thread-safe.
+ */
 @Internal
 public final class FunctionRegistry implements Call.Resolver {
   private static final FunctionRegistry INSTANCE = new FunctionRegistry();
 
   public record Entry(FunctionDeclaration declaration, Function function) {}
 
-  private final Map<String, Entry> functions = new LinkedHashMap<>();
+  /** Names are looked for under these headings first. */
+  private static final List<Heading> COMMON =
+      List.of(
+          Heading.COMPARISON,
+          Heading.CONDITIONS,
+          Heading.ARITHMETIC,
+          Heading.CONVERSION,
+          Heading.SESSIONS,
+          Heading.CONTEXT,
+          Heading.ROUNDING,
+          Heading.TIMES,
+          Heading.COLLECTIONS,
+          Heading.STRINGS,
+          Heading.PATTERNS);
 
-  /** By their names in lower case. */
-  private final Map<String, FunctionDeclaration> windows = new HashMap<>();
+  private final Map<String, Entry> functions = new ConcurrentHashMap<>();
+  private final Map<Heading, List<FunctionDeclaration>> loaded = new EnumMap<>(Heading.class);
+  private volatile boolean complete;
 
-  private FunctionRegistry() {
-    ArithmeticFunctions.register(family("Arithmetic"));
-    BitFunctions.register(family("Arithmetic"));
-    NumberFunctions.register(family("Arithmetic"));
-    RoundingFunctions.register(family("Rounding"));
-    MathFunctions.register(family("Mathematics"));
-    ComparisonFunctions.register(family("Comparison"));
-    LogicFunctions.register(family("Conditions and NULL"));
-    ConditionalFunctions.register(family("Conditions and NULL"));
-    TransformFunctions.register(family("Conditions and NULL"));
-    ConversionFunctions.register(family("Conversion"));
-    AccurateCasts.register(family("Conversion"));
-    Reinterpretations.register(family("Conversion"));
-    TimeFunctions.register(family("Dates and times"));
-    CalendarText.register(family("Dates and times"));
-    CalendarFunctions.register(family("Dates and times"));
-    TimePatternFunctions.register(family("Dates and times"));
-    EpochFunctions.register(family("Dates and times"));
-    StringFunctions.register(family("Strings"));
-    NeedleFunctions.register(family("Strings"));
-    TokenFunctions.register(family("Strings"));
-    ConcatFunctions.register(family("Strings"));
-    EncodingFunctions.register(family("Strings"));
-    Utf8Functions.register(family("Strings"));
-    ReadableFunctions.register(family("Strings"));
-    ReadableParsers.register(family("Strings"));
-    PrintfFormat.register(family("Strings"));
-    QueryTexts.register(family("Strings"));
-    ErrorNames.register(family("Strings"));
-    TextEdits.register(family("Strings"));
-    RadixFunctions.register(family("Strings"));
-    PatternFunctions.register(family("Patterns and searching"));
-    SearchFunctions.register(family("Patterns and searching"));
-    SplitFunctions.register(family("Patterns and searching"));
-    KeyValuePairs.register(family("Patterns and searching"));
-    CollectionFunctions.register(family("Arrays, maps and tuples"));
-    ArrayFunctions.register(family("Arrays, maps and tuples"));
-    ArrayReshaping.register(family("Arrays, maps and tuples"));
-    ArraySets.register(family("Arrays, maps and tuples"));
-    ArrayMoves.register(family("Arrays, maps and tuples"));
-    ArrayFormulas.register(family("Arrays, maps and tuples"));
-    MapArithmetic.register(family("Arrays, maps and tuples"));
-    TupleFunctions.register(family("Arrays, maps and tuples"));
-    VectorFunctions.register(family("Vectors"));
-    LambdaFunctions.register(family("Higher-order functions"));
-    LambdaRewrites.register(family("Higher-order functions"));
-    CumulativeArrays.register(family("Higher-order functions"));
-    JsonFunctions.register(family("JSON"));
-    SimpleJsonFunctions.register(family("JSON"));
-    JsonPaths.register(family("JSON"));
-    SubcolumnFunctions.register(family("Variant, Dynamic and the type JSON"));
-    VariantFunctions.register(family("Variant, Dynamic and the type JSON"));
-    DocumentFunctions.register(family("Variant, Dynamic and the type JSON"));
-    UrlFunctions.register(family("URLs"));
-    UrlHierarchy.register(family("URLs"));
-    AddressFunctions.register(family("IP addresses"));
-    IdentifierFunctions.register(family("UUIDs and other identifiers"));
-    BitmapFunctions.register(family("Bitmaps"));
-    GeoFunctions.register(family("Geometry"));
-    HashFunctions.register(family("Hashes"));
-    CipherFunctions.register(family("Hashes"));
-    DigestFunctions.register(family("Hashes"));
-    ContextFunctions.register(family("Clock, random values and host"));
-    RandomFunctions.register(family("Clock, random values and host"));
-    PlannerFunctions.register(family("Sessions and queries"));
-    LookupFunctions.register(family("Dictionaries"));
-    StateFunctions.register(family("Other functions"));
-    BlockFunctions.register(family("Other functions"));
-    EffectFunctions.register(family("Other functions"));
-    PlannerFunctions.registerWindows(
-        new Family(this::add, Kind.WINDOW, "Window functions", Set.of(HANDLES_NULLS)));
-  }
+  /** By their names in lower case; null until one is asked for. */
+  private volatile Map<String, FunctionDeclaration> windows;
 
-  private Family family(String title) {
-    return new Family(this::add, Kind.SCALAR, title, Set.of());
-  }
+  private FunctionRegistry() {}
 
   public static FunctionRegistry instance() {
     return INSTANCE;
   }
 
-  private void add(FunctionDeclaration declaration, Function function) {
-    if (functions.put(declaration.name(), new Entry(declaration, function)) != null) {
-      throw new IllegalStateException(declaration + " is declared twice");
+  /** The functions under a heading, which are loaded at the first call. */
+  private synchronized List<FunctionDeclaration> load(Heading heading) {
+    if (!loaded.containsKey(heading)) {
+      List<Entry> entries = new ArrayList<>();
+      heading.declare((declaration, function) -> entries.add(new Entry(declaration, function)));
+      for (Entry entry : entries) {
+        Check.invariant(
+            heading == Heading.WINDOWS || FunctionCatalog.ordinary(entry.declaration().name()),
+            "%s is not in the catalog",
+            entry.declaration());
+        if (functions.putIfAbsent(entry.declaration().name(), entry) != null) {
+          throw new IllegalStateException(entry.declaration() + " is declared twice");
+        }
+      }
+      loaded.put(heading, entries.stream().map(Entry::declaration).toList());
+      complete = loaded.size() == Heading.values().length;
     }
-    if (declaration.kind() == Kind.WINDOW) {
-      windows.put(declaration.name().toLowerCase(Locale.ROOT), declaration);
-    }
+    return loaded.get(heading);
   }
 
   public Stream<FunctionDeclaration> declarations() {
-    return functions.values().stream().map(Entry::declaration);
+    return Stream.of(Heading.values()).flatMap(heading -> load(heading).stream());
   }
 
   /** The function of a name or alias; null if there is none. */
   public Entry find(String name) {
-    return functions.get(FunctionCatalog.canonicalName(name));
+    String canonical = FunctionCatalog.canonicalName(name);
+    boolean searched = complete;
+    Entry entry = functions.get(canonical);
+    return entry != null || searched ? entry : search(canonical);
+  }
+
+  /** Loads headings until one has the name. */
+  private Entry search(String name) {
+    if (!FunctionCatalog.ordinary(name)) {
+      return window(name).isPresent() ? functions.get(name) : null;
+    }
+    for (List<Heading> headings : List.of(COMMON, List.of(Heading.values()))) {
+      for (Heading heading : headings) {
+        load(heading);
+        if (functions.containsKey(name)) {
+          return functions.get(name);
+        }
+      }
+    }
+    return null;
   }
 
   public Optional<FunctionDeclaration> window(String name) {
+    if (windows == null) {
+      windows =
+          load(Heading.WINDOWS).stream()
+              .collect(
+                  Collectors.toUnmodifiableMap(
+                      one -> one.name().toLowerCase(Locale.ROOT), one -> one));
+    }
     return Optional.ofNullable(windows.get(name.toLowerCase(Locale.ROOT)));
   }
 
   /** The names of all functions that can be evaluated, sorted. */
   public Set<String> names() {
-    Set<String> names = new TreeSet<>(functions.keySet());
+    Set<String> names =
+        declarations()
+            .map(FunctionDeclaration::name)
+            .collect(Collectors.toCollection(TreeSet::new));
     names.removeIf(
         name ->
             functions.get(name).function() == PlannerFunctions.PLANNED
@@ -375,9 +295,7 @@ public final class FunctionRegistry implements Call.Resolver {
             .min(
                 Comparator.<String>comparingInt(
                         candidate -> distance(candidate.toLowerCase(Locale.ROOT), lower))
-                    .thenComparing(
-                        candidate ->
-                            !functions.containsKey(FunctionCatalog.canonicalName(candidate)))
+                    .thenComparing(candidate -> find(candidate) == null)
                     .thenComparing(candidate -> candidate));
     return EngineException.of(
         ErrorCode.UNKNOWN_FUNCTION,

@@ -87,7 +87,8 @@ public interface WholeFileFormat {
    * @throws EngineException SUPPORT_IS_DISABLED when no module brings it
    */
   static WholeFileFormat of(DataFormat format) {
-    for (WholeFileFormat one : ServiceLoader.load(WholeFileFormat.class)) {
+    for (WholeFileFormat one :
+        ServiceLoader.load(WholeFileFormat.class, WholeFileFormat.class.getClassLoader())) {
       if (one.format() == format) {
         return one;
       }

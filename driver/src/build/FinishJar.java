@@ -1,0 +1,199 @@
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.ResultSet;
+import java.sql.Statement;
+import java.time.LocalDateTime;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.zip.CRC32;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import java.util.zip.ZipOutputStream;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.tree.AbstractInsnNode;
+import org.objectweb.asm.tree.ClassNode;
+import org.objectweb.asm.tree.FieldInsnNode;
+import org.objectweb.asm.tree.FrameNode;
+import org.objectweb.asm.tree.InsnNode;
+import org.objectweb.asm.tree.JumpInsnNode;
+import org.objectweb.asm.tree.LabelNode;
+import org.objectweb.asm.tree.MethodInsnNode;
+import org.objectweb.asm.tree.MethodNode;
+
+/**
+ * Shortens the time to the first answer of the shaded jar. Its arguments are the jar and a
+ * directory for scratch files.
+ *
+ * <ul>
+ *   <li>Arrow's {@code Schema} sets up Jackson when JSON is first asked of it, not when it is
+ *       loaded. That spares some 550 classes.
+ *   <li>Common statements run once, and the classes that they load are listed for {@code
+ *       ClassPreloading}. A jar that cannot run them fails the build.
+ *   <li>Those classes are stored without compression.
+ * </ul>
+ */
+public final class FinishJar {
+  private static final String SCHEMA =
+      "io/coppice/shaded/org/apache/arrow/vector/types/pojo/Schema";
+  private static final Set<String> JSON_FIELDS = Set.of("mapper", "writer", "reader");
+  private static final String LIST = "io/coppice/base/duty/first-classes.txt";
+
+  /** In the order in which their classes are preloaded. */
+  private static final List<String> STATEMENTS =
+      List.of(
+          "SELECT 1",
+          "CREATE TABLE t (id BIGINT, name VARCHAR(20), day DATE) ENGINE = MergeTree ORDER BY id",
+          "INSERT INTO t VALUES (1, 'a', '2020-01-01'), (2, 'b', '2020-01-02')",
+          "SELECT name, count(), sum(id) FROM t WHERE id > 0 GROUP BY name ORDER BY name LIMIT 5");
+
+  private FinishJar() {}
+
+  public static void main(String[] arguments) throws Exception {
+    Path jar = Path.of(arguments[0]);
+    Path scratch = Files.createTempDirectory(Path.of(arguments[1]), "finish");
+    Path patched = scratch.resolve("patched.jar");
+    try (ZipFile in = new ZipFile(jar.toFile())) {
+      Map<String, byte[]> changed = new LinkedHashMap<>();
+      changed.put(SCHEMA + ".class", withLazyJson(read(in, SCHEMA + ".class")));
+      write(in, Set.of(), changed, false, patched);
+      Set<String> classes = loadedClasses(patched, jar);
+      changed.put(LIST, String.join("\n", classes).getBytes(StandardCharsets.UTF_8));
+      write(in, classes, changed, true, patched);
+    }
+    Files.move(patched, jar, StandardCopyOption.REPLACE_EXISTING);
+    Files.delete(scratch);
+  }
+
+  private static byte[] read(ZipFile in, String name) throws IOException {
+    return in.getInputStream(in.getEntry(name)).readAllBytes();
+  }
+
+  /** Writes the changed entries, and all the others if {@code whole}. */
+  private static void write(
+      ZipFile in, Set<String> stored, Map<String, byte[]> changed, boolean whole, Path to)
+      throws IOException {
+    LocalDateTime time = in.getEntry("META-INF/MANIFEST.MF").getTimeLocal();
+    Set<String> names = new LinkedHashSet<>();
+    if (whole) {
+      in.stream().forEach(entry -> names.add(entry.getName()));
+    }
+    names.addAll(changed.keySet());
+    try (ZipOutputStream out =
+        new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(to)))) {
+      for (String name : names) {
+        byte[] content = changed.containsKey(name) ? changed.get(name) : read(in, name);
+        ZipEntry entry = new ZipEntry(name);
+        entry.setTimeLocal(time);
+        if (stored.contains(name.replace(".class", "").replace('/', '.'))) {
+          CRC32 crc = new CRC32();
+          crc.update(content);
+          entry.setMethod(ZipEntry.STORED);
+          entry.setSize(content.length);
+          entry.setCrc(crc.getValue());
+        }
+        out.putNextEntry(entry);
+        out.write(content);
+      }
+    }
+  }
+
+  /** Moves the first statements of the static initializer into a method that their users call. */
+  private static byte[] withLazyJson(byte[] original) {
+    ClassNode type = new ClassNode();
+    new ClassReader(original).accept(type, 0);
+    int access = Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNCHRONIZED;
+    MethodNode lazy = new MethodNode(access, "setUpJson", "()V", null, null);
+    LabelNode needed = new LabelNode();
+    String reader =
+        type.fields.stream()
+            .filter(field -> field.name.equals("reader"))
+            .findFirst()
+            .orElseThrow()
+            .desc;
+    lazy.instructions.add(new FieldInsnNode(Opcodes.GETSTATIC, SCHEMA, "reader", reader));
+    lazy.instructions.add(new JumpInsnNode(Opcodes.IFNULL, needed));
+    lazy.instructions.add(new InsnNode(Opcodes.RETURN));
+    lazy.instructions.add(needed);
+    lazy.instructions.add(new FrameNode(Opcodes.F_SAME, 0, null, 0, null));
+    for (MethodNode method : type.methods) {
+      if (method.name.equals("<clinit>")) {
+        for (int left = JSON_FIELDS.size(); left > 0; ) {
+          AbstractInsnNode first = method.instructions.getFirst();
+          if (first instanceof JumpInsnNode
+              || (first.getOpcode() == Opcodes.PUTSTATIC && !namesJson(first))) {
+            throw new IllegalStateException("Arrow's Schema has changed; adapt FinishJar");
+          }
+          method.instructions.remove(first);
+          lazy.instructions.add(first);
+          left -= first.getOpcode() == Opcodes.PUTSTATIC ? 1 : 0;
+        }
+      } else if (List.of(method.instructions.toArray()).stream().anyMatch(FinishJar::namesJson)) {
+        method.instructions.insert(
+            new MethodInsnNode(Opcodes.INVOKESTATIC, SCHEMA, lazy.name, lazy.desc));
+      }
+    }
+    lazy.instructions.add(new InsnNode(Opcodes.RETURN));
+    type.methods.add(lazy);
+    type.fields.stream()
+        .filter(field -> JSON_FIELDS.contains(field.name))
+        .forEach(field -> field.access &= ~Opcodes.ACC_FINAL);
+    ClassWriter out = new ClassWriter(ClassWriter.COMPUTE_MAXS);
+    type.accept(out);
+    return out.toByteArray();
+  }
+
+  private static boolean namesJson(AbstractInsnNode instruction) {
+    return instruction instanceof FieldInsnNode field
+        && field.owner.equals(SCHEMA)
+        && JSON_FIELDS.contains(field.name);
+  }
+
+  /** The classes that the statements load. With one thread, each build finds the same order. */
+  private static Set<String> loadedClasses(Path patches, Path jar) throws Exception {
+    Set<String> loaded = Collections.synchronizedSet(new LinkedHashSet<>());
+    Thread own = Thread.currentThread();
+    URL[] path = {patches.toUri().toURL(), jar.toUri().toURL()};
+    try (URLClassLoader loader =
+        new URLClassLoader(path, ClassLoader.getPlatformClassLoader()) {
+          @Override
+          public Class<?> loadClass(String name) throws ClassNotFoundException {
+            Class<?> type = super.loadClass(name);
+            if (Thread.currentThread() == own) {
+              loaded.add(name);
+            }
+            return type;
+          }
+        }) {
+      Driver driver =
+          (Driver) loader.loadClass("io.coppice.jdbc.CoppiceDriver").getConstructor().newInstance();
+      try (Connection connection =
+              driver.connect("jdbc:coppice:?threads=1&background_threads=0", new Properties());
+          Statement statement = connection.createStatement()) {
+        for (String sql : STATEMENTS) {
+          if (statement.execute(sql)) {
+            try (ResultSet rows = statement.getResultSet()) {
+              rows.next();
+              rows.getString(1);
+            }
+          }
+        }
+      }
+    }
+    return loaded;
+  }
+}
