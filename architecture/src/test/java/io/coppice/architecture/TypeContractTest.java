@@ -184,6 +184,16 @@ class TypeContractTest {
   }
 
   @Test
+  void aJavaFunctionTakesAndReturnsTheValues() {
+    check(routes::called);
+  }
+
+  @Test
+  void aJavaTableGivesTheValues() {
+    check(routes::iterated);
+  }
+
+  @Test
   void aSortOnDiskKeepsTheValues() {
     check(routes::sortedOnDisk);
   }

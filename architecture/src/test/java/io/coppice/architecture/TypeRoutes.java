@@ -12,10 +12,12 @@ import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.TypeSample;
+import io.coppice.function.JavaFunction;
 import io.coppice.language.parse.Parser;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.query.InputTable;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
@@ -35,6 +37,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.calcite.jdbc.CalciteConnection;
 
@@ -116,6 +119,39 @@ final class TypeRoutes implements AutoCloseable {
     assertThat(query("SELECT part_type FROM system.parts WHERE table = '" + table + "'"))
         .isEqualTo(List.of(List.of(partType)));
     return read(table);
+  }
+
+  List<List<?>> called(List<TypeSample> samples) throws IOException {
+    String table = source(samples);
+    List<String> names =
+        session.query(
+            String.class,
+            "SELECT name FROM system.columns WHERE table = ? AND name != 'id' ORDER BY position",
+            table);
+    List<List<?>> columns = new ArrayList<>();
+    for (TypeSample sample : samples) {
+      try (JavaFunction.Registration same =
+          JavaFunction.of("same", (Object value) -> value)
+              .takingNulls()
+              .returning(sample.type())
+              .register()) {
+        columns.addAll(
+            query(
+                "SELECT same(%s) FROM %s ORDER BY id".formatted(names.get(columns.size()), table)));
+      }
+    }
+    return columns;
+  }
+
+  List<List<?>> iterated(List<TypeSample> samples) throws IOException {
+    String table = TypeSample.table(samples).strip();
+    session.input(
+        "objects",
+        InputTable.ofRows(
+            table.substring(1, table.length() - 1),
+            TypeSample.rows(samples),
+            (values, row) -> Stream.of(values).forEach(row::add)));
+    return read("objects");
   }
 
   /** Inserts the rows as two parts, and merges those. */

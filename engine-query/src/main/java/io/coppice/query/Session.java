@@ -347,6 +347,11 @@ public final class Session {
     inputs.put(table, input);
   }
 
+  /** Forgets an input, if there is one of that name. */
+  public void removeInput(String table) {
+    inputs.remove(table);
+  }
+
   /**
    * Says that the statements come from another server, which has given them their meaning. This
    * server's profile then cannot change it.

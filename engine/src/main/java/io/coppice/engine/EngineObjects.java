@@ -9,6 +9,7 @@ import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.view.PlannedLookup;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -161,6 +162,7 @@ public final class EngineObjects {
 
   private static boolean isBuiltIn(String name) {
     return FunctionCatalog.names().contains(FunctionCatalog.canonicalName(name))
+        || AddedFunctions.has(name)
         || AggregateFunctions.known(name);
   }
 
@@ -198,7 +200,9 @@ public final class EngineObjects {
 
       @Override
       public Optional<Expression.Lambda> function(String name) {
-        return Optional.ofNullable(functions.get(name)).map(CreateFunction::definition);
+        return Optional.ofNullable(functions.get(name))
+            .filter(any -> !AddedFunctions.has(name))
+            .map(CreateFunction::definition);
       }
     };
   }

@@ -287,6 +287,8 @@ public enum ErrorCode {
   /** A server has reported an error whose number is not among these. */
   UNKNOWN_EXCEPTION(1002, Kind.USAGE, Retry.NEVER),
   KEEPER_EXCEPTION(999, Kind.COORDINATION, Retry.LATER),
+  AGGREGATE_FUNCTION_DOESNT_ALLOW_PARAMETERS(133, Kind.USAGE, Retry.NEVER),
+  UDF_EXECUTION_FAILED(754, Kind.USAGE, Retry.NEVER),
   STD_EXCEPTION(1001, Kind.CORRUPTION, Retry.NEVER),
   UNKNOWN_ROLE(511, Kind.USAGE, Retry.NEVER);
 

@@ -8,6 +8,7 @@ import io.coppice.base.check.Check;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Function;
 import io.coppice.expression.call.Function.Argument;
@@ -110,7 +111,14 @@ public final class FunctionRegistry implements Call.Resolver {
     String canonical = FunctionCatalog.canonicalName(name);
     boolean searched = complete;
     Entry entry = functions.get(canonical);
-    return entry != null || searched ? entry : search(canonical);
+    if (entry == null && !searched) {
+      entry = search(canonical);
+    }
+    return entry != null
+        ? entry
+        : AddedFunctions.scalar(name)
+            .map(added -> new Entry(added.declaration(), added::resolve))
+            .orElse(null);
   }
 
   /** Loads headings until one has the name. */

@@ -141,11 +141,11 @@ public final class ScratchArrays {
     return array(INTS, length);
   }
 
-  static long[] longs(int length) {
+  public static long[] longs(int length) {
     return array(LONGS, length);
   }
 
-  static double[] doubles(int length) {
+  public static double[] doubles(int length) {
     return array(DOUBLES, length);
   }
 

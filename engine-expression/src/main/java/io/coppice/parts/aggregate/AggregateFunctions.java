@@ -2,6 +2,7 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
@@ -76,12 +77,15 @@ public final class AggregateFunctions {
     Aggregator make(BufferAllocator allocator);
   }
 
-  /** Whether ClickHouse has an aggregate function of that name, combinators included. */
+  /**
+   * Whether ClickHouse or the program has an aggregate function of that name, combinators included.
+   */
   public static boolean known(String name) {
     if (FunctionCatalog.ordinary(name)) {
       return false;
     }
     return FunctionCatalog.aggregate(name).isPresent()
+        || AddedFunctions.aggregate(name).isPresent()
         || COMBINATORS.stream()
             .anyMatch(
                 c -> name.endsWith(c) && name.length() > c.length() && known(without(name, c)));
@@ -292,6 +296,10 @@ public final class AggregateFunctions {
 
   private static Resolved plain(
       String name, List<?> parameters, List<DataType> types, StateUse states) {
+    Optional<AddedFunctions.Aggregate> added = AddedFunctions.aggregate(name);
+    if (added.isPresent()) {
+      return AddedAggregator.resolve(added.get(), parameters, types, states);
+    }
     boolean arrays = !types.isEmpty() && !types.get(0).isMap();
     if (arrays && MAPS.contains(name)) {
       return BaseFunctions.resolve(name, parameters, types, states);

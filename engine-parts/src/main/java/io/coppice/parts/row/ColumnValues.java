@@ -1,6 +1,7 @@
 package io.coppice.parts.row;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -104,6 +105,12 @@ public abstract class ColumnValues {
   /** The class of what {@link #get(int)} returns. It holds every value of the type. */
   public abstract Class<?> javaClass();
 
+  /** The bytes that a String column stores for a text. */
+  @Internal
+  public static byte[] bytesOfText(String text) {
+    return StringValues.encoded(text);
+  }
+
   // From Arrow to Java
 
   /** Copies {@code count} rows of a vector. Its row {@code from} becomes row 0. */
@@ -183,6 +190,12 @@ public abstract class ColumnValues {
     if (nullable) {
       nulls[row] = value == null;
     }
+  }
+
+  /** Sets a row to the default of the type, which is NULL if that is Nullable. */
+  @Internal
+  public final void setMissing(int row) {
+    setDefault(row);
   }
 
   /** As {@link #set}, without boxing. */

@@ -36,7 +36,7 @@ final class NaturalTypes {
   private static final int MAX_DEPTH = 32;
   private static final DataType TIME = Parser.type("DateTime64(9)");
   private static final DataType SPAN = Parser.type("Time64(9)");
-  private static final Map<Class<?>, DataType> BY_CLASS =
+  static final Map<Class<?>, DataType> BY_CLASS =
       Map.ofEntries(
           Map.entry(Boolean.class, PlainType.BOOL),
           Map.entry(Byte.class, PlainType.INT8),

@@ -3,6 +3,7 @@ package io.coppice.parts.scan;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.check.Internal;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -52,7 +53,8 @@ public final class ConditionCache {
     if (!isSelfContained(condition)) {
       return Optional.empty();
     }
-    StringBuilder text = new StringBuilder(zone.getId());
+    StringBuilder text =
+        new StringBuilder(zone.getId()).append('\n').append(AddedFunctions.generation());
     columns.forEach(column -> text.append('\n').append(column.type().text()));
     text.append('\n').append(condition.text());
     return text.length() > MAX_CHARS

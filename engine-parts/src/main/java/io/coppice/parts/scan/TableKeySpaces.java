@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
@@ -32,7 +33,11 @@ record TableKeySpaces(
       Caffeine.newBuilder().weakKeys().executor(Runnable::run).build();
 
   static TableKeySpaces of(TableDefinition table) {
-    return OF_TABLES.get(table, TableKeySpaces::compile);
+    try {
+      return OF_TABLES.get(table, TableKeySpaces::compile);
+    } catch (EngineException e) {
+      throw e.within("the keys of table " + table.name());
+    }
   }
 
   private static TableKeySpaces compile(TableDefinition table) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -133,7 +134,11 @@ public final class VirtualColumns {
   private DataType partitionType() {
     List<DataType.Element> elements = new ArrayList<>();
     for (Expression key : table.partitionKey()) {
-      elements.add(new DataType.Element(Optional.empty(), compiler().typeOf(withModulo(key))));
+      try {
+        elements.add(new DataType.Element(Optional.empty(), compiler().typeOf(withModulo(key))));
+      } catch (EngineException e) {
+        throw e.within("the keys of table " + table.name());
+      }
     }
     return new TupleType(elements);
   }

@@ -113,7 +113,8 @@ public final class Descriptions {
           system("SELECT DISTINCT cluster FROM system.clusters", "cluster", show.filter());
       case CLUSTER ->
           system(
-              "SELECT cluster, shard_num, replica_num, host_name, host_address, port FROM (SELECT * FROM system.clusters WHERE cluster = "
+              "SELECT cluster, shard_num, replica_num, host_name, host_address, port FROM (SELECT *"
+                  + " FROM system.clusters WHERE cluster = "
                   + Identifiers.quoteString(show.name().orElseThrow().table())
                   + ")",
               "shard_num, replica_num",
@@ -127,8 +128,11 @@ public final class Descriptions {
               show.filter());
       case MERGES ->
           system(
-              "SELECT table, database, round(elapsed * (1 / progress) - elapsed, 2) AS estimate_complete, round(elapsed, 2) AS elapsed_seconds, round(progress * 100, 2) AS percent,"
-                  + " is_mutation, formatReadableSize(total_size_bytes_compressed) AS size_compressed, formatReadableSize(memory_usage) AS memory FROM system.merges",
+              "SELECT table, database, round(elapsed * (1 / progress) - elapsed, 2) AS"
+                  + " estimate_complete, round(elapsed, 2) AS elapsed_seconds, round(progress *"
+                  + " 100, 2) AS percent, is_mutation,"
+                  + " formatReadableSize(total_size_bytes_compressed) AS size_compressed,"
+                  + " formatReadableSize(memory_usage) AS memory FROM system.merges",
               "table",
               show.filter());
       case INDEXES -> indexes(show);
@@ -233,13 +237,16 @@ public final class Descriptions {
             + " AND table = "
             + Identifiers.quoteString(table.table());
     return system(
-        "SELECT table, 1 AS non_unique, key_name, seq_in_index, pk_col, collation, 0 AS cardinality, NULL AS sub_part, NULL AS packed, NULL AS `null`,"
-            + " index_type, '' AS comment, '' AS index_comment, 'YES' AS visible, expression FROM ("
-            + "SELECT name AS table, 'PRIMARY' AS key_name, toUInt64(place) AS seq_in_index, pk_col, toNullable('A') AS collation, 'PRIMARY' AS index_type, '' AS expression"
-            + " FROM system.tables ARRAY JOIN splitByString(', ', primary_key) AS pk_col, arrayEnumerate(splitByString(', ', primary_key)) AS place"
+        "SELECT table, 1 AS non_unique, key_name, seq_in_index, pk_col, collation, 0 AS"
+            + " cardinality, NULL AS sub_part, NULL AS packed, NULL AS `null`, index_type, '' AS"
+            + " comment, '' AS index_comment, 'YES' AS visible, expression FROM (SELECT name AS"
+            + " table, 'PRIMARY' AS key_name, toUInt64(place) AS seq_in_index, pk_col,"
+            + " toNullable('A') AS collation, 'PRIMARY' AS index_type, '' AS expression FROM"
+            + " system.tables ARRAY JOIN splitByString(', ', primary_key) AS pk_col,"
+            + " arrayEnumerate(splitByString(', ', primary_key)) AS place"
             + where
-            + " AND primary_key != ''"
-            + " UNION ALL SELECT table, name, 1, '', NULL, upper(type), expr FROM system.data_skipping_indices"
+            + " AND primary_key != '' UNION ALL SELECT table, name, 1, '', NULL, upper(type), expr"
+            + " FROM system.data_skipping_indices"
             + where
             + ")",
         "index_type, expression, seq_in_index",
@@ -335,6 +342,8 @@ public final class Descriptions {
     List<List<String>> rows = new ArrayList<>();
     List<Optional<DataType>> types = new ArrayList<>();
     if (describe.source() instanceof Select.Source.Table named
+        && (named.name().database().isPresent()
+            || !context.inputs().containsKey(named.name().table()))
         && (!InformationSchema.holds(named.name())
             || context.engine().databases().contains(named.name().database().orElseThrow()))
         && !named.name().in(context.database()).database().get().equals(SystemTables.DATABASE)) {

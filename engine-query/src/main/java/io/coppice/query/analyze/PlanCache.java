@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.bytes.Heap;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Event;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.CreateFunction;
@@ -43,7 +44,11 @@ final class PlanCache {
       Caffeine.newBuilder().weakKeys().executor(Runnable::run).build();
 
   private record Key(
-      Query.Body shape, String database, Map<String, Literal> settings, ZoneId zone) {}
+      Query.Body shape,
+      String database,
+      Map<String, Literal> settings,
+      ZoneId zone,
+      long javaFunctions) {}
 
   /**
    * @param values for which the plan was made
@@ -106,8 +111,9 @@ final class PlanCache {
   static PlanNode plan(
       Context context, Query.Body query, Analysis analysis, QueryPlanner.Analyzer planner)
       throws IOException {
-    // Looking up an input opens it.
-    return QueryKeys.COPPICE_USE_PLAN_CACHE.in(context.settings()) && context.inputs().isEmpty()
+    // Looking up a stream opens it.
+    return QueryKeys.COPPICE_USE_PLAN_CACHE.in(context.settings())
+            && context.inputs().values().stream().allMatch(input -> input.objects().isPresent())
         ? OF_ENGINES
             .get(context.engine(), any -> new PlanCache())
             .keptOrNew(context, query, analysis, planner)
@@ -120,7 +126,11 @@ final class PlanCache {
     QueryShape shape = QueryShape.of(query);
     Key key =
         new Key(
-            shape.body(), context.database(), context.settings(), context.surroundings().zone());
+            shape.body(),
+            context.database(),
+            context.settings(),
+            context.surroundings().zone(),
+            AddedFunctions.generation());
     List<CreateFunction> functions = context.engine().objects().functions();
     Entry kept = plans.getIfPresent(key);
     if (kept != null && kept.parametersFor(shape.values()).equals(kept.parameters())) {

@@ -31,6 +31,7 @@ import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.StagedSelect;
+import io.coppice.query.source.ProgramSource;
 import io.coppice.query.source.RowsSource;
 import io.coppice.query.source.RowsWithResource;
 import io.coppice.query.source.StoredTable;
@@ -358,7 +359,14 @@ public final class QueryPlanner {
       InputTable input = name.database().isEmpty() ? context.inputs().get(name.table()) : null;
       if (input != null) {
         Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
-        return analysis.own(new RowsSource(context, counted(input.open(context)), alias));
+        return analysis.own(
+            input.objects().isPresent()
+                ? new ProgramSource(
+                    context,
+                    name.table(),
+                    input.objects().get(),
+                    List.of(List.of(alias.orElseThrow())))
+                : new RowsSource(context, counted(input.open(context)), alias));
       }
       TableName full = name.in(context.database());
       if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {

@@ -2,7 +2,9 @@ package io.coppice.query.system;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
@@ -266,7 +268,13 @@ final class PartTables {
       return "tuple()";
     }
     ExpressionCompiler compiler = ExpressionCompiler.of(types(table));
-    List<DataType> types = key.stream().map(compiler::typeOf).toList();
+    List<DataType> types;
+    try {
+      types = key.stream().map(compiler::typeOf).toList();
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return PartName.parse(part.name()).partition(); // a function of the key is missing
+    }
     List<FieldVector> vectors = vectors(types, engine.allocator());
     try {
       PartitionFile.read(

@@ -1,6 +1,7 @@
 package io.coppice.query.system;
 
 import io.coppice.engine.SmallEngines;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.statement.CreateFunction;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionCatalog;
@@ -35,6 +36,13 @@ final class StaticTables {
               .set("name", function.name())
               .set("origin", "SQLUserDefined")
               .set("create_query", Secrets.maskDefinition(function.text())));
+    }
+    for (FunctionDeclaration function : AddedFunctions.declarations()) {
+      rows.add(
+          function(function.name(), function)
+              .set("origin", "ExecutableUserDefined")
+              .set("syntax", function.signatures().get(0))
+              .set("categories", function.family()));
     }
     for (FunctionDeclaration function : Functions.all()) {
       rows.add(
