@@ -18,6 +18,11 @@
     <dependencies>
       <dependency>
         <groupId>io.coppice</groupId>
+        <artifactId>coppice-jdbc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
         <artifactId>coppice-embedded</artifactId>
         <version>${project.version}</version>
         <type>pom</type>

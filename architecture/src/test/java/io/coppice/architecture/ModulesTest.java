@@ -53,7 +53,7 @@ class ModulesTest {
     assertThat(values("artifactId", managed))
         .containsExactlyInAnyOrderElementsOf(
             Stream.concat(
-                    Stream.of("coppice-embedded"),
+                    Stream.of("coppice-embedded", "coppice-jdbc"),
                     ProjectModule.all().stream()
                         .filter(ProjectModule::installed)
                         .map(ProjectModule::name))

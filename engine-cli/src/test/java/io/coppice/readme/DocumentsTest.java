@@ -30,10 +30,10 @@ class DocumentsTest {
   @TempDir Path directory;
 
   @Test
-  void theProgramOfTheReadmeIsTheOneThatTheBuildCompiles() throws IOException {
+  void theProgramOfTheJavaPageIsTheOneThatTheBuildCompiles() throws IOException {
     Matcher block =
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
-            .matcher(Files.readString(ROOT.resolve("README.md")));
+            .matcher(Files.readString(ROOT.resolve("docs/java/java.md")));
     assertThat(block.find()).isTrue();
     String source =
         Files.readString(
@@ -44,7 +44,7 @@ class DocumentsTest {
   }
 
   @Test
-  void theProgramOfTheReadmeRuns() throws Exception {
+  void theProgramOfTheJavaPageRuns() throws Exception {
     PrintStream before = System.out;
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     try {

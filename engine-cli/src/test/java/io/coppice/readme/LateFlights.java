@@ -5,7 +5,7 @@ import io.coppice.engine.Engine;
 import io.coppice.query.Session;
 import java.nio.file.Path;
 
-/** The program of the README, which a test compares with this file. */
+/** The first program of docs/java/java.md, which a test compares with this file. */
 public class LateFlights {
   public static void main(String[] arguments) throws Exception {
     record Late(String origin, long flights) {}
