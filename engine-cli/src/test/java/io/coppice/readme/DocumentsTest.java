@@ -124,7 +124,7 @@ class DocumentsTest {
                 "<groupId>(.*)</groupId>\\s*<artifactId>(.*)</artifactId>\\s*<version>(.*)</version>")
             .matcher(Files.readString(ROOT.resolve("README.md")));
     assertThat(dependency.find()).isTrue();
-    String module = Files.readString(ROOT.resolve(dependency.group(2)).resolve("pom.xml"));
+    String module = Files.readString(ROOT.resolve("driver/pom.xml"));
     assertThat(module)
         .contains("<artifactId>" + dependency.group(2) + "</artifactId>")
         .contains("<groupId>" + dependency.group(1) + "</groupId>")

@@ -46,10 +46,20 @@ final class ZstdContexts implements AutoCloseable {
     this.inJava = !mayBeNative || !NATIVE;
   }
 
+  /** A program may bring a version of the library that lacks one of these methods. */
   private static boolean loadNative() {
-    try {
-      return Zstd.compressBound(1) > 0;
+    try (ZstdCompressCtx context = new ZstdCompressCtx()) {
+      context.reset();
+      context.setLevel(Zstd.defaultCompressionLevel());
+      context.setEnableLongDistanceMatching(Zstd.ParamSwitch.ENABLE);
+      context.setWindowLog(0);
+      return true;
     } catch (LinkageError | RuntimeException e) {
+      System.getLogger(ZstdContexts.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "zstd-jni is too old or cannot be loaded, so slower Java code compresses parts: {0}",
+              e.toString());
       return false;
     }
   }

@@ -272,7 +272,7 @@ public final class AggregateFunctions {
             ? function.type()
             : TypePredicates.nullable(nothing ? PlainType.NOTHING : function.type());
     if (nothing && !defaulted) {
-      return new Resolved(function.name(), type, allocator -> new NullAggregator());
+      return new Resolved(function.name(), type, allocator -> new FilteredRows.NoRows());
     }
     FirstByte firstByte = firstByte(function);
     return new Resolved(

@@ -9,6 +9,7 @@ import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
@@ -230,5 +231,31 @@ final class FilteredRows extends Combinator {
     return condition || !type().nullable()
         ? results
         : Results.withNulls(results, group -> !seen[group]);
+  }
+
+  /** Gives NULL, as any function does whose argument is always NULL. */
+  static final class NoRows extends Aggregator {
+    NoRows() {
+      super(new NullableType(PlainType.NOTHING));
+    }
+
+    @Override
+    void grow(int groups) {}
+
+    @Override
+    void take(List<BatchColumn> arguments, int[] groups, int rows) {}
+
+    @Override
+    void absorb(Aggregator other, int[] groups) {}
+
+    @Override
+    public long heapBytes() {
+      return 0;
+    }
+
+    @Override
+    Values results(int groups) {
+      return Values.Nothings.of(groups, false);
+    }
   }
 }

@@ -1,4 +1,4 @@
-package io.coppice.bench;
+package io.coppice.bench.embedding;
 
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -6,13 +6,16 @@ import io.coppice.function.JavaFunction;
 import io.coppice.query.InputTable;
 import io.coppice.query.Session;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * What does a function in Java cost, beside the built-in function that does the same?
@@ -80,8 +83,10 @@ public final class JavaFunctions {
   /** Measures and prints a table; see the class. */
   public static void main(String[] arguments) throws IOException, NoSuchMethodException {
     int rounds = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 12;
-    Path directory = BenchData.directory().resolve("engine-java-functions");
-    BenchData.deleteRecursively(directory);
+    Path directory =
+        Files.createTempDirectory(
+            Files.createDirectories(Path.of(System.getProperty("coppice.bench.dir"))),
+            "java-functions");
     try (Engine engine = Engine.open(EngineConfig.at(directory))) {
       Session session = new Session(engine);
       session.update(
@@ -112,7 +117,11 @@ public final class JavaFunctions {
           "SELECT sum(id + length(name)) FROM items",
           rounds);
     } finally {
-      BenchData.deleteRecursively(directory);
+      try (Stream<Path> files = Files.walk(directory)) {
+        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(file);
+        }
+      }
     }
   }
 

@@ -1,4 +1,4 @@
-package io.coppice.bench;
+package io.coppice.bench.embedding;
 
 import java.io.File;
 import java.io.IOException;
