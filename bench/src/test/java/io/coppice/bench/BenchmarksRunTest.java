@@ -76,6 +76,16 @@ class BenchmarksRunTest {
   }
 
   @Test
+  void parquetScansGiveTheAnswersOfDuckDb() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new ParquetScans("--scale 0.002 --warm-up 0 --rounds 1 --only zstd|folder.one".split(" ", -1))
+        .run(new PrintStream(out, true, StandardCharsets.UTF_8));
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("| zstd Q1 |", "| folder one month |", "| geometric mean");
+  }
+
+  @Test
   void scalingRunsAndPrintsARowEach() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
