@@ -2,7 +2,6 @@ package io.coppice.parquet;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.rowformat.columnar.ByteRanges;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -72,8 +71,7 @@ final class ParquetFile implements AutoCloseable {
     if (length > MAX_FOOTER_BYTES) {
       throw Damage.unsupported("a footer of %d bytes, more than %d,", length, MAX_FOOTER_BYTES);
     }
-    return Util.readFileMetaData(
-        new ByteArrayInputStream(bytes(size - TAIL_BYTES - length, length).array()));
+    return Util.readFileMetaData(new Range(size - TAIL_BYTES - length, size - TAIL_BYTES, length));
   }
 
   private static long start(ColumnMetaData chunk) {
@@ -121,7 +119,7 @@ final class ParquetFile implements AutoCloseable {
 
   /** The pages of a chunk, and a few bytes more. */
   InputStream open(ColumnMetaData chunk) throws IOException {
-    return new Range(start(chunk), end(chunk));
+    return new Range(start(chunk), end(chunk), isRemote() ? MAX_REQUEST_BYTES : LOCAL_BUFFER_BYTES);
   }
 
   /** Reads a range through a buffer. Larger reads pass it by. */
@@ -134,12 +132,10 @@ final class ParquetFile implements AutoCloseable {
     /** The offset of the first byte after the buffer. */
     private long next;
 
-    Range(long from, long end) {
+    Range(long from, long end, int bufferBytes) {
       this.next = from;
       this.end = end;
-      this.buffer =
-          Heap.bytes(
-              (int) Math.min(end - from, isRemote() ? MAX_REQUEST_BYTES : LOCAL_BUFFER_BYTES));
+      this.buffer = Heap.bytes((int) Math.min(end - from, bufferBytes));
     }
 
     private boolean fill() throws IOException {

@@ -1,5 +1,6 @@
 package io.coppice.parquet;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
@@ -242,6 +243,7 @@ final class RowGroups implements ColumnarFile {
             () -> {
               for (long left = rows - decoder.skipPages(rows); left > 0; memory.release()) {
                 int some = (int) Math.min(left, Math.min(SKIPPED_BATCH_ROWS, decoder.available()));
+                Cancellation.spend(some);
                 decoder.read(some, memory);
                 left -= some;
               }

@@ -2,7 +2,6 @@ package io.coppice.parts.compress;
 
 import com.github.luben.zstd.Zstd;
 import io.airlift.compress.snappy.SnappyCompressor;
-import io.airlift.compress.snappy.SnappyDecompressor;
 import io.coppice.base.check.Internal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -93,7 +92,7 @@ public enum PageCompression {
               System.arraycopy(from, at, to, 0, Math.min(count, size));
               yield count;
             }
-            case SNAPPY -> new SnappyDecompressor().decompress(from, at, count, to, 0, size);
+            case SNAPPY -> SnappyPages.decompress(from, at, count, to, size);
             case ZSTD -> Zstd.decompressByteArray(to, 0, size, from, at, count);
             case LZ4_RAW ->
                 LZ4Factory.fastestInstance()

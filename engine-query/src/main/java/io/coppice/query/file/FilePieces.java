@@ -1,14 +1,18 @@
 package io.coppice.query.file;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.expression.vector.Selection;
+import io.coppice.language.setting.FileKeys;
 import io.coppice.language.statement.Column.DefaultKind;
-import io.coppice.language.statement.TableName;
-import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.scan.ExtremesFilter;
@@ -21,21 +25,20 @@ import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.ColumnRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.source.ColumnSupply;
-import io.coppice.query.source.DeclaredColumns;
 import io.coppice.query.source.ReaderRows;
-import io.coppice.rowformat.columnar.ColumnarFile;
 import io.coppice.rowformat.read.ColumnarInput;
 import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipException;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -56,9 +59,13 @@ final class FilePieces {
   private final Context context;
   private final TableDefinition table;
   private final boolean inferred;
+  private final boolean severalFiles;
   private final List<OutputColumn> columns;
   private final Schema schema;
   private final Optional<ExtremesFilter> filter;
+
+  /** The filter of the rows, if it gives the same answer each time. The caller applies it too. */
+  private final Optional<TypedExpression> condition;
 
   /** The columns of the table that the files have. None stands for all. */
   private final List<String> listed;
@@ -96,10 +103,13 @@ final class FilePieces {
       PathColumns paths,
       List<FileEntry> files,
       List<OutputColumn> columns,
-      Optional<ExtremesFilter> filter) {
+      Optional<ExtremesFilter> filter,
+      Optional<TypedExpression> condition) {
+    this.condition = condition.filter(TypedExpression::repeatable);
     this.context = context;
     this.table = table;
     this.inferred = inferred;
+    this.severalFiles = files.size() > 1;
     this.columns = columns;
     this.schema = Batches.schema(columns);
     this.filter = filter;
@@ -230,6 +240,16 @@ final class FilePieces {
             }
           } catch (EOFException | ZipException e) {
             throw OpenFile.damaged(file.entry, e);
+          } catch (EngineException e) {
+            throw severalFiles && String.valueOf(e.getMessage()).endsWith("schema_inference_hints")
+                ? new EngineException(
+                    e.code(),
+                    e.getMessage()
+                        + "; "
+                        + FileKeys.SCHEMA_INFERENCE_MODE
+                        + " = 'union' looks at every file",
+                    e)
+                : e;
           }
           ColumnBatch batch = all.columnBatch(memory);
           return counted(batch.rows(), all.batchBytes(), batch::column);
@@ -246,18 +266,16 @@ final class FilePieces {
   /** What the row groups of one file share. */
   private final class Groups {
     final ColumnarInput input;
-    final Map<String, Values> own;
 
-    /** The columns that are read from the file. */
+    /** The columns of the filter, and the others. Without a filter the first has all. */
+    final GroupColumns leading;
+
+    final GroupColumns rest;
+
+    /** The columns of the file that both read. */
     final List<String> read;
 
-    final Schema readSchema;
-
-    /** The wanted columns that the file lacks, over those that it has. */
-    final Map<String, TypedExpression> missing = new HashMap<>();
-
     Groups(OpenFile file, Map<String, Values> own) {
-      this.own = own;
       this.input =
           new ColumnarInput(
               file.columnar,
@@ -267,29 +285,15 @@ final class FilePieces {
                   context,
                   inferred ? context.formats().withInferredColumns() : context.formats(),
                   listed));
-      Map<String, DataType> given = input.types();
-      Set<String> names = new LinkedHashSet<>();
-      for (OutputColumn column : columns) {
-        if (own.containsKey(column.name())) {
-          continue;
-        }
-        if (given.containsKey(column.name())) {
-          names.add(column.name());
-          continue;
-        }
-        DeclaredColumns declared =
-            new DeclaredColumns(TableName.of("file"), Optional.empty(), table.columns());
-        TypedExpression value =
-            context
-                .compiler(given)
-                .compile(new ColumnSupply(declared, given, Map.of()).value(column.name()));
-        missing.put(column.name(), value);
-        names.addAll(value.columns());
-      }
-      this.read = List.copyOf(names);
-      this.readSchema =
-          Batches.schema(
-              read.stream().map(name -> new OutputColumn(name, given.get(name))).toList());
+      Optional<Set<String>> filtered = condition.map(TypedExpression::columns);
+      Map<Boolean, List<OutputColumn>> leads =
+          columns.stream()
+              .collect(
+                  Collectors.partitioningBy(
+                      one -> filtered.isEmpty() || filtered.get().contains(one.name())));
+      this.leading = new GroupColumns(context, table, input, own, leads.get(true));
+      this.rest = new GroupColumns(context, table, input, own, leads.get(false));
+      this.read = Stream.concat(leading.read().stream(), rest.read().stream()).toList();
     }
   }
 
@@ -336,43 +340,91 @@ final class FilePieces {
     }
 
     @Override
-    public Rows open(boolean alone) throws IOException {
-      ColumnarFile.GroupReader reader = groups.input.read(group, groups.read, rowsBefore);
-      // The batches of a piece that is read alone are copied to other threads, which pays for large
-      // ones.
-      int batchRows =
-          Math.min(
-              context.blockRows(),
-              alone || groups.read.isEmpty() ? Scan.DEFAULT_BATCH_ROWS : BATCH_ROWS);
-      return new PieceRows(groups.own) {
-        private final DictionaryResults ofMissing = new DictionaryResults();
-        private long next = from;
+    public Rows open(boolean alone) {
+      // The batches of a piece that is read alone are copied, which costs less if they are large.
+      int batchRows = alone || groups.read.isEmpty() ? Scan.DEFAULT_BATCH_ROWS : BATCH_ROWS;
+      return new FilteredGroup(this, Math.min(context.blockRows(), batchRows));
+    }
+  }
 
-        @Override
-        protected ColumnBatch nextBatch() throws IOException {
-          if (next == from && from > 0) {
-            reader.skip(from, memory);
-          }
-          int rows = next == to ? 0 : reader.next((int) Math.min(batchRows, to - next), memory);
-          if (rows == 0) {
-            return null;
-          }
-          next += rows;
-          ColumnBatch batch = new ColumnBatch(groups.readSchema, reader.columns(), rows, ofMissing);
-          return counted(
-              rows,
-              (long) (rowBytes * rows),
-              name ->
-                  groups.missing.containsKey(name)
-                      ? groups.missing.get(name).column(new TypedExpression.Batch(batch, memory))
-                      : batch.column(name));
-        }
+  /**
+   * Reads only the filter's columns until a row passes. So the other columns of a row group without
+   * such a row are never read.
+   */
+  private final class FilteredGroup extends PieceRows {
+    private final GroupPiece piece;
+    private final int batchRows;
+    private final BatchMemory leadingMemory = new BatchMemory(context.allocator());
 
-        @Override
-        public void close() throws IOException {
-          Closing.all(memory, reader);
+    /** Null until they are needed. */
+    private GroupColumns.Reader leading;
+
+    private GroupColumns.Reader rest;
+
+    /** The last batch of the leading columns, and how many of its rows have been given. */
+    private ColumnBatch ahead;
+
+    private int given;
+
+    /** The row after that batch. */
+    private long next;
+
+    FilteredGroup(GroupPiece piece, int batchRows) {
+      super(Map.of());
+      this.piece = piece;
+      this.batchRows = batchRows;
+      this.next = piece.from;
+    }
+
+    private GroupColumns.Reader open(GroupColumns some, long from) throws IOException {
+      return some.open(piece.group, piece.rowsBefore, from);
+    }
+
+    @Override
+    protected ColumnBatch nextBatch() throws IOException {
+      while (ahead == null || given == ahead.rows()) {
+        leadingMemory.release();
+        if (next == piece.to || context.read().exhausted()) {
+          return null;
         }
-      };
+        leading = leading != null ? leading : open(piece.groups.leading, next);
+        ahead = leading.next((int) Math.min(batchRows, piece.to - next), leadingMemory);
+        given = 0;
+        if (rest == null && (piece.groups.rest.read().isEmpty() || mayPass(ahead))) {
+          rest = open(piece.groups.rest, next);
+        } else if (rest == null) {
+          context.read().add(ahead.rows(), 0);
+          given = ahead.rows();
+        }
+        next += ahead.rows();
+      }
+      ColumnBatch others = rest.next(ahead.rows() - given, memory);
+      int rows = others.rows();
+      ColumnBatch own =
+          rows == ahead.rows() ? ahead : ahead.pick(Selection.range(given, given + rows), memory);
+      given += rows;
+      return counted(
+          rows,
+          (long) (piece.rowBytes * rows),
+          name -> Objects.requireNonNullElseGet(own.column(name), () -> others.column(name)));
+    }
+
+    private boolean mayPass(ColumnBatch batch) {
+      try {
+        boolean[] holds = condition.orElseThrow().truths(batch, context.allocator());
+        return NullFlags.count(holds, batch.rows()) > 0;
+      } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
+        return true; // the filter itself reports the error, if its order of conditions meets it
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      Closing.all(
+          Stream.<AutoCloseable>of(memory, leadingMemory, leading, rest)
+              .filter(Objects::nonNull)
+              .toList());
     }
   }
 }

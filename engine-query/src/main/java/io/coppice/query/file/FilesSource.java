@@ -193,7 +193,8 @@ public final class FilesSource implements Source {
             pathColumns,
             passing,
             read,
-            groupFilter(filter));
+            groupFilter(filter),
+            condition);
     Rows rows = new FileRows(context, call, location, passing, Optional.ofNullable(first), pieces);
     opened = true;
     if (condition.isPresent()) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import java.util.zip.ZipException;
@@ -29,6 +30,9 @@ import java.util.zip.ZipException;
  */
 final class OpenFile implements AutoCloseable {
   static final int BUFFER_BYTES = 1 << 20;
+
+  /** The search of the class path takes longer than a small file does. */
+  private static final Map<DataFormat, WholeFileFormat> READERS = new ConcurrentHashMap<>();
 
   final FileEntry entry;
   final DataFormat format;
@@ -97,7 +101,7 @@ final class OpenFile implements AutoCloseable {
     }
     WholeFileFormat reader;
     try {
-      reader = WholeFileFormat.of(format);
+      reader = READERS.computeIfAbsent(format, WholeFileFormat::of);
     } catch (RuntimeException e) {
       bytes.get().close();
       throw e;
