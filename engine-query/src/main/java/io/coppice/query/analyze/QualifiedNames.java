@@ -268,9 +268,7 @@ public final class QualifiedNames extends TableRewriter {
       return super.source(source, scope);
     }
     FunctionCall call = namingArguments(function.call(), scope);
-    if (runsOnce()) {
-      TableFunctionRules.requireSources(context, call);
-    }
+    TableFunctionRules.requireSources(context, call);
     return new Select.Source.Function(
         place == Place.SERVERS_WITH_DATABASE ? call : tableFunction(call, scope), function.alias());
   }

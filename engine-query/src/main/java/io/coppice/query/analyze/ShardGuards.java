@@ -45,10 +45,10 @@ public final class ShardGuards {
     if (table.remote() instanceof Select.Source.Function function) {
       TableFunctionRules.requireSources(context, function.call());
     }
+    requireNoFilters(context);
     if (access.readsAll()) {
       return List.of();
     }
-    requireNoFilters(context);
     if (!(table.remote() instanceof Select.Source.Table remote)) {
       throw access.deniedAll("a table function on shards");
     }
@@ -68,6 +68,9 @@ public final class ShardGuards {
   public static void requireNoFilters(Context context) {
     if (!TableFilters.isEmpty(context)) {
       context.access().requireReadsAll(QueryKeys.ADDITIONAL_TABLE_FILTERS + " on other servers");
+      if (!context.access().has(Privilege.named("SOURCES"), List.of())) {
+        TableFilters.requireSources(context);
+      }
     }
   }
 

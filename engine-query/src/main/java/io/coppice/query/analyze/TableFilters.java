@@ -97,6 +97,15 @@ public final class TableFilters {
     return new Literal.StringLiteral(TableFilterText.of(entries));
   }
 
+  /** Refuses filters that name a file or a URL without its grant. Rewriting them checks that. */
+  static void requireSources(Context context) {
+    for (Map.Entry<String, String> entry : entries(context)) {
+      Context plain = context.under(without(context));
+      new QualifiedNames(plain, QualifiedNames.Place.VIEW)
+          .expression(Parser.expression(entry.getValue()), KnownColumns.scope(plain));
+    }
+  }
+
   private static Expression qualified(Context context, Map.Entry<String, String> entry) {
     Expression condition = Parser.expression(entry.getValue());
     Context plain = context.under(without(context));

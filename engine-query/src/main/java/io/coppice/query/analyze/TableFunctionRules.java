@@ -55,8 +55,8 @@ public final class TableFunctionRules {
   }
 
   /**
-   * Checks the functions of files and URLs in a call that other servers will run with all rights. A
-   * user who may read all tables has no grant for them by that.
+   * Checks the functions of files and URLs in a call that is stored or sent, and may then run with
+   * all rights. A user who may read all tables has no grant for them by that.
    */
   static void requireSources(Context context, FunctionCall call) {
     FileCall.Kind.of(call.name()).ifPresent(kind -> context.access().require(kind.name()));

@@ -161,9 +161,9 @@ public final class ReadProgress {
     return root().checksView;
   }
 
-  /** False for a query that the engine runs by itself, such as that of a materialized view. */
+  /** False where the engine runs or checks the query of a view by itself. */
   public boolean isOfSession() {
-    return root().statistics.isPresent() || checksView();
+    return root().statistics.isPresent();
   }
 
   /** The statement as the cache of columns knows it. */
