@@ -12,8 +12,11 @@ import io.coppice.engine.storage.Volume;
 import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.query.Caller;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
+import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.ServerState;
 import io.coppice.readme.ManualPage.Example;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
@@ -37,12 +40,14 @@ import java.util.regex.Pattern;
 final class ExampleServers implements AutoCloseable {
   private static final Pattern NEEDS_SHARDS = Pattern.compile("\\bmain\\b");
   private static final Pattern NEEDS_KEEPER = Pattern.compile("Replicated|ON CLUSTER");
+  private static final Pattern NEEDS_CLIENT = Pattern.compile("\\b(file|url|s3)\\(");
   private static final String HOST = "127.0.0.1";
   private static final String PASSWORD = "secret";
 
   private final List<CoppiceServer> servers = new ArrayList<>();
   private final List<Integer> ports = List.of(FreePorts.next(), FreePorts.next());
   private final SimObjectStore bucket = new SimObjectStore(1);
+  private boolean asClient;
 
   private ExampleServers() {}
 
@@ -50,7 +55,8 @@ final class ExampleServers implements AutoCloseable {
   static List<String> run(ManualPage page, Path directory) throws IOException {
     try (ExampleServers servers = new ExampleServers()) {
       servers.start(page, directory);
-      Session admin = new Session(servers.engine());
+      servers.asClient = mentions(page, NEEDS_CLIENT);
+      Session admin = servers.confined(new Session(servers.engine()));
       List<String> failures = new ArrayList<>();
       for (Example example : page.examples()) {
         servers
@@ -73,6 +79,7 @@ final class ExampleServers implements AutoCloseable {
             .with("http_port", 0)
             .with("interserver_http_port", 0)
             .with("macros/replica", "r1")
+            .with("user_files_path", directory.resolve("files"))
             .with("backups/allowed_path", directory.resolve("backups"));
     for (int shard = 0; shard < shards; shard++) {
       String replica = "remote_servers/main/shard/" + shard + "/replica/";
@@ -113,9 +120,15 @@ final class ExampleServers implements AutoCloseable {
     return servers.get(0).engine();
   }
 
+  /** Only a client is kept to the server's own files and hosts. */
+  private Session confined(Session session) {
+    ServerState state = new ServerState(new ProcessList(engine().config().time(), 0), List.of());
+    return asClient ? session.copyFor(new Caller(state, "default", false, "", () -> {})) : session;
+  }
+
   private Optional<String> failure(Example example, Session admin) throws IOException {
     Session session =
-        example.user().map(user -> Session.of(engine(), user, PASSWORD)).orElse(admin);
+        example.user().map(user -> confined(Session.of(engine(), user, PASSWORD))).orElse(admin);
     String sql = example.sql().replace(HOST + ":9000", HOST + ":" + ports.get(0));
     String rows;
     try (QueryResult result = session.execute(sql)) {

@@ -1,5 +1,7 @@
 package io.coppice.server;
 
+import io.coppice.engine.Engine;
+import io.coppice.fixtures.peer.FileServer;
 import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
@@ -37,10 +39,29 @@ final class OneHostCluster implements AutoCloseable {
   private final CoppiceServer server;
 
   OneHostCluster(Path directory) throws IOException {
-    String yaml = YAML.replace("DIR", directory.toString()).replace("PORT", "" + port);
+    this(directory, "");
+  }
+
+  /** Its clients may read the directory {@code files}, and a server of files. */
+  OneHostCluster(Path directory, FileServer web) throws IOException {
+    this(
+        directory,
+        "user_files_path: DIR/files\nremote_url_allow_hosts: {host: '" + web.authority() + "'}");
+  }
+
+  private OneHostCluster(Path directory, String more) throws IOException {
+    String yaml = (YAML + more).replace("DIR", directory.toString()).replace("PORT", "" + port);
     server =
         new CoppiceServer(
             ServerConfig.read(Files.writeString(directory.resolve("config.yaml"), yaml)));
+  }
+
+  Engine engine() {
+    return server.engine();
+  }
+
+  Client client() {
+    return new Client(server.addresses().get(0));
   }
 
   /** A session with all rights, after some statements. */

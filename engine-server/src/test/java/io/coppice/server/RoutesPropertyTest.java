@@ -8,11 +8,16 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.FileServer;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.parse.Parser;
 import io.coppice.query.Session;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,10 +61,12 @@ class RoutesPropertyTest {
     System.out.println("RoutesPropertyTest: seeds from " + first);
     Map<String, Integer> answered = new TreeMap<>();
     List<String> wrong = new ArrayList<>();
-    try (OneHostCluster started = new OneHostCluster(directory)) {
+    try (FileServer web = new FileServer(directory.resolve("files"));
+        OneHostCluster started = new OneHostCluster(directory, web)) {
       cluster = started;
       createTables();
       addRoutes();
+      addFileRoutes(web);
       int count = Seeds.count(Sweep.size(10, 60));
       long seed = first;
       for (; (seed < first + count || System.nanoTime() < end) && wrong.size() < 10; seed++) {
@@ -163,12 +170,15 @@ class RoutesPropertyTest {
     for (String database : List.of("shop", "default", "pub")) {
       cluster.admin(
           "USE " + database,
-          "CREATE TABLE gone (k UInt64, at DateTime, doc JSON, n UInt8) ENGINE = MergeTree ORDER BY k",
+          "CREATE TABLE gone (k UInt64, at DateTime, doc JSON, n UInt8) ENGINE = MergeTree ORDER BY"
+              + " k",
           "INSERT INTO gone SELECT k, at, doc, 1 FROM shop.t WHERE k = 3 OR k %% %d = 1"
               .formatted(database.length()),
-          "INSERT INTO gone SETTINGS input_format_try_infer_datetimes = 0 SELECT 30, at, line, 2 FROM shop.t WHERE k = 2",
+          "INSERT INTO gone SETTINGS input_format_try_infer_datetimes = 0 SELECT 30, at, line, 2"
+              + " FROM shop.t WHERE k = 2",
           "CREATE TABLE gone_keys ENGINE = Memory AS SELECT k FROM gone",
-          "CREATE DICTIONARY names (k UInt64, n UInt8) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'gone')) LAYOUT(HASHED()) LIFETIME(0)");
+          "CREATE DICTIONARY names (k UInt64, n UInt8) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE"
+              + " 'gone')) LAYOUT(HASHED()) LIFETIME(0)");
     }
   }
 
@@ -182,7 +192,8 @@ class RoutesPropertyTest {
     query("view on a shard", "SELECT k FROM cluster(c, view(SELECT k FROM shop.t WHERE $))");
     query(
         "correlated",
-        "SELECT number FROM numbers(24) AS o WHERE EXISTS (SELECT 1 FROM shop.t WHERE k = o.number AND ($))");
+        "SELECT number FROM numbers(24) AS o WHERE EXISTS (SELECT 1 FROM shop.t WHERE k = o.number"
+            + " AND ($))");
     query(
         "outer columns",
         "SELECT k FROM shop.t WHERE EXISTS (SELECT 1 FROM numbers(1) WHERE number <= k AND ($))");
@@ -204,7 +215,8 @@ class RoutesPropertyTest {
     stored(
         "table on cluster",
         "SELECT k FROM pub.copy",
-        "CREATE OR REPLACE TABLE pub.copy ON CLUSTER c ENGINE = MergeTree ORDER BY k AS SELECT k FROM shop.t WHERE $");
+        "CREATE OR REPLACE TABLE pub.copy ON CLUSTER c ENGINE = MergeTree ORDER BY k AS SELECT k"
+            + " FROM shop.t WHERE $");
     stored(
         "definer's view",
         "SELECT k FROM pub.v",
@@ -212,17 +224,66 @@ class RoutesPropertyTest {
     stored(
         "view on cluster",
         "SELECT k FROM cluster(c, pub.v)",
-        "CREATE OR REPLACE VIEW pub.v ON CLUSTER c SQL SECURITY NONE AS SELECT k FROM shop.t WHERE $");
+        "CREATE OR REPLACE VIEW pub.v ON CLUSTER c SQL SECURITY NONE AS SELECT k FROM shop.t WHERE"
+            + " $");
     stored(
         "view with parameters",
         "SELECT k FROM pub.v(least = 0)",
-        "CREATE OR REPLACE VIEW pub.v SQL SECURITY NONE AS SELECT k FROM shop.t WHERE k >= {least:UInt8} AND ($)");
+        "CREATE OR REPLACE VIEW pub.v SQL SECURITY NONE AS SELECT k FROM shop.t WHERE k >="
+            + " {least:UInt8} AND ($)");
     routes.put("view", this::invokersView);
     routes.put("around a view", this::aroundView);
     routes.put("materialized view", this::materializedView);
     routes.put("function", this::function);
     routes.put("policy", trial -> policy(trial, "shop.t"));
     routes.put("policy on shards", trial -> policy(trial, "shop.far"));
+  }
+
+  /** The rows of the table, in files below the server's {@code user_files_path}. */
+  private void addFileRoutes(FileServer web) throws IOException {
+    String columns = RandomConditions.COLUMNS.replaceFirst(" hour UInt8 ALIAS [^,]*,", "");
+    String structure = "'" + columns.replace("'", "''") + "'";
+    Path files = directory.resolve("files");
+    cluster.admin(
+        "INSERT INTO FUNCTION file('%s/bucket/{_partition_id}.native') PARTITION BY k %% 2 SELECT * FROM shop.t"
+            .formatted(files));
+    String arguments = "bucket/{0,1}.native', Native, " + structure + ")";
+    Map<String, String> functions =
+        Map.of(
+            "file", "file('" + files + "/" + arguments,
+            "url", "url('" + web.url("") + arguments,
+            "s3", "s3('" + web.url("") + arguments);
+    functions.forEach(
+        (name, function) -> {
+          String read = "WITH toHour(v.at) AS hour SELECT k FROM " + function + " AS v WHERE $";
+          query(name, read);
+          query(name + " on a shard", "SELECT k FROM cluster(c, view(" + read + "))");
+          stored(
+              name + " in a view",
+              "SELECT k FROM pub.v",
+              "CREATE OR REPLACE VIEW pub.v SQL SECURITY NONE AS " + read);
+        });
+    byte[] rows = Files.readAllBytes(files.resolve("bucket/0.native"));
+    byte[] more = Files.readAllBytes(files.resolve("bucket/1.native"));
+    routes.put(
+        "input",
+        trial -> {
+          String insert =
+              "INSERT INTO FUNCTION file('%s/kept.csv') SETTINGS engine_file_truncate_on_insert = 1 WITH toHour(v.at) AS hour SELECT k FROM input(%s) AS v WHERE %s FORMAT Native"
+                  .formatted(files, structure, trial.condition());
+          try {
+            session(trial.author())
+                .execute(
+                    insert,
+                    new SequenceInputStream(
+                        new ByteArrayInputStream(rows), new ByteArrayInputStream(more)))
+                .close();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          return values(
+              cluster.admin(), "SELECT k FROM file('" + files + "/kept.csv', CSV, 'k UInt64')");
+        });
   }
 
   private void query(String route, String query) {
@@ -279,7 +340,8 @@ class RoutesPropertyTest {
   private List<String> materializedView(Trial trial) {
     run(
         session(trial.author()),
-        "CREATE OR REPLACE MATERIALIZED VIEW pub.fed ENGINE = Memory AS SELECT k FROM shop.fed WHERE "
+        "CREATE OR REPLACE MATERIALIZED VIEW pub.fed ENGINE = Memory AS SELECT k FROM shop.fed"
+            + " WHERE "
             + trial.condition());
     try {
       return values(

@@ -14,11 +14,13 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.FileServer;
 import io.coppice.fixtures.peer.FreePorts;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,8 +29,11 @@ import java.util.SplittableRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * No query returns a row or a column that its user may not read. Two engines differ only in what
@@ -39,7 +44,9 @@ import org.junit.jupiter.api.Test;
 @Tag("sweep")
 class AccessPropertyTest {
   private static final String COLUMNS =
-      "k UInt64, g UInt8, v Int64, s String, l LowCardinality(String), a Array(UInt8), n Nullable(Int64), m Map(String, UInt8), twice Int64 ALIAS v * 2, upper String ALIAS upper(s)";
+      "k UInt64, g UInt8, v Int64, s String, l LowCardinality(String), a Array(UInt8), n"
+          + " Nullable(Int64), m Map(String, UInt8), twice Int64 ALIAS v * 2, upper String ALIAS"
+          + " upper(s)";
 
   /** It only names the host in the DDL queue. Nothing listens or connects there. */
   private static final int PORT = FreePorts.next();
@@ -72,16 +79,41 @@ class AccessPropertyTest {
           "d.by_having",
           "d.by_time",
           "d.by_parameter(least = 3)",
-          "cluster(two, d.by_join)");
+          "cluster(two, d.by_join)",
+          "d.by_file",
+          "d.by_url",
+          "file(vault_file())",
+          "url(vault_url())",
+          "s3(vault_url())",
+          "cluster(two, view(SELECT * FROM file(vault_file())))");
 
   /** The rows of vault.t with g = 2 are hidden by these views alone. */
   private static final List<String> DEFINED_VIEWS =
       List.of(
-          "by_join AS SELECT x.* FROM vault.t AS x JOIN (SELECT arrayJoin([0, 1]) AS g) AS y ON x.g = y.g",
+          "by_join AS SELECT x.* FROM vault.t AS x JOIN (SELECT arrayJoin([0, 1]) AS g) AS y ON x.g"
+              + " = y.g",
           "by_set AS SELECT * FROM vault.t WHERE g NOT IN (SELECT g FROM d.tenants)",
-          "by_having AS SELECT k, max(g) AS g, v, s, l FROM vault.t GROUP BY k, v, s, l HAVING g < 2",
-          "by_time AS SELECT x.* FROM vault.t AS x LEFT JOIN d.tenants AS y ON x.k = y.g + 1000 WHERE y.g = 0 AND toHour(toDateTime(x.g * 36000)) < 15",
-          "by_parameter AS SELECT * FROM vault.t WHERE k >= {least:UInt8} AND g NOT IN (SELECT g FROM d.tenants)");
+          "by_having AS SELECT k, max(g) AS g, v, s, l FROM vault.t GROUP BY k, v, s, l HAVING g <"
+              + " 2",
+          "by_time AS SELECT x.* FROM vault.t AS x LEFT JOIN d.tenants AS y ON x.k = y.g + 1000"
+              + " WHERE y.g = 0 AND toHour(toDateTime(x.g * 36000)) < 15",
+          "by_parameter AS SELECT * FROM vault.t WHERE k >= {least:UInt8} AND g NOT IN (SELECT g"
+              + " FROM d.tenants)",
+          "by_file AS SELECT * FROM file(vault_file()) WHERE g < 2",
+          "by_url AS SELECT * FROM url(vault_url()) WHERE g < 2");
+
+  @TempDir static Path files;
+  private static FileServer web;
+
+  @BeforeAll
+  static void serve() throws IOException {
+    web = new FileServer(files);
+  }
+
+  @AfterAll
+  static void stop() {
+    web.close();
+  }
 
   private static final List<String> SETTINGS =
       List.of(
@@ -97,7 +129,8 @@ class AccessPropertyTest {
           "final = 1",
           "prefer_global_in_and_join = 1",
           "additional_table_filters = {'d.tenants': '0'}",
-          "additional_table_filters = {'vault.t': 'toInt8(s) > 0 OR throwIf((SELECT min(v) FROM vault.t) < -1)'}");
+          "additional_table_filters = {'vault.t': 'toInt8(s) > 0 OR throwIf((SELECT min(v) FROM"
+              + " vault.t) < -1)'}");
   private static final List<String> VALUES =
       List.of(
           "k",
@@ -172,22 +205,28 @@ class AccessPropertyTest {
           "SELECT k FROM $S WHERE $C ORDER BY k DESC LIMIT 2",
           "SELECT * FROM (SELECT k, g, $V AS y FROM $S) WHERE toInt8(toString(y)) > 0 ORDER BY ALL",
           "SELECT k, $V AS y FROM $S GROUP BY k, y HAVING toInt8(toString(y)) > 0 ORDER BY ALL",
-          "SELECT x.k, y.v FROM d.open AS x LEFT JOIN (SELECT k, v FROM $S) AS y ON x.k = y.k ORDER BY ALL",
-          "SELECT x.k, y.k FROM d.every AS x GLOBAL ALL RIGHT JOIN d.t AS y ON x.k = y.k AND toInt8(y.s) >= 0 ORDER BY ALL",
+          "SELECT x.k, y.v FROM d.open AS x LEFT JOIN (SELECT k, v FROM $S) AS y ON x.k = y.k ORDER"
+              + " BY ALL",
+          "SELECT x.k, y.k FROM d.every AS x GLOBAL ALL RIGHT JOIN d.t AS y ON x.k = y.k AND"
+              + " toInt8(y.s) >= 0 ORDER BY ALL",
           "SELECT x.k, y.s FROM d.open_every AS x JOIN d.t AS y ON x.k = y.k ORDER BY ALL",
           "SELECT x.k FROM d.t AS x JOIN d.open AS y ON toInt8(x.s) = y.k ORDER BY ALL",
           "SELECT k FROM d.open_every WHERE $K ORDER BY k",
           "SELECT k, (SELECT max(v) FROM d.t WHERE t.k = open.k) FROM d.open ORDER BY k",
           "SELECT k, e FROM $S ARRAY JOIN a AS e ORDER BY ALL",
           "SELECT k, sum(v) OVER (ORDER BY k) FROM $S ORDER BY ALL",
-          "WITH c AS (SELECT k, $V AS y FROM $S) SELECT * FROM (SELECT y FROM c UNION ALL SELECT y FROM c) ORDER BY ALL",
-          "SELECT k FROM d.every ORDER BY k SETTINGS additional_table_filters = {'d.every': 'v > 20'}",
-          "SELECT k FROM d.t ORDER BY k SETTINGS additional_table_filters = {'d.t': 'toInt8(s) > 2', 'd.tenants': '0'}",
+          "WITH c AS (SELECT k, $V AS y FROM $S) SELECT * FROM (SELECT y FROM c UNION ALL SELECT y"
+              + " FROM c) ORDER BY ALL",
+          "SELECT k FROM d.every ORDER BY k SETTINGS additional_table_filters = {'d.every': 'v >"
+              + " 20'}",
+          "SELECT k FROM d.t ORDER BY k SETTINGS additional_table_filters = {'d.t': 'toInt8(s) >"
+              + " 2', 'd.tenants': '0'}",
           "SELECT count() FROM d.r WHERE $C SETTINGS final = 1",
           "SELECT k FROM d.r FINAL PREWHERE $C ORDER BY k",
           "SELECT k FROM d.open_every WHERE k IN (SELECT v FROM $S WHERE $C) ORDER BY k",
           "SELECT x.k, y.s FROM d.open_every AS x JOIN $S AS y ON x.k = y.k ORDER BY ALL",
-          "ALTER TABLE notes ON CLUSTER one UPDATE note = toString((SELECT arraySort(groupArray(s)) FROM $S WHERE $C)) WHERE 1; SELECT note FROM notes");
+          "ALTER TABLE notes ON CLUSTER one UPDATE note = toString((SELECT arraySort(groupArray(s))"
+              + " FROM $S WHERE $C)) WHERE 1; SELECT note FROM notes");
   private static final List<String> POLICIES =
       List.of(
           "g != 2",
@@ -196,7 +235,8 @@ class AccessPropertyTest {
           "concat(currentUser(), toString(g)) != 'u2'",
           "2 - g",
           "toHour(toDateTime(g * 36000)) < 15",
-          "toDateTime('1970-01-01 00:00:00', 'UTC') + g * 36000 < toDateTime('1970-01-01 15:00:00')",
+          "toDateTime('1970-01-01 00:00:00', 'UTC') + g * 36000 < toDateTime('1970-01-01"
+              + " 15:00:00')",
           "g != 2 OR toTypeName(CAST(toNullable(g), 'UInt8')) != 'UInt8'");
 
   @Test
@@ -356,7 +396,7 @@ class AccessPropertyTest {
         CREATE TABLE vault.t (COLUMNS) ENGINE = MergeTree ORDER BY k
         CREATE TABLE default.t (COLUMNS) ENGINE = MergeTree ORDER BY k
         CREATE USER owner
-        GRANT SELECT ON *.* TO owner
+        GRANT SELECT, FILE, URL ON *.* TO owner
         """;
     for (String sql : schema.replace("COLUMNS", COLUMNS).lines().toList()) {
       admin.execute(sql).close();
@@ -396,6 +436,12 @@ class AccessPropertyTest {
     admin.update(
         "INSERT INTO vault.t SELECT number * 2 AS k, number %% 2, %s FROM numbers(10) UNION ALL %s"
             .formatted(String.join(", ", usual), secret));
+    String file = "bucket/" + world + ".parquet";
+    admin.update("CREATE FUNCTION vault_file AS () -> '" + files.resolve(file) + "'");
+    admin.update("CREATE FUNCTION vault_url AS () -> '" + web.url(file) + "'");
+    admin.update(
+        "INSERT INTO FUNCTION file(vault_file()) SETTINGS engine_file_truncate_on_insert = 1 SELECT"
+            + " * FROM vault.t");
     for (String view : DEFINED_VIEWS) {
       admin
           .execute(

@@ -9,6 +9,7 @@ import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.FileServer;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
@@ -40,7 +41,8 @@ class LayersPropertyTest {
           "SELECT * FROM (@) ORDER BY v",
           "WITH named AS (@) SELECT * FROM named",
           "SELECT k, sum(v) AS v, max(w) AS w FROM (@) GROUP BY k",
-          "SELECT k, v, w, rank() OVER (PARTITION BY k ORDER BY w) AS place FROM (SELECT k, v, w FROM (@))",
+          "SELECT k, v, w, rank() OVER (PARTITION BY k ORDER BY w) AS place FROM (SELECT k, v, w"
+              + " FROM (@))",
           "SELECT * FROM (@) LIMIT 1 BY k",
           "SELECT k, v, w FROM (@) UNION ALL SELECT toInt64(-1), 0, ''",
           "SELECT k, v, w FROM (@) AS l LEFT JOIN (SELECT 1 AS id) AS r ON k = id",
@@ -94,10 +96,19 @@ class LayersPropertyTest {
   }
 
   @Test
-  void theRowsAreThoseOfThePlanAsItIsWritten() throws IOException {
+  void theRowsAreThoseOfThePlanAsItIsWritten(@TempDir Path files) throws IOException {
     for (String statement : RandomLayers.TABLES) {
       session.update(statement);
     }
+    try (FileServer web = new FileServer(files)) {
+      for (String statement : RandomLayers.filesOfTable(files, web.url(""))) {
+        session.update(statement);
+      }
+      compareRandomLayers();
+    }
+  }
+
+  private void compareRandomLayers() throws IOException {
     int count = Seeds.count(Sweep.size(150, 3000));
     List<String> wrong = new ArrayList<>();
     int withRows = 0;
@@ -145,9 +156,9 @@ class LayersPropertyTest {
   void layersReadAtMostTwiceTheBytesOfTheFlatForm() throws IOException {
     engine.columnCache().setLimitBytes(0); // it counts values, where files count whole frames
     session.update(
-        "CREATE TABLE wide ORDER BY k SETTINGS index_granularity = 128, min_bytes_for_wide_part = 0,"
-            + " min_compress_block_size = 1 AS SELECT toInt32(number) AS k, toInt64(number % 9) AS v,"
-            + " repeat(toString(number), 20) AS w FROM numbers(10000)");
+        "CREATE TABLE wide ORDER BY k SETTINGS index_granularity = 128, min_bytes_for_wide_part ="
+            + " 0, min_compress_block_size = 1 AS SELECT toInt32(number) AS k, toInt64(number % 9)"
+            + " AS v, repeat(toString(number), 20) AS w FROM numbers(10000)");
     session.update("CREATE TABLE sharded AS wide ENGINE = Distributed(here, default, wide)");
     session.update("CREATE TABLE unused (k Int64, w String) ENGINE = Memory");
     session.update("INSERT INTO unused SELECT k, w FROM wide");

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -15,20 +16,25 @@ import java.util.stream.IntStream;
 final class RandomLayers {
   static final List<String> TABLES =
       List.of(
-          "CREATE TABLE t (k Int32, x Int16, n Nullable(Int8), s LowCardinality(String), f Float64, a Array(Int8),"
-              + " INDEX i x TYPE set(0) GRANULARITY 1) PARTITION BY intDiv(k, 100) ORDER BY k SETTINGS index_granularity = 8",
-          "CREATE TABLE r AS t ENGINE = ReplacingMergeTree ORDER BY k SETTINGS index_granularity = 8",
+          "CREATE TABLE t (k Int32, x Int16, n Nullable(Int8), s LowCardinality(String), f Float64,"
+              + " a Array(Int8), INDEX i x TYPE set(0) GRANULARITY 1) PARTITION BY intDiv(k, 100)"
+              + " ORDER BY k SETTINGS index_granularity = 8",
+          "CREATE TABLE r AS t ENGINE = ReplacingMergeTree ORDER BY k SETTINGS index_granularity ="
+              + " 8",
           "CREATE TABLE m AS t ENGINE = Memory",
           "CREATE TABLE d AS t ENGINE = Distributed(here, currentDatabase(), t)",
           "CREATE TABLE merged ENGINE = Merge(currentDatabase(), '^(t|m)$')",
           "CREATE TABLE twice AS t ENGINE = Distributed(twice, currentDatabase(), t)",
           "CREATE TABLE shards AS t ENGINE = Merge(currentDatabase(), '^(d|twice)$')",
-          "CREATE TABLE narrow (k Int16, x Int8, s String, f Float64) ORDER BY k SETTINGS index_granularity = 8",
-          "INSERT INTO narrow SELECT number, number % 4, char(97 + number % 3), number FROM numbers(40)",
+          "CREATE TABLE narrow (k Int16, x Int8, s String, f Float64) ORDER BY k SETTINGS"
+              + " index_granularity = 8",
+          "INSERT INTO narrow SELECT number, number % 4, char(97 + number % 3), number FROM"
+              + " numbers(40)",
           "CREATE VIEW odd AS SELECT * FROM t WHERE x % 2 = 1",
           "CREATE TABLE mixed AS t ENGINE = Merge(currentDatabase(), '^(d|narrow|odd|merged)$')",
           "CREATE TABLE keys (id Int64, tag String) ORDER BY id",
-          "INSERT INTO keys SELECT toInt64(number) - 3, toString(number % 3) FROM numbers(40) WHERE number % 4 != 3",
+          "INSERT INTO keys SELECT toInt64(number) - 3, toString(number % 3) FROM numbers(40) WHERE"
+              + " number % 4 != 3",
           insert("t", 0),
           insert("t", 1),
           insert("r", 0),
@@ -68,10 +74,23 @@ final class RandomLayers {
     viewPrefix = "v" + Math.abs(seed) + "_";
   }
 
+  /** Statements that make views over the rows of t in files, which a server has at an address. */
+  static List<String> filesOfTable(Path directory, String address) {
+    String files =
+        "/x={0..6}/t.parquet', Parquet, 'k Int32, x Int16, n Nullable(Int8), s"
+            + " LowCardinality(String), f Float64, a Array(Int8)')";
+    return List.of(
+        "INSERT INTO FUNCTION file('%s/x={_partition_id}/t.parquet') PARTITION BY x SETTINGS output_format_parquet_row_group_size = 8 SELECT * FROM t"
+            .formatted(directory),
+        "CREATE VIEW filed AS SELECT * FROM file('" + directory + files,
+        "CREATE VIEW fetched AS SELECT * FROM url('" + address + files.substring(1));
+  }
+
   private static String insert(String table, int round) {
-    return ("INSERT INTO %s SELECT toInt32(number) * 2 + %2$d * (number %% 2) - 6, cityHash64(number, %2$d) %% 7,"
-            + " nullIf(toInt8(number %% 5) - 1, 3), char(97 + number %% 4), [0., -0., nan, 1.5][number %% 4 + 1],"
-            + " range(number %% 3) FROM numbers(90)")
+    return ("INSERT INTO %s SELECT toInt32(number) * 2 + %2$d * (number %% 2) - 6,"
+            + " cityHash64(number, %2$d) %% 7, nullIf(toInt8(number %% 5) - 1, 3), char(97 +"
+            + " number %% 4), [0., -0., nan, 1.5][number %% 4 + 1], range(number %% 3) FROM"
+            + " numbers(90)")
         .formatted(table, round);
   }
 
@@ -85,7 +104,8 @@ final class RandomLayers {
     Layer layer =
         new Layer(
             pick(
-                "SELECT * FROM " + pick("t", "t", "t", "r FINAL", "m"),
+                "SELECT * FROM "
+                    + pick("t", "t", "t", "r FINAL", "m", pick("filed", "filed", "fetched")),
                 "SELECT * FROM " + pick("t", "d", "twice", "twice", "shards"),
                 pick(
                     "SELECT * FROM " + pick("merged", "mixed", "merge('^r$') FINAL"),

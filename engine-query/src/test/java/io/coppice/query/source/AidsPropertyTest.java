@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +40,8 @@ class AidsPropertyTest {
           "SELECT id FROM " + IDS + " LEFT JOIN t ON k = id WHERE @",
           "SELECT id FROM " + IDS + " LEFT JOIN t ON k = id WHERE @ SETTINGS join_use_nulls = 1",
           "SELECT id FROM t FULL JOIN " + IDS + " ON k = id WHERE @",
-          "SELECT id FROM t LEFT JOIN (SELECT id + 1 AS k FROM bare) AS ids ON k = id + 1 AND @ WHERE k > 0",
+          "SELECT id FROM t LEFT JOIN (SELECT id + 1 AS k FROM bare) AS ids ON k = id + 1 AND @"
+              + " WHERE k > 0",
           "SELECT id FROM t, " + IDS + " WHERE k = id AND (k > 1e6 OR @)",
           "SELECT k AS id FROM " + IDS + " WHERE EXISTS (SELECT 1 FROM t WHERE t.id = ids.k AND @)",
           "SELECT id FROM t AS o WHERE EXISTS (SELECT 1 FROM " + IDS + " WHERE k = o.id) AND @",
@@ -56,6 +58,15 @@ class AidsPropertyTest {
           "SELECT id FROM " + IDS + " LEFT JOIN limited ON k = id WHERE @",
           "SELECT id FROM " + IDS + " LEFT JOIN merged ON k = id WHERE @");
 
+  /**
+   * The columns of the copy in Parquet. The others need their text indexes, or lose their types.
+   */
+  private static final String FILE_COLUMNS =
+      "id UInt32, ts DateTime, n Nullable(Int16), tag LowCardinality(String), line String";
+
+  private static final Pattern OTHER_COLUMNS = Pattern.compile("\\b(s|a|m|doc)\\b");
+
+  private Path file;
   private Engine engine;
   private RandomAidedTable table;
   private long seed;
@@ -70,8 +81,11 @@ class AidsPropertyTest {
     System.out.println("AidsPropertyTest: seeds from " + first);
     try (Engine opened =
         Engine.open(
-            EngineConfig.at(directory).withDurability(Durability.FAST).withBackgroundThreads(0))) {
+            EngineConfig.at(directory.resolve("data"))
+                .withDurability(Durability.FAST)
+                .withBackgroundThreads(0))) {
       engine = opened;
+      file = directory.resolve("t.parquet");
       int count = Seeds.count(Sweep.size(2, 40));
       for (seed = first;
           (seed < first + count || System.nanoTime() < end) && wrong.isEmpty();
@@ -101,7 +115,8 @@ class AidsPropertyTest {
         "CREATE VIEW aids.plain AS SELECT * FROM aids.t",
         "CREATE VIEW aids.limited AS SELECT * FROM aids.t LIMIT 1000000",
         "CREATE TABLE aids.merged ENGINE = Merge('aids', '^t$')",
-        "CREATE TABLE aids.buffered AS aids.plain ENGINE = Buffer('aids', 't', 1, 1, 1, 1, 1, 1, 1)",
+        "CREATE TABLE aids.buffered AS aids.plain ENGINE = Buffer('aids', 't', 1, 1, 1, 1, 1, 1,"
+            + " 1)",
         "INSERT INTO aids.t " + table.values(),
         "INSERT INTO aids.t " + table.values());
     copy();
@@ -112,6 +127,10 @@ class AidsPropertyTest {
     run(
         "TRUNCATE TABLE aids.bare",
         "INSERT INTO aids.bare SELECT * FROM aids.t",
+        "INSERT INTO FUNCTION file('"
+            + file
+            + "') SETTINGS engine_file_truncate_on_insert = 1, output_format_parquet_row_group_size"
+            + " = 4 SELECT id, ts, n, tag, line FROM aids.t ORDER BY ts",
         "ALTER TABLE aids.bare CLEAR INDEX i, CLEAR INDEX ia, CLEAR INDEX ik, CLEAR INDEX iv");
   }
 
@@ -126,6 +145,12 @@ class AidsPropertyTest {
     for (int i = 0; i < 3; i++) {
       String route = table.pick(ROUTES.toArray(String[]::new));
       compare(meaning, "SELECT id FROM (" + fill(route, "t", given) + ") ORDER BY id", found);
+    }
+    if (!OTHER_COLUMNS.matcher(condition).find()) {
+      compare(
+          meaning,
+          fill(ids, "file('" + file + "', Parquet, '" + FILE_COLUMNS + "')", given),
+          found);
     }
     String key = table.key();
     String where = table.pick(" WHERE @", "");

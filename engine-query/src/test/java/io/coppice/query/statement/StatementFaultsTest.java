@@ -54,8 +54,10 @@ class StatementFaultsTest {
       List.of(
           "INSERT INTO t VALUES (50, 1, 5, 'a')",
           "INSERT INTO t" + THREE,
-          "INSERT INTO t SETTINGS async_insert = 1, async_insert_busy_timeout_max_ms = 1 VALUES (51, 1, 5, 'a'), (52, 2, 5, 'b')",
+          "INSERT INTO t SETTINGS async_insert = 1, async_insert_busy_timeout_max_ms = 1 VALUES"
+              + " (51, 1, 5, 'a'), (52, 2, 5, 'b')",
           "INSERT INTO once VALUES (53, 1, 5, 'a')",
+          "INSERT INTO t SELECT x, x % 2, 5, 'a' FROM input('x UInt8') FORMAT Values (54), (55)",
           "INSERT INTO source" + THREE,
           "INSERT INTO t" + PRODUCING + THREE,
           "INSERT INTO t" + PRODUCING + THREE + "; SYSTEM DROP PRODUCER 'p' FROM TABLE t",
@@ -67,7 +69,8 @@ class StatementFaultsTest {
           "CREATE TABLE n " + COLUMNS + " " + PARTED,
           "CREATE OR REPLACE TABLE u (a Int8) ENGINE = MergeTree ORDER BY a",
           "CREATE TABLE n ENGINE = MergeTree PARTITION BY p ORDER BY k AS SELECT * FROM t",
-          "CREATE OR REPLACE TABLE t ENGINE = MergeTree PARTITION BY p ORDER BY v AS SELECT * FROM t WHERE k > 1",
+          "CREATE OR REPLACE TABLE t ENGINE = MergeTree PARTITION BY p ORDER BY v AS SELECT * FROM"
+              + " t WHERE k > 1",
           "CREATE TABLE n CLONE AS t",
           "CREATE VIEW w AS SELECT k FROM t",
           "CREATE MATERIALIZED VIEW w ENGINE = MergeTree ORDER BY k POPULATE AS SELECT k FROM t",
@@ -75,7 +78,8 @@ class StatementFaultsTest {
           "DROP TABLE t SYNC",
           "DROP VIEW inner_feed",
           "DROP TABLE t SETTINGS database_atomic_wait_for_drop_and_detach_synchronously = 0",
-          "CREATE DICTIONARY n (k UInt64, v Int64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE t)) LAYOUT(HASHED()) LIFETIME(0)",
+          "CREATE DICTIONARY n (k UInt64, v Int64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE t))"
+              + " LAYOUT(HASHED()) LIFETIME(0)",
           "CREATE FUNCTION f AS x -> x + 1",
           "CREATE ROLE a, b",
           "CREATE ROLE a, b; GRANT SELECT(k) ON t TO a, b",
@@ -94,16 +98,19 @@ class StatementFaultsTest {
           "TRUNCATE TABLE once",
           "OPTIMIZE TABLE t FINAL",
           "DELETE FROM t WHERE k % 2 = 0",
-          "DELETE FROM patched WHERE k % 2 = 0 SETTINGS lightweight_delete_mode = 'lightweight_update'",
+          "DELETE FROM patched WHERE k % 2 = 0 SETTINGS lightweight_delete_mode ="
+              + " 'lightweight_update'",
           "UPDATE patched SET v = v + 1 WHERE k > 0",
           "ALTER TABLE t DELETE WHERE k % 2 = 1",
           "ALTER TABLE t UPDATE v = v + 1 WHERE 1",
-          "SYSTEM STOP MERGES t; ALTER TABLE t UPDATE v = throwIf(k > 0) WHERE 1 SETTINGS mutations_sync = 0; KILL MUTATION WHERE 1 FORMAT Null",
+          "SYSTEM STOP MERGES t; ALTER TABLE t UPDATE v = throwIf(k > 0) WHERE 1 SETTINGS"
+              + " mutations_sync = 0; KILL MUTATION WHERE 1 FORMAT Null",
           "ALTER TABLE t ADD COLUMN c Int8 DEFAULT 3",
           "ALTER TABLE t MODIFY COLUMN v String",
           "ALTER TABLE t MODIFY COLUMN s REMOVE DEFAULT",
           "ALTER TABLE t MODIFY COLUMN s MODIFY SETTING min_compress_block_size = 100",
-          "ALTER TABLE t MODIFY COLUMN s MODIFY SETTING min_compress_block_size = 100; ALTER TABLE t MODIFY COLUMN s RESET SETTING min_compress_block_size",
+          "ALTER TABLE t MODIFY COLUMN s MODIFY SETTING min_compress_block_size = 100; ALTER TABLE"
+              + " t MODIFY COLUMN s RESET SETTING min_compress_block_size",
           "ALTER TABLE t RENAME COLUMN v TO w",
           "ALTER TABLE t COMMENT COLUMN v 'c'",
           "ALTER TABLE t DROP COLUMN s",
@@ -131,8 +138,10 @@ class StatementFaultsTest {
           "UPDATE patched SET v = 9 WHERE k = 1; ALTER TABLE patched DETACH PARTITION 1",
           "ALTER TABLE t DETACH PARTITION ALL",
           "ALTER TABLE t DETACH PARTITION ALL; ALTER TABLE t ATTACH PARTITION ALL",
-          "ALTER TABLE t DETACH PARTITION ALL; ALTER TABLE t MODIFY COLUMN v Int32; ALTER TABLE t ATTACH PARTITION ALL",
-          "ALTER TABLE t DETACH PARTITION ALL; ALTER TABLE t DROP DETACHED PARTITION ALL SETTINGS allow_drop_detached = 1",
+          "ALTER TABLE t DETACH PARTITION ALL; ALTER TABLE t MODIFY COLUMN v Int32; ALTER TABLE t"
+              + " ATTACH PARTITION ALL",
+          "ALTER TABLE t DETACH PARTITION ALL; ALTER TABLE t DROP DETACHED PARTITION ALL SETTINGS"
+              + " allow_drop_detached = 1",
           "ALTER TABLE u REPLACE PARTITION 1 FROM t",
           "ALTER TABLE u ATTACH PARTITION 1 FROM t",
           "ALTER TABLE t MOVE PARTITION 1 TO TABLE u",
@@ -148,8 +157,10 @@ class StatementFaultsTest {
           "INSERT INTO once" + THREE,
           "INSERT INTO once_source" + THREE,
           "INSERT INTO every VALUES (60, 1, 1, 'a'), (61, 1, 1, 'b'), (62, 2, 1, 'c')",
-          "INSERT INTO every SETTINGS distributed_foreground_insert = 1 VALUES (60, 1, 1, 'a'), (61, 1, 1, 'b')",
-          "BACKUP TABLE t TO Disk('backups', 'b'); RESTORE TABLE t AS restored FROM Disk('backups', 'b')");
+          "INSERT INTO every SETTINGS distributed_foreground_insert = 1 VALUES (60, 1, 1, 'a'),"
+              + " (61, 1, 1, 'b')",
+          "BACKUP TABLE t TO Disk('backups', 'b'); RESTORE TABLE t AS restored FROM Disk('backups',"
+              + " 'b')");
 
   private static final String MOVED =
       "CREATE TABLE moved "
@@ -163,7 +174,8 @@ class StatementFaultsTest {
       List.of(
           MOVED + "ALTER TABLE moved MOVE PARTITION 1 TO DISK 'far'",
           MOVED
-              + "ALTER TABLE moved MOVE PARTITION 1 TO DISK 'far'; ALTER TABLE moved MOVE PART '1_1_1_0' TO DISK 'default'");
+              + "ALTER TABLE moved MOVE PARTITION 1 TO DISK 'far'; ALTER TABLE moved MOVE PART"
+              + " '1_1_1_0' TO DISK 'default'");
 
   /** Why the other kinds of statements and commands are not in the lists. */
   private static final Map<String, String> LEFT_OUT =

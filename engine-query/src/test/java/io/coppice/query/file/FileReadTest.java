@@ -1,0 +1,220 @@
+package io.coppice.query.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+/** Patterns, virtual columns, Hive partitions and the columns of several files. */
+class FileReadTest extends FileStatements {
+  private String names(String pattern) throws IOException {
+    return rows("SELECT _file FROM file('DIR/" + pattern + "', CSV, 'a String')")
+        .replace(".csv", "");
+  }
+
+  @Test
+  void patternsNameEachFileOnceInTheOrderOfPaths() throws IOException {
+    for (String name : List.of("f1", "f2", "f10", "f01", "f02", "sub/s", "sub/deep/t", "[x]")) {
+      write(name + ".csv", "1\n");
+    }
+    Map<String, String> expected = new LinkedHashMap<>();
+    expected.put("f?.csv", "f1|f2");
+    expected.put("f*1.csv", "f01|f1");
+    expected.put("f{1..10}.csv", "f1|f10|f2");
+    expected.put("f{01..10}.csv", "f01|f02|f10");
+    expected.put("f{2..1}.csv", "f1|f2");
+    expected.put("f{2,1,1,77}.csv", "f1|f2");
+    expected.put("{sub/s,f{1,2}}.csv", "f1|f2|s");
+    expected.put("f{0..999999999999999}.csv", "f1|f10|f2");
+    expected.put("*/*.csv", "s");
+    expected.put("**/?.csv", "t|s");
+    expected.put("sub/**", "t|s");
+    expected.put("sub/**.csv", "s");
+    expected.put("sub", "s");
+    expected.put("sub/../f?.csv", "f1|f2");
+    expected.put("[x]*", "[x]");
+    expected.put("none/**/*.csv", "");
+    for (Map.Entry<String, String> one : expected.entrySet()) {
+      assertThat(names(one.getKey())).as(one.getKey()).isEqualTo(one.getValue());
+    }
+    assertThat(rows("SELECT _file FROM file(['DIR/f2.csv', 'DIR/f1.csv'])"))
+        .isEqualTo("f2.csv|f1.csv");
+    refuses(ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE, "SELECT * FROM file('DIR/none*.csv')");
+    refuses(ErrorCode.FILE_DOESNT_EXIST, "SELECT * FROM file('DIR/none.csv', CSV, 'a Int8')");
+    assertThat(
+            rows(
+                "SELECT count() FROM file('DIR/none.csv', CSV, 'a Int8') SETTINGS"
+                    + " engine_file_empty_if_not_exists = 1"))
+        .isEqualTo("0");
+    refuses(ErrorCode.BAD_ARGUMENTS, "SELECT * FROM file('DIR/" + "{a,b}".repeat(20) + "')");
+  }
+
+  @Test
+  @Timeout(60)
+  void aPatternOfManyStarsDoesNotBacktrack() {
+    assertThat(new PathPattern("*a".repeat(60) + "b").matches("a".repeat(250))).isFalse();
+    assertThat(new PathPattern("a/**/b").matches("a/b")).isTrue();
+    assertThat(new PathPattern("a/**.b").matches("a/x/y.b")).isTrue();
+    assertThat(new PathPattern("a?b").matches("a/b")).isFalse();
+  }
+
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege there")
+  void aLoopOfLinksIsReadOnce() throws IOException {
+    write("a/x.csv", "1\n");
+    Files.createSymbolicLink(directory.resolve("a/again"), directory.resolve("a"));
+    assertThat(names("**/*.csv")).isEqualTo("x");
+  }
+
+  @Test
+  void virtualColumnsDescribeTheFileUnlessItHasSuchAColumn() throws IOException {
+    Files.setLastModifiedTime(write("a.csv", "1\n2\n"), FileTime.fromMillis(86_400_500));
+    assertThat(rows("SELECT *, _path, _file, _size, _time FROM file('DIR/./a.csv') LIMIT 1"))
+        .isEqualTo(filled("1 DIR/a.csv a.csv 4 1970-01-02 00:00:00"));
+    assertThat(rows("SELECT _file FROM file('DIR/a.csv', CSV, '_file Int8')")).isEqualTo("1|2");
+  }
+
+  @Test
+  void directoriesGiveColumnsWhoseTypesFitAllFiles() throws IOException {
+    write("y=2023/d=2020-01-02/s=1/p.csv", "a\n1\n");
+    write("y=__HIVE_DEFAULT_PARTITION__/d=2020-01-03/s=x/p.csv", "a\n2\n");
+    String files = "file('DIR/*/*/*/p.csv', CSVWithNames";
+    assertThat(rows("SELECT * FROM " + files + ")"))
+        .isEqualTo("1 2020-01-02 1 2023|2 2020-01-03 x \\N");
+    assertThat(rows("SELECT DISTINCT toTypeName((d, s, y)) FROM " + files + ")"))
+        .isEqualTo("Tuple(Date, LowCardinality(String), Nullable(Int64))");
+    assertThat(rows("SELECT * FROM " + files + ") SETTINGS use_hive_partitioning = 0"))
+        .isEqualTo("1|2");
+    // With a structure they are hidden, unless it names them. Then the files do not have them.
+    assertThat(rows("SELECT *, d FROM " + files + ", 's String, a Int8')"))
+        .isEqualTo("1 1 2020-01-02|x 2 2020-01-03");
+    refuses(ErrorCode.TYPE_MISMATCH, "SELECT s FROM " + files + ", 's Int8, a Int8')");
+    write("z=1/d=2020-01-03/s=x/p.csv", "a\n3\n");
+    assertThat(rows("SELECT sum(a) FROM " + files + ")")).isEqualTo("6");
+    refuses(ErrorCode.INCORRECT_DATA, "SELECT y FROM " + files + ")");
+  }
+
+  @Test
+  void aFilterOnThePathLeavesOtherFilesUnopened() throws IOException {
+    run("INSERT INTO FUNCTION file('DIR/y=1/a.parquet') SELECT number AS n FROM numbers(3)");
+    write("y=2/b.parquet", "not Parquet");
+    String sum = "SELECT sum(n) FROM file('DIR/*/*.parquet') AS f WHERE ";
+    for (String filter :
+        List.of(
+            "y = 1",
+            "f.y < 2 AND n >= 0",
+            "y IN (SELECT 1)",
+            "_file LIKE 'a%'",
+            "match(_path, 'y=1')",
+            "_size > 20",
+            "(y = 1 AND n > 0) OR (y = 3 AND n = 0)")) {
+      assertThat(rows(sum + filter)).as(filter).isEqualTo("3");
+    }
+    assertThat(rows("SELECT sum(n) FROM (SELECT *, y + 1 AS z FROM file('DIR/*/*')) WHERE z = 2"))
+        .isEqualTo("3");
+    assertThat(refuses(ErrorCode.INCORRECT_DATA, sum + "y = 1 OR n = 0"))
+        .hasMessageContaining("b.parquet");
+    // A condition that fails for one path prunes nothing, and fails only for rows that reach it.
+    assertThat(rows("SELECT count() FROM file('DIR/y=1/*') WHERE n > 5 AND intDiv(1, y - 1) = 0"))
+        .isEqualTo("0");
+  }
+
+  @Test
+  void theColumnsAreThoseOfTheFirstFileOrTheUnionOfAll() throws IOException {
+    write("0.jsonl", "");
+    write("1.jsonl", "{\"a\": 1, \"t\": {\"x\": 1}}");
+    write("2.jsonl", "{\"a\": 2, \"b\": \"x\", \"t\": {\"x\": 2}}");
+    assertThat(rows("SELECT * FROM file('DIR/{0,1}.jsonl')")).isEqualTo("1 (1)");
+    assertThat(refuses(ErrorCode.INCORRECT_DATA, "SELECT * FROM file('DIR/*.jsonl')"))
+        .hasMessageContainingAll("2.jsonl", "'b'", "schema_inference_mode");
+    write("3.jsonl", "{\"a\": 2.5, \"t\": {\"y\": [3]}}");
+    assertThat(rows("SELECT * FROM file('DIR/*.jsonl') SETTINGS schema_inference_mode = 'union'"))
+        .isEqualTo("1 (1,[]) \\N|2 (2,[]) x|2.5 (NULL,[3]) \\N");
+    run(
+        "INSERT INTO FUNCTION file('DIR/1.parquet') SELECT toInt8(1) AS a, 'x' AS b",
+        "INSERT INTO FUNCTION file('DIR/2.parquet') SELECT toNullable(7) AS c, toInt64(300) AS A",
+        "SET schema_inference_mode = 'union'");
+    assertThat(
+            rows(
+                "SELECT * FROM file('DIR/*.parquet', Parquet, 'a Int64, b String DEFAULT toString(a"
+                    + " + 1)') WHERE b != 'y'"))
+        .isEqualTo("1 x|300 301");
+    assertThat(rows("SELECT c FROM file('DIR/*.parquet')")).isEqualTo("\\N|7");
+    run("INSERT INTO FUNCTION file('DIR/3.parquet') SELECT [1] AS a");
+    refuses(ErrorCode.TYPE_MISMATCH, "SELECT * FROM file('DIR/*.parquet')");
+  }
+
+  @Test
+  void eachFileHasTheCompressionOfItsName() throws IOException {
+    for (String name : List.of("a.csv", "b.csv.gz", "c.csv.zst", "d.parquet.gz", "e.parquet")) {
+      run("INSERT INTO FUNCTION file('DIR/" + name + "') SELECT number AS c1 FROM numbers(1000)");
+    }
+    assertThat(rows("SELECT sum(c1), uniqExact(_file) FROM file('DIR/*')")).isEqualTo("2497500 5");
+    byte[] whole = Files.readAllBytes(directory.resolve("b.csv.gz"));
+    Files.write(directory.resolve("b.csv.gz"), Arrays.copyOf(whole, whole.length - 20));
+    assertThat(refuses(ErrorCode.CANNOT_READ_ALL_DATA, "SELECT count() FROM file('DIR/*')"))
+        .hasMessageContaining("b.csv.gz");
+  }
+
+  @Test
+  void emptyFilesOfParquetAreSkippedOnlyOnRequest() throws IOException {
+    run("INSERT INTO FUNCTION file('DIR/b.parquet') SELECT 1 AS a");
+    write("a.parquet", "");
+    refuses(ErrorCode.INCORRECT_DATA, "SELECT * FROM file('DIR/*')");
+    assertThat(rows("SELECT * FROM file('DIR/*') SETTINGS engine_file_skip_empty_files = 1"))
+        .isEqualTo("1");
+  }
+
+  @Test
+  void manyFilesKeepTheirOrderOnAnyThreadsAndNoneStaysOpen() throws IOException {
+    for (String format : List.of("parquet", "csv")) {
+      run(
+          "INSERT INTO FUNCTION file('DIR/{_partition_id}."
+              + format
+              + "') PARTITION BY 100 + intDiv(c1, 50)"
+              + " SELECT number AS c1 FROM numbers(3000)");
+      String files = "file('DIR/*." + format + "')";
+      for (int threads : new int[] {1, 3}) {
+        run("SET max_threads = " + threads);
+        assertThat(rows("SELECT groupArray(c1) = range(3000) FROM " + files)).isEqualTo("1");
+        assertThat(rows("SELECT c1 FROM " + files + " WHERE c1 % 1000 = 999"))
+            .isEqualTo("999|1999|2999");
+        assertThat(rows("SELECT c1 FROM " + files + " LIMIT 1 OFFSET 120")).isEqualTo("120");
+        refuses(
+            ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO,
+            "SELECT sum(throwIf(c1 = 777)) FROM " + files);
+        refuses(
+            ErrorCode.TOO_MANY_ROWS,
+            "SELECT sum(c1) FROM " + files + " SETTINGS max_rows_to_read = 999");
+        run("EXPLAIN SELECT * FROM " + files, "DESCRIBE " + files);
+      }
+    }
+    Path descriptors = Path.of("/proc/self/fd");
+    if (Files.isDirectory(
+        descriptors)) { // elsewhere, an open file keeps the directory from being deleted
+      try (Stream<Path> open = Files.list(descriptors)) {
+        assertThat(open.filter(this::isInDirectory)).isEmpty();
+      }
+    }
+  }
+
+  private boolean isInDirectory(Path descriptor) {
+    try {
+      return Files.readSymbolicLink(descriptor).startsWith(directory);
+    } catch (IOException closedMeanwhile) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,277 @@
+package io.coppice.query.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
+import io.coppice.fixtures.Sweep;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * No row group that statistics skip has a row that passes, and every way of decoding gives the same
+ * rows. Random conditions on a file are compared with those on a copy in memory.
+ */
+@Tag("sweep")
+class ParquetScanPropertyTest extends FileStatements {
+  /**
+   * A column.
+   *
+   * @param declared the types that it is read as
+   * @param values ascending, with the edges of its type
+   */
+  private record Column(String name, String type, List<String> declared, List<String> values) {}
+
+  private static Column column(String name, String type, String declared, String values) {
+    return new Column(
+        name, type, List.of(declared.split("\\|", -1)), List.of(values.split("\\|", -1)));
+  }
+
+  private static final List<Column> COLUMNS =
+      List.of(
+          column(
+              "i",
+              "Int32",
+              "Int32|Int64|Float64|String|Decimal(18, 2)",
+              "-2147483648|-5|0|1|9|10|100|2147483647"),
+          column("b", "UInt8", "UInt8|Int16|UInt64", "0|1|127|128|255"),
+          column("u", "UInt32", "UInt32|Int64", "0|7|2147483647|2147483648|4294967295"),
+          column(
+              "w",
+              "UInt64",
+              "UInt64|Int128|String",
+              "0|3|9223372036854775807|9223372036854775808|18446744073709551615"),
+          column("f", "Float64", "Float64", "-inf|-1.5|-0.|0.|1e-300|2.5|inf|nan"),
+          column("g", "Float32", "Float32|Float64", "-2|-0.|0.|0.25|3|nan"),
+          column(
+              "d",
+              "Decimal(9, 2)",
+              "Decimal(9, 2)|Decimal(18, 4)|Decimal(38, 2)",
+              "-9999999.99|-1.29|-0.01|0|1.28|2.56|9999999.99"),
+          column("e", "Decimal(38, 2)", "Decimal(38, 2)", "-1e30|-1.29|0|1.28|1e19|1e30"),
+          column(
+              "s",
+              "String",
+              "String|LowCardinality(String)",
+              "''|'A'|'a'|'ab'|'abc'|'b'|'z'|'é'|'日本'"),
+          column(
+              "day",
+              "Date32",
+              "Date32|Date|DateTime",
+              "'1970-01-02'|'2024-10-26'|'2024-10-27'|'2024-11-01'|'2100-01-01'"),
+          column(
+              "t",
+              "DateTime64(3, 'UTC')",
+              "DateTime64(3)|DateTime|DateTime('Asia/Tokyo')|DateTime64(6, 'Europe/Berlin')",
+              "'2024-10-26 14:59:59'|'2024-10-26 15:00:00'|'2024-10-26 23:59:59'|'2024-10-27"
+                  + " 00:30:00'|'2024-10-27 01:30:00'|'2024-10-27 09:00:00'"),
+          column("yes", "Bool", "Bool|UInt8", "false|true"));
+
+  private static final int ROWS = 160;
+  private static final int GROUP_ROWS = 8;
+
+  private Random random;
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  @Test
+  void conditionsSelectTheRowsOfACopyInMemory() throws IOException, SQLException {
+    long skipping = 0;
+    int seeds = Seeds.count(Sweep.size(4, 60));
+    for (long seed = Seeds.seed(); seed < Seeds.seed() + seeds; seed++) {
+      random = new Random(new SplittableRandom(seed).nextLong());
+      run("SET session_timezone = 'UTC'");
+      run(
+          "SET engine_file_truncate_on_insert = 1, output_format_parquet_row_group_size = "
+              + GROUP_ROWS);
+      writeRows();
+      String written = rows("SELECT * FROM source");
+      run("INSERT INTO FUNCTION file('DIR/own.parquet') SELECT * FROM source");
+      assertThat(
+              rows(
+                  "SELECT * FROM file('DIR/own.parquet', Parquet, '%s')"
+                      .formatted(structure(Column::type).replace("'", "''"))))
+          .as("seed %d", seed)
+          .isEqualTo(written);
+      run("SET session_timezone = '" + pick(List.of("UTC", "Asia/Tokyo", "Europe/Berlin")) + "'");
+      Map<Column, String> types = new HashMap<>();
+      COLUMNS.forEach(column -> types.put(column, pick(column.declared())));
+      String declared =
+          structure(types::get)
+              .replace("Nullable(LowCardinality(String))", "LowCardinality(Nullable(String))");
+      for (Column column : COLUMNS) {
+        if (random.nextInt(4) == 0) { // its NULLs become defaults
+          declared =
+              declared.replace(
+                  " " + column.name() + " Nullable(" + types.get(column) + ")",
+                  " " + column.name() + " " + types.get(column));
+        }
+      }
+      declared = declared.replace("'", "''");
+      run(
+          "CREATE OR REPLACE TEMPORARY TABLE copy ENGINE = Memory AS SELECT * FROM"
+              + " file('DIR/own.parquet', Parquet, '"
+              + declared
+              + "')");
+      String name = seed % 2 == 0 ? "own" : rewrittenByDuckDb();
+      String file = "file('DIR/" + name + ".parquet', Parquet, '" + declared + "')";
+      assertThat(rows("SELECT * FROM " + file).replace("-0 ", "0 "))
+          .as("seed %d", seed)
+          .isEqualTo(rows("SELECT * FROM copy").replace("-0 ", "0 "));
+      for (int i = 0; i < 80; i++) {
+        String where = " WHERE " + condition(2);
+        String expected;
+        try {
+          expected = rows("SELECT id, s FROM copy" + where);
+        } catch (EngineException e) {
+          continue; // the declared type has no such comparison
+        }
+        assertThat(rows("SELECT id, s FROM " + file + where))
+            .as("seed %d: %s%s", seed, file, where)
+            .isEqualTo(expected);
+        skipping += name.equals("own") && session.read().rows() < ROWS ? 1 : 0;
+      }
+    }
+    session.dropTemporaryTables();
+    assertThat(skipping).as("queries that skipped a row group").isGreaterThan(seeds / 2 * 10L);
+  }
+
+  private static String structure(Function<Column, String> type) {
+    return COLUMNS.stream()
+        .map(column -> ", " + column.name() + " Nullable(" + type.apply(column) + ")")
+        .collect(Collectors.joining("", "id UInt32", ""));
+  }
+
+  /** The values of a row group are neighbours, and none, some or all are NULL. */
+  private void writeRows() throws IOException {
+    StringBuilder rows = new StringBuilder();
+    int[] first = new int[COLUMNS.size()];
+    int[] nulls = new int[COLUMNS.size()];
+    for (int row = 0; row < ROWS; row++) {
+      rows.append(row == 0 ? "(" : "), (").append(row);
+      for (int i = 0; i < first.length; i++) {
+        List<String> values = COLUMNS.get(i).values();
+        if (row % GROUP_ROWS == 0) {
+          first[i] = random.nextInt(values.size());
+          nulls[i] = pick(List.of(0, 0, 0, 3, 10));
+        }
+        String value = values.get((first[i] + random.nextInt(4) / 3) % values.size());
+        rows.append(", ").append(random.nextInt(10) < nulls[i] ? "NULL" : value);
+      }
+    }
+    run(
+        "CREATE OR REPLACE TEMPORARY TABLE source ("
+            + structure(Column::type)
+            + ") ENGINE = Memory",
+        "INSERT INTO source VALUES " + rows + ")");
+  }
+
+  /** DuckDB's row groups have at least 2,048 rows, so each small one becomes a file. */
+  private String rewrittenByDuckDb() throws SQLException {
+    String options =
+        pick(
+            List.of(
+                "",
+                ", PARQUET_VERSION v2",
+                ", COMPRESSION zstd, DICTIONARY_SIZE_LIMIT 0",
+                ", COMPRESSION uncompressed"));
+    try (Connection connection = DriverManager.getConnection("jdbc:duckdb:");
+        Statement statement = connection.createStatement()) {
+      for (int from = 0; from < ROWS; from += GROUP_ROWS) {
+        statement.execute(
+            filled(
+                "COPY (FROM 'DIR/own.parquet' WHERE id BETWEEN %d AND %d) TO 'DIR/duck%03d.parquet' (FORMAT parquet%s)"
+                    .formatted(from, from + GROUP_ROWS - 1, from, options)));
+      }
+    }
+    return "duck*";
+  }
+
+  private String condition(int depth) {
+    if (depth > 0 && random.nextInt(3) == 0) {
+      return random.nextInt(3) == 0
+          ? "NOT (" + condition(depth - 1) + ")"
+          : "("
+              + condition(depth - 1)
+              + pick(List.of(" AND ", " OR "))
+              + condition(depth - 1)
+              + ")";
+    }
+    Column column = pick(COLUMNS);
+    List<String> forms =
+        new ArrayList<>(
+            List.of(
+                "@ $ #",
+                "@ $ #",
+                "@ $ #",
+                "# $ @",
+                "@ IN (#, #)",
+                "@ NOT IN (#, #)",
+                "@ BETWEEN # AND #",
+                "@ IS NULL",
+                "@ IS NOT NULL",
+                "ifNull(@, #) $ #"));
+    forms.addAll(
+        switch (column.name()) {
+          case "s" -> List.of("@ LIKE 'a%'", "NOT startsWith(@, 'ab')", "length(@) $ 1");
+          case "t" -> List.of("toDate(@) $ '2024-10-27'", "toHour(@) $ 2", "toStartOfDay(@) $ #");
+          case "day" -> List.of("toYYYYMM(@) $ 202410", "toDateTime(@) $ '2024-10-27 00:00:00'");
+          default ->
+              List.of(
+                  "-@ $ #", "@ + 1 $ #", "toInt8(@) $ 1", "@ $ 0.5", "@ $ -1", "toFloat64(@) $ #");
+        });
+    return Pattern.compile("[@$#]")
+        .matcher(pick(forms))
+        .replaceAll(
+            hole ->
+                switch (hole.group()) {
+                  case "@" -> column.name();
+                  case "#" -> pick(column.values());
+                  default -> pick(List.of("=", "!=", "<", "<=", ">", ">="));
+                });
+  }
+
+  /** The writer merges the statistics of pages, and one page has a NaN as its first value. */
+  @Test
+  void largeRowGroupsAreDividedAndKeepEveryRow() throws IOException {
+    String rows =
+        "SELECT number AS k, if(k % 7 = 0, NULL, toString(k % (1 + intDiv(k, 3)))) AS s, if(k ="
+            + " 20000, nan, toFloat64(k)) AS f, nullIf(k % 5, 2) AS few, [k] AS list FROM"
+            + " numbers(280000)";
+    run("INSERT INTO FUNCTION file('DIR/a.parquet') " + rows);
+    for (String query :
+        List.of(
+            "SELECT sum(cityHash64(k, ifNull(s, 'none'), ifNull(few, 9))) FROM #",
+            "SELECT k, s, few FROM # WHERE k % 20000 = 19999",
+            "SELECT s, list FROM # WHERE f = 20001 OR f = 279999")) {
+      String expected = rows(query.replace("#", "(" + rows + ")"));
+      for (String settings :
+          List.of("max_threads = 3", "max_memory_usage = 4e8", "max_memory_usage = 3e7")) {
+        assertThat(rows(query.replace("#", "file('DIR/a.parquet')") + " SETTINGS " + settings))
+            .as(query + " " + settings)
+            .isEqualTo(expected);
+      }
+      // The first row group of a query is read by one thread, and a later one is divided.
+      if (!query.contains("sum(")) {
+        assertThat(rows(query.replace("#", "file(['DIR/a.parquet', 'DIR/a.parquet'])")))
+            .isEqualTo(expected + "|" + expected);
+      }
+    }
+  }
+}
