@@ -81,7 +81,7 @@ SELECT table_name, table_type FROM information_schema.tables WHERE table_schema 
 SELECT COLUMN_NAME, IS_NULLABLE, DATA_TYPE, column_comment FROM INFORMATION_SCHEMA.COLUMNS AS c WHERE c.TABLE_NAME = 'shelf' ORDER BY ordinal_position;
 SELECT column_name FROM information_schema.key_column_usage WHERE table_name = 'shelf';
 SELECT count() FROM (SELECT * FROM information_schema.schemata WHERE schema_name = currentDatabase());
-SELECT * FROM information_schema.views;
+SELECT * FROM information_schema.views WHERE table_schema = currentDatabase();
 SELECT * FROM information_schema.referential_constraints;
 SELECT * FROM information_schema.nothing;
 -- expect:

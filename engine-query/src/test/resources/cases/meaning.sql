@@ -256,9 +256,11 @@ SELECT k FROM sets;
 -- case view_of_temporary_table: a view does not read the catalog's table in place of the temporary one
 CREATE TABLE t (k UInt8) ENGINE = Memory;
 CREATE TEMPORARY TABLE t (k UInt8);
+INSERT INTO t VALUES (2);
 CREATE VIEW v AS SELECT k FROM t;
+SELECT * FROM v;
 -- expect:
--- error 36
+-- 2
 
 -- case function_in_stored_queries: an SQL function keeps its meaning in a view and beside a WITH, and is refused where a mutation would have to correlate it
 CREATE TABLE banned (id UInt32) ENGINE = MergeTree ORDER BY id;

@@ -100,6 +100,13 @@ public final class BlockChannel implements AutoCloseable {
     endFrame();
   }
 
+  /** Writes a Log packet with a batch, which is borrowed. */
+  public void writeLog(VectorSchemaRoot lines) throws IOException {
+    begin(ServerPacket.LOG.number(), "");
+    BlockFormat.write(lines, sink(compressesLogs()), revision, allocator);
+    endFrame();
+  }
+
   /** Writes a TableColumns packet, from which a client computes the defaults of an INSERT. */
   public void writeTableColumns(String description) throws IOException {
     connection.output().putVarUInt(ServerPacket.TABLE_COLUMNS.number());

@@ -173,8 +173,24 @@ public final class BlockFormat {
     sink.putVarUInt(rows);
   }
 
+  /** A type without what a client of that revision would not understand. */
+  private static DataType known(DataType type, int revision) {
+    if (revision >= Revision.LOW_CARDINALITY) {
+      return type;
+    }
+    if (type instanceof DataType.LowCardinalityType low) {
+      return known(low.inner(), revision);
+    }
+    if (type instanceof DataType.DateTimeType && revision < Revision.ZONE_IN_DATE_TIME) {
+      return new DataType.DateTimeType(Optional.empty());
+    }
+    return type.isContainer() || type instanceof DataType.NullableType
+        ? type.withChildren(type.children().stream().map(child -> known(child, revision)).toList())
+        : type;
+  }
+
   private static DataType describe(Field field, Sink sink, int revision) throws IOException {
-    DataType type = ArrowMapping.typeOf(field);
+    DataType type = known(ArrowMapping.typeOf(field), revision);
     putString(field.getName(), sink);
     putString(type.text(), sink);
     if (revision >= Revision.CUSTOM_SERIALIZATION) {

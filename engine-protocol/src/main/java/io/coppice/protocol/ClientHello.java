@@ -33,7 +33,7 @@ public record ClientHello(
    * 18.16 does so and also leaves them in the statement's text.
    */
   public boolean alwaysSendsBlocks() {
-    return revision == Revision.OLDEST && name.equals("ClickHouse client");
+    return revision <= Revision.OLDEST && name.equals("ClickHouse client");
   }
 
   /** Reads what follows the packet's number. */
@@ -45,7 +45,8 @@ public record ClientHello(
     String database = in.name();
     String user = in.name();
     String password = in.name();
-    return new ClientHello(name, Revision.agreed(revision), database, user, password);
+    return new ClientHello(
+        name, Revision.agreed(revision, Revision.OLDEST_CLIENT), database, user, password);
   }
 
   /** Reads what the client adds after the server's answer. */
@@ -70,7 +71,8 @@ public record ClientHello(
     if (List.of(in.name(), in.name()).contains("chunked")) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "chunked packets are not supported; set the peer's proto_caps to notchunked or chunked_optional");
+          "chunked packets are not supported; set the peer's proto_caps to notchunked or"
+              + " chunked_optional");
     }
   }
 

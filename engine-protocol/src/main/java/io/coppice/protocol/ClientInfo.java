@@ -14,7 +14,7 @@ import java.io.IOException;
  *   u8 interface
  *     1 (TCP):  string OS user, string host, string client name, varint major, minor, revision
  *     2 (HTTP): u8 method, string user agent, [54443] string forwarded for, [54447] string referer
- *   string quota key, [54448] varint distributed depth, TCP: varint patch
+ *   [54060] string quota key, [54448] varint distributed depth, [54401] TCP: varint patch
  *   [54442] u8 traced, and if so 16 bytes trace id, u64 span id, string state, u8 flags
  *   [54453] three varints of parallel replicas, [54475] two varints of a position in a script
  *   [54476] u8 has token, and if so a string
@@ -80,9 +80,9 @@ public record ClientInfo(
       in.fixed(1);
       skipNames(in, revision >= Revision.REFERER ? 3 : revision >= Revision.FORWARDED_FOR ? 2 : 1);
     }
-    in.name(); // quota key
+    skipNames(in, revision >= Revision.QUOTA_KEY ? 1 : 0);
     int depth = revision >= Revision.DISTRIBUTED_DEPTH ? in.count("forwardings", 1 << 20) : 0;
-    skipNumbers(in, via == TCP ? 1 : 0);
+    skipNumbers(in, via == TCP && revision >= Revision.VERSION_PATCH ? 1 : 0);
     if (revision >= Revision.OPEN_TELEMETRY && in.flag()) {
       in.read(new byte[24], 0, 24);
       in.name();

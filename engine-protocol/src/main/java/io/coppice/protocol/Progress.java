@@ -12,9 +12,20 @@ import java.io.IOException;
  * </pre>
  */
 public record Progress(
-    long readRows, long readBytes, long writtenRows, long writtenBytes, long elapsedNanos) {
+    long readRows,
+    long readBytes,
+    long writtenRows,
+    long writtenBytes,
+    long elapsedNanos,
+    long totalRows) {
   /** Nothing. */
   public static final Progress NONE = new Progress(0, 0, 0, 0, 0);
+
+  /** Progress that announces no rows to read. */
+  public Progress(
+      long readRows, long readBytes, long writtenRows, long writtenBytes, long elapsedNanos) {
+    this(readRows, readBytes, writtenRows, writtenBytes, elapsedNanos, 0);
+  }
 
   /** The sum of both. */
   public Progress plus(Progress more) {
@@ -32,13 +43,14 @@ public record Progress(
         readBytes + sign * other.readBytes,
         writtenRows + sign * other.writtenRows,
         writtenBytes + sign * other.writtenBytes,
-        elapsedNanos + sign * other.elapsedNanos);
+        elapsedNanos + sign * other.elapsedNanos,
+        totalRows + sign * other.totalRows);
   }
 
   static Progress read(WireReader in, int revision) throws IOException {
     long rows = in.varUInt();
     long bytes = in.varUInt();
-    in.varUInt();
+    long total = in.varUInt();
     if (revision >= Revision.TOTAL_BYTES_IN_PROGRESS) {
       in.varUInt();
     }
@@ -48,13 +60,14 @@ public record Progress(
         bytes,
         writes ? in.varUInt() : 0,
         writes ? in.varUInt() : 0,
-        revision >= Revision.ELAPSED_IN_PROGRESS ? in.varUInt() : 0);
+        revision >= Revision.ELAPSED_IN_PROGRESS ? in.varUInt() : 0,
+        total);
   }
 
   /** The whole packet. */
   public ByteWriter packet(int revision) {
     ByteWriter out = ServerPacket.PROGRESS.begin().varUInt(readRows).varUInt(readBytes);
-    out.zeros(revision >= Revision.TOTAL_BYTES_IN_PROGRESS ? 2 : 1);
+    out.varUInt(totalRows).zeros(revision >= Revision.TOTAL_BYTES_IN_PROGRESS ? 1 : 0);
     if (revision >= Revision.WRITE_PROGRESS) {
       out.varUInt(writtenRows).varUInt(writtenBytes);
     }

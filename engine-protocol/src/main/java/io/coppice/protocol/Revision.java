@@ -8,8 +8,11 @@ import io.coppice.base.error.ErrorCode;
  * lower of the revisions that they announce in the handshake.
  */
 public final class Revision {
-  /** That of ClickHouse 18.16.1, the oldest that is supported. */
+  /** That of ClickHouse 18.16.1, the oldest server that is supported. */
   public static final int OLDEST = 54412;
+
+  /** That of the oldest client that is served: the first whose queries say where they come from. */
+  static final int OLDEST_CLIENT = 54032;
 
   /** That of ClickHouse 26.7, which Coppice announces. */
   public static final int CURRENT = 54488;
@@ -26,6 +29,12 @@ public final class Revision {
   /** From here on a server answers each block of an INSERT with profile events. */
   public static final int PROFILE_EVENTS_IN_INSERT = 54456;
 
+  static final int SERVER_TIME_ZONE = 54058;
+  static final int QUOTA_KEY = 54060;
+  static final int ZONE_IN_DATE_TIME = 54337;
+  static final int DISPLAY_NAME = 54372;
+  static final int VERSION_PATCH = 54401;
+  static final int LOW_CARDINALITY = 54405;
   static final int WRITE_PROGRESS = 54420;
   static final int INTERSERVER_SECRET = 54441;
   static final int OPEN_TELEMETRY = 54442;
@@ -67,15 +76,15 @@ public final class Revision {
   /**
    * The revision to speak with a peer.
    *
-   * @throws EngineException NOT_IMPLEMENTED for one older than {@link #OLDEST}
+   * @throws EngineException NOT_IMPLEMENTED for one older than {@code oldest}
    */
-  static int agreed(long announced) {
-    if (announced < OLDEST) {
+  static int agreed(long announced, int oldest) {
+    if (announced < oldest) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "protocol revision %s is not supported; the oldest is %d, that of ClickHouse 18.16",
+          "protocol revision %s is not supported; the oldest is %d",
           Long.toUnsignedString(announced),
-          OLDEST);
+          oldest);
     }
     return (int) Math.min(announced, CURRENT);
   }

@@ -64,7 +64,7 @@ public final class ServerException extends EngineException {
 
   /** The whole packet that reports an error. */
   public static ByteWriter packet(EngineException error) {
-    String message = String.valueOf(error.getMessage());
+    String message = ErrorPhrases.opened(error.code(), String.valueOf(error.getMessage()));
     return ServerPacket.EXCEPTION
         .begin()
         .u32(error instanceof ServerException remote ? remote.number : error.code().number())

@@ -8,7 +8,8 @@ import java.io.IOException;
  *
  * <pre>
  *   string name, varint major, minor, revision, [54471] varint version of parallel replicas
- *   string time zone, string display name, varint patch, [54470] two strings on chunks
+ *   [54058] string time zone, [54372] string display name, [54401] varint patch
+ *   [54470] two strings on chunks
  *   [54461] varint count and pairs of strings: rules for passwords, [54462] u64 nonce
  *   [54474] settings, [54477] varint version of plans, [54479] varint version of cluster functions
  * </pre>
@@ -32,7 +33,7 @@ public record ServerHello(String name, int revision, String timeZone, String dis
     String name = in.name();
     in.varUInt();
     in.varUInt();
-    int revision = Math.min(clientRevision, Revision.agreed(in.varUInt()));
+    int revision = Math.min(clientRevision, Revision.agreed(in.varUInt(), Revision.OLDEST));
     if (revision >= Revision.PARALLEL_REPLICAS_VERSION) {
       in.varUInt();
     }
@@ -67,7 +68,15 @@ public record ServerHello(String name, int revision, String timeZone, String dis
     ByteWriter out = ServerPacket.HELLO.begin().string(name);
     out.varUInt(Revision.MAJOR).varUInt(Revision.MINOR).varUInt(revision);
     out.zeros(revision >= Revision.PARALLEL_REPLICAS_VERSION ? 1 : 0);
-    out.string(timeZone).string(displayName).varUInt(Revision.PATCH);
+    if (revision >= Revision.SERVER_TIME_ZONE) {
+      out.string(timeZone);
+    }
+    if (revision >= Revision.DISPLAY_NAME) {
+      out.string(displayName);
+    }
+    if (revision >= Revision.VERSION_PATCH) {
+      out.varUInt(Revision.PATCH);
+    }
     if (revision >= Revision.CHUNKED_PACKETS) {
       out.string(ClientHello.NOT_CHUNKED).string(ClientHello.NOT_CHUNKED);
     }

@@ -17,6 +17,7 @@ import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.Extremes;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.statement.StatementResult;
@@ -57,6 +58,7 @@ public final class QueryResult implements AutoCloseable {
   private ColumnBatch columns;
   private long batchBytes;
   private Optional<Rows> totals = Optional.empty();
+  private Optional<Extremes> extremes = Optional.empty();
   private JsonTextBatch texts;
   private Optional<QuotaCharge> charge = Optional.empty();
   private Optional<UserLimits.RunningStatement> running = Optional.empty();
@@ -84,6 +86,11 @@ public final class QueryResult implements AutoCloseable {
     result.running = Optional.of(running);
     rows.markAsOutput();
     return result;
+  }
+
+  /** Makes this result keep the extremes of its rows. */
+  void keepExtremes() {
+    extremes = Optional.of(new Extremes(rows.columns(), context.allocator()));
   }
 
   /** The result of a statement that gives no rows. */
@@ -144,7 +151,10 @@ public final class QueryResult implements AutoCloseable {
     return rows != null;
   }
 
-  /** Rows that an INSERT or a query INTO OUTFILE wrote. */
+  /**
+   * Rows that an INSERT or a query INTO OUTFILE wrote; in a session of JDBC also those of a DELETE
+   * or UPDATE.
+   */
   public long writtenRows() {
     return writtenRows;
   }
@@ -189,6 +199,7 @@ public final class QueryResult implements AutoCloseable {
         if (count > 0) {
           batchBytes = asColumns ? prepare(columns) : Batches.sizeBytes(rows.batch());
           charge.ifPresent(quotas -> quotas.gave(count, batchBytes));
+          extremes.ifPresent(kept -> kept.add(asColumns ? columns.toArrow() : rows.batch()));
           return true;
         }
       }
@@ -274,6 +285,14 @@ public final class QueryResult implements AutoCloseable {
   }
 
   /**
+   * Under the setting {@code extremes}, a row with the least value of each column and one with the
+   * greatest. They stay owned by the result, and are there once {@link #next} has returned false.
+   */
+  public Optional<VectorSchemaRoot> extremes() {
+    return extremes.filter(any -> ended).flatMap(Extremes::rows);
+  }
+
+  /**
    * How many rows the query has at least without its LIMIT; empty if it has none. It is there once
    * {@link #next} has returned false.
    */
@@ -309,6 +328,7 @@ public final class QueryResult implements AutoCloseable {
     if (rows != null) {
       try {
         release();
+        extremes.ifPresent(Extremes::close);
         Closing.all(Stream.concat(totals.stream(), Stream.of(rows)).toList());
       } finally {
         running.orElseThrow().close();

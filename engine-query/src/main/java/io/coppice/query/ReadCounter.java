@@ -19,4 +19,9 @@ public final class ReadCounter {
   public long bytes() {
     return progress.bytes();
   }
+
+  /** The rows to read in all, as far as that is known yet. A LIMIT can end the statement sooner. */
+  public long totalRows() {
+    return progress.totalRows();
+  }
 }

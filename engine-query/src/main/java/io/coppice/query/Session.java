@@ -15,10 +15,12 @@ import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Script;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Explain;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Kill;
@@ -27,6 +29,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.UpdateRows;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
@@ -99,6 +102,7 @@ public final class Session {
   private final Optional<Caller> client;
   private TemporaryTables temporary = new TemporaryTables();
   private boolean refusesChanges;
+  private boolean countsChanges;
   private boolean forwarded;
 
   private Optional<String> onBehalfOf = Optional.empty();
@@ -289,14 +293,27 @@ public final class Session {
     }
   }
 
-  /** Runs a statement with parameters to its end. Returns the number of rows that it inserted. */
+  /**
+   * Runs a statement with parameters to its end. Returns the number of rows that it inserted, or
+   * that the condition of a DELETE or UPDATE found.
+   */
   public long update(String sql, Object... parameters) throws IOException {
+    boolean before = countsChanges;
+    countsChanges = true;
     try (QueryResult result = prepare(sql).execute(parameters)) {
       while (result.next()) {
         // Errors may come with the rows, as those of ON CLUSTER do.
       }
       return result.writtenRows();
+    } finally {
+      countsChanges = before;
     }
+  }
+
+  /** Makes each DELETE and UPDATE count its rows for {@link QueryResult#writtenRows}. */
+  @Internal
+  public void countChanges() {
+    countsChanges = true;
   }
 
   /** As {@link #execute(String, InputStream)}, for a statement of a script. */
@@ -443,7 +460,14 @@ public final class Session {
       access = permissions();
       requireAllowed(statement, effect);
       changed |= effect.changes();
-      return charged(statement, data, access);
+      QueryResult result = charged(statement, data, access);
+      if (countsChanges
+          && (statement instanceof DeleteRows || statement instanceof UpdateRows)
+          && !result.givesRows()
+          && result.writtenRows() == 0) {
+        changed = changedBefore; // it found no row
+      }
+      return result;
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       if (statement instanceof Insert
           && read.rows() == 0
@@ -492,6 +516,13 @@ public final class Session {
   /** The text of a setting that this session has changed. */
   public Optional<String> setting(String name) {
     return Optional.ofNullable(state.settings().get(name)).map(Settings::text);
+  }
+
+  /** The value of a setting, if a statement or this session states it. */
+  @Internal
+  public <T> Optional<T> setting(SettingKey<T> key, Statement statement) {
+    return key.given(StatementDeclarations.querySettings(statement))
+        .or(() -> key.given(state.settings()));
   }
 
   /** Whether a server is to keep a statement in its query log: {@code log_queries}. */
@@ -590,7 +621,8 @@ public final class Session {
               state.login(),
               access,
               onBehalfOf);
-      StatementResult outcome = new Execution(context, state, data, stage).run(given, !forwarded);
+      StatementResult outcome =
+          new Execution(context, state, data, stage, countsChanges).run(given, !forwarded);
       outcome.session().ifPresent(next -> state = next);
       if (given instanceof Insert) {
         state = state.afterInsert();
@@ -603,7 +635,11 @@ public final class Session {
         context.read().tookEffect();
       }
       handedOver = true;
-      return QueryResult.of(outcome.rows().get(), context, given.format(), running);
+      QueryResult result = QueryResult.of(outcome.rows().get(), context, given.format(), running);
+      if (given instanceof Query && stage.isEmpty() && QueryKeys.EXTREMES.in(all)) {
+        result.keepExtremes();
+      }
+      return result;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the statement");
     } finally {

@@ -133,6 +133,7 @@ class SqlCasesTest {
             writer.write(result.batch());
           }
           result.totals().ifPresent(writer::totals);
+          result.extremes().ifPresent(writer::extremes);
           writer.finish(new BatchWriter.Statistics(0, 0, 0, result.rowsBeforeLimit()));
         }
       }

@@ -3,6 +3,7 @@ package io.coppice.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.fixtures.Golden;
+import io.coppice.fixtures.peer.ConnectPeer;
 import io.coppice.fixtures.peer.NpmClientPeer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,7 +35,8 @@ class ClientsPeerTest {
 
   /** The types that the golden tables have not. */
   private static final String OTHERS =
-      "(id UInt32, i IntervalDay, s SimpleAggregateFunction(max, Int32), r Ring, l LineString, ml MultiLineString, mp MultiPolygon)";
+      "(id UInt32, i IntervalDay, s SimpleAggregateFunction(max, Int32), r Ring, l LineString, ml"
+          + " MultiLineString, mp MultiPolygon)";
 
   @TempDir static Path directory;
   private static CoppiceServer server;
@@ -82,7 +85,8 @@ class ClientsPeerTest {
                       one.expectedNative().orElseThrow())),
           () ->
               client.sql(
-                  "INSERT INTO source VALUES (1, 3, -5, [(1, 2.5)], [(0, 0), (1, 1)], [[(3, 4)]], [[[(5, 6), (7, 8)]]])"));
+                  "INSERT INTO source VALUES (1, 3, -5, [(1, 2.5)], [(0, 0), (1, 1)], [[(3, 4)]],"
+                      + " [[[(5, 6), (7, 8)]]])"));
       if (columns.contains(
           "`fs`")) { // both clients decode it as UTF-8, after which it would not fit
         client.sql("ALTER TABLE source UPDATE fs = 'a€' WHERE id > 3 SETTINGS mutations_sync = 1");
@@ -166,5 +170,41 @@ class ClientsPeerTest {
       seen.add("refused");
     }
     return seen;
+  }
+
+  private static final String LATE =
+      "SELECT sipHash64(number + throwIf(number = 590000, 'late')) FROM numbers(600000)";
+
+  @Test
+  void theClientForPythonReadsAnErrorBehindRows() {
+    assertThat(
+            ConnectPeer.run(
+                    ours.address().getPort(),
+                    """
+                    for compress in (False, 'gzip', 'zstd'):
+                        for progress in (0, 1):
+                            own = clickhouse_connect.get_client(host='127.0.0.1', port=int(sys.argv[1]), compress=compress)
+                            try:
+                                own.query("%s", settings={'send_progress_in_http_headers': progress})
+                            except Exception as e:
+                                print('Code: 395' in str(e) and ': late.' in str(e) or e)
+                    """
+                        .formatted(LATE))
+                .lines())
+        .hasSize(6)
+        .containsOnly("True");
+  }
+
+  @Test
+  void theClientForNodeReadsAnErrorBehindRowsOrProgress() {
+    assertThat(NpmClientPeer.errors(ours.address(), LATE).lines())
+        .hasSize(4)
+        .allSatisfy(line -> assertThat(line).matches("395 .*: late"));
+    assertThat(
+            NpmClientPeer.errors(
+                    ours.address(), "SELECT count() FROM (" + LATE + ") WHERE NOT ignore(*)")
+                .lines())
+        .hasSize(4)
+        .allSatisfy(line -> assertThat(line).matches("395 .*: late"));
   }
 }

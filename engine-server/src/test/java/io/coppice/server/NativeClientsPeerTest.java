@@ -63,14 +63,14 @@ class NativeClientsPeerTest {
             () ->
                 client(
                     """
-                CREATE DATABASE other;
-                USE other;
-                CREATE TABLE u (k UInt8, l LowCardinality(String)) ENGINE = MergeTree ORDER BY k;
-                SELECT absent FROM u;
-                INSERT INTO u VALUES (1, 'one'), (1 + 1, 'two');
-                SELECT * FROM u FORMAT CSV;
-                SHOW TABLES;
-                """,
+                    CREATE DATABASE other;
+                    USE other;
+                    CREATE TABLE u (k UInt8, l LowCardinality(String)) ENGINE = MergeTree ORDER BY k;
+                    SELECT absent FROM u;
+                    INSERT INTO u VALUES (1, 'one'), (1 + 1, 'two');
+                    SELECT * FROM u FORMAT CSV;
+                    SHOW TABLES;
+                    """,
                     "-n",
                     "--ignore-error"))
         .hasMessageContainingAll("status 47", "Code: 47", "1,\"one\"\n2,\"two\"\nu\n");
@@ -99,7 +99,8 @@ class NativeClientsPeerTest {
   @Test
   void thePythonDriverGetsTheTotalsAsALastRow() {
     String script =
-        "print(client.execute('SELECT number + 1 AS k, count() FROM numbers(2) GROUP BY k WITH TOTALS'))";
+        "print(client.execute('SELECT number + 1 AS k, count() FROM numbers(2) GROUP BY k WITH"
+            + " TOTALS'))";
     assertThat(python(port, script).strip()).isEqualTo("[(1, 1), (2, 1), (0, 2)]");
   }
 
@@ -152,7 +153,8 @@ class NativeClientsPeerTest {
               peer.text(
                   "SELECT e, count(), sum(m) FROM "
                       + remote
-                      + " WHERE k GLOBAL IN (SELECT number FROM numbers(5)) AND d > toDate('2020-01-01') GROUP BY e"))
+                      + " WHERE k GLOBAL IN (SELECT number FROM numbers(5)) AND d >"
+                      + " toDate('2020-01-01') GROUP BY e"))
           .isEqualTo("x\t1\t-1.25");
       peer.run("CREATE TABLE sparse (k UInt64, s String) ENGINE = MergeTree ORDER BY k");
       peer.run("INSERT INTO sparse SELECT number, if(number = 77, 's', '') FROM numbers(2, 5000)");
@@ -172,5 +174,33 @@ class NativeClientsPeerTest {
       assertThat(peer.text("SELECT sleep(3) FROM " + remote + " SETTINGS receive_timeout = 2"))
           .isEqualTo("0");
     }
+  }
+
+  @Test
+  void thePythonDriverGetsExtremesTheTotalToReadLogsAndAnOldRevision() {
+    assertThat(
+            NativeClientPeers.python(
+                    port,
+                    """
+                    import logging
+                    print(client.execute('SELECT number FROM numbers(3)', settings={'extremes': 1}))
+                    client.execute('SELECT * FROM numbers(20)')
+                    print(client.last_query.progress.total_rows)
+                    lines = []
+                    class Keep(logging.Handler):
+                        def emit(self, record): lines.append(record.getMessage())
+                    logging.getLogger('clickhouse_driver.log').addHandler(Keep())
+                    logging.getLogger('clickhouse_driver.log').setLevel('INFO')
+                    client.execute('SELECT 1', settings={'send_logs_level': 'debug'})
+                    client.execute('INSERT INTO t (k) VALUES', [(1,)], settings={'send_logs_level': 'trace'})
+                    print([any(text in line for line in lines) for text in ('SELECT 1', 'Read 1 rows', 'INSERT INTO t')])
+                    clickhouse_driver.defines.CLIENT_REVISION = 54032
+                    old = clickhouse_driver.Client('127.0.0.1', port=int(sys.argv[1]))
+                    old.execute('INSERT INTO t (k) VALUES', [(2,)])
+                    print(old.execute("SELECT [toLowCardinality('a')], toLowCardinality(toString(max(k))), toDateTime(0, 'Asia/Tokyo') FROM t", with_column_types=True)[1][2][1], old.execute('SELECT toLowCardinality(toString(max(k))) FROM t'))
+                    """)
+                .lines())
+        .containsExactly(
+            "[(0,), (1,), (2,), (0,), (2,)]", "20", "[True, True, True]", "DateTime [('2',)]");
   }
 }

@@ -30,6 +30,7 @@ import io.coppice.engine.runtime.ScratchDirectories;
 import io.coppice.engine.scan.SharedRead;
 import io.coppice.engine.storage.DiskInfo;
 import io.coppice.engine.storage.StoragePolicy;
+import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
@@ -41,6 +42,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Rename;
+import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.merge.select.MergePool;
@@ -718,7 +720,7 @@ public final class Engine implements AutoCloseable {
    *     then. NOT_IMPLEMENTED for commands that are not supported
    */
   public void alterTable(Alter alter) {
-    writes.alter(alter);
+    writes.alter(alter, ChangedRows.UNCOUNTED);
   }
 
   /** Changes a table as the text of an ALTER TABLE says. */
@@ -737,18 +739,30 @@ public final class Engine implements AutoCloseable {
    *     then
    */
   public void deleteRows(DeleteRows delete) {
-    writes.delete(delete);
+    writes.delete(delete, ChangedRows.UNCOUNTED);
   }
 
   /**
    * Gives rows new values, as UPDATE … SET says: they are written apart from the rows' parts, and
-   * merges put them in their place.
+   * merges put them in their place. A table that cannot have such patches runs a mutation.
    *
    * @throws EngineException with ClickHouse's code for what it would refuse; nothing is changed
    *     then
    */
   public void updateRows(UpdateRows update) {
-    writes.update(update);
+    writes.update(update, ChangedRows.UNCOUNTED);
+  }
+
+  /** Creates a plain view whose query only a session can plan. The statement has its columns. */
+  @Internal
+  public void createCheckedView(CreateTable create, Map<String, Literal> allowing) {
+    tables.createCheckedView(create, allowing);
+  }
+
+  /** Runs a DELETE, an UPDATE or an ALTER with one of them, and returns how many rows it found. */
+  @Internal
+  public long changeRows(Statement change) throws IOException {
+    return writes.counting(change);
   }
 
   /**

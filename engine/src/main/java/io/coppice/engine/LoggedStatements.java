@@ -31,6 +31,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UndropTable;
+import io.coppice.language.statement.UpdateRows;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -143,6 +144,7 @@ public final class LoggedStatements {
   public boolean reachesAll(Statement statement, String database) {
     boolean ofRows =
         statement instanceof DeleteRows
+            || statement instanceof UpdateRows
             || (statement instanceof Alter alter
                 && alter.commands().stream().allMatch(command -> RowRules.serves(command)));
     TableName table = subjects(statement).get(0).in(database);

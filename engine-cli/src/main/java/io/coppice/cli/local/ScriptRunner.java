@@ -135,6 +135,7 @@ public final class ScriptRunner {
         rows += batch.rows();
       }
       result.totals().ifPresent(writer::totals);
+      result.extremes().ifPresent(writer::extremes);
       writer.finish(
           new BatchWriter.Statistics(
               Amounts.secondsSince(started),

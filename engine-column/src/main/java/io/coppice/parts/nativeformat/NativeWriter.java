@@ -86,4 +86,10 @@ public final class NativeWriter implements AutoCloseable {
   public void close() throws IOException {
     sink.close();
   }
+
+  /** Gives the channel the blocks that were written. */
+  @Internal
+  public void flush() throws IOException {
+    sink.flush();
+  }
 }

@@ -169,6 +169,8 @@ final class FunctionLayouts {
               "quantilesExactLow",
               "quantileExactHigh",
               "quantilesExactHigh",
+              "quantileExactExclusive",
+              "quantilesExactExclusive",
               "quantileExactInclusive",
               "quantilesExactInclusive" ->
               counted(fixed(first.widthBytes()));

@@ -104,9 +104,7 @@ public final class DdlStatements {
 
   /** Whether a statement can change or remove rows of a table, or change its columns. */
   static boolean changes(Statement statement, TableName table) {
-    return (statement instanceof Alter
-            || statement instanceof DeleteRows
-            || statement instanceof TruncateTable)
+    return changesInPlace(statement)
         && tables(statement).stream()
             .anyMatch(name -> name.in(table.database().orElseThrow()).equals(table));
   }
@@ -136,7 +134,8 @@ public final class DdlStatements {
         && like.withRows()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "CLONE AS is not supported ON CLUSTER; use AS, then ATTACH PARTITION ALL FROM once a shard");
+          "CLONE AS is not supported ON CLUSTER; use AS, then ATTACH PARTITION ALL FROM once a"
+              + " shard");
     }
     return new StatementRewriter() {
       @Override
@@ -186,7 +185,8 @@ public final class DdlStatements {
       if (command instanceof Alter.MovePartitionToShard) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
-            "MOVE PARTITION TO SHARD takes no ON CLUSTER; send it to one replica of the shard that has the rows");
+            "MOVE PARTITION TO SHARD takes no ON CLUSTER; send it to one replica of the shard that"
+                + " has the rows");
       }
       if (ON_PARTS.contains(command.getClass())) {
         groups.add(List.of(command));
@@ -195,7 +195,8 @@ public final class DdlStatements {
       } else if (!rows.isEmpty()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "ON CLUSTER would run %s before the change of rows ahead of it; send them as two statements",
+            "ON CLUSTER would run %s before the change of rows ahead of it; send them as two"
+                + " statements",
             command.text());
       } else {
         (replicated && perReplica(command) ? local : definition).add(command);
@@ -215,6 +216,7 @@ public final class DdlStatements {
     return step instanceof Alter alter
         ? !perReplica(alter.commands().get(0))
         : step instanceof DeleteRows
+            || step instanceof UpdateRows
             || step instanceof TruncateTable
             || step instanceof OptimizeTable;
   }

@@ -33,6 +33,7 @@ import io.coppice.expression.function.hash.DigestFunctions;
 import io.coppice.expression.function.hash.HashFunctions;
 import io.coppice.expression.function.json.DocumentFunctions;
 import io.coppice.expression.function.json.JsonFunctions;
+import io.coppice.expression.function.json.JsonMerge;
 import io.coppice.expression.function.json.JsonPaths;
 import io.coppice.expression.function.json.SimpleJsonFunctions;
 import io.coppice.expression.function.json.SubcolumnFunctions;
@@ -46,6 +47,7 @@ import io.coppice.expression.function.number.GeoFunctions;
 import io.coppice.expression.function.number.MathFunctions;
 import io.coppice.expression.function.number.NumberFunctions;
 import io.coppice.expression.function.number.RoundingFunctions;
+import io.coppice.expression.function.number.WellKnownText;
 import io.coppice.expression.function.text.ConcatFunctions;
 import io.coppice.expression.function.text.EncodingFunctions;
 import io.coppice.expression.function.text.ErrorNames;
@@ -184,6 +186,7 @@ enum Heading {
         JsonFunctions.register(family);
         SimpleJsonFunctions.register(family);
         JsonPaths.register(family);
+        JsonMerge.register(family);
       }
       case DYNAMIC -> {
         SubcolumnFunctions.register(family);
@@ -197,7 +200,10 @@ enum Heading {
       case ADDRESSES -> AddressFunctions.register(family);
       case IDENTIFIERS -> IdentifierFunctions.register(family);
       case BITMAPS -> BitmapFunctions.register(family);
-      case GEOMETRY -> GeoFunctions.register(family);
+      case GEOMETRY -> {
+        GeoFunctions.register(family);
+        WellKnownText.register(family);
+      }
       case HASHES -> {
         HashFunctions.register(family);
         CipherFunctions.register(family);

@@ -15,16 +15,14 @@ import javax.crypto.spec.SecretKeySpec;
  * generator for the batch. Any other generator is asked for each row. Stateless.
  */
 public final class RandomDraws {
-  /** Fewer rows are not worth a generator. */
+  /** Fewer rows are not worth a cipher. */
   private static final int MIN_ROWS = 256;
 
   private RandomDraws() {}
 
   /** A generator for one thread, whose numbers need not be secret. */
-  public static RandomGenerator fast(RandomGenerator shared, int rows) {
-    return shared instanceof SecureRandom && rows >= MIN_ROWS
-        ? new SplittableRandom(shared.nextLong())
-        : shared;
+  public static RandomGenerator fast(RandomGenerator shared) {
+    return shared instanceof SecureRandom ? new SplittableRandom(shared.nextLong()) : shared;
   }
 
   /**
@@ -33,10 +31,16 @@ public final class RandomDraws {
    */
   public static byte[] pairs(RandomGenerator shared, int rows) {
     byte[] bytes = RawBytes.allocate(rows, 16);
-    if (!(shared instanceof SecureRandom) || rows < MIN_ROWS) {
+    if (!(shared instanceof SecureRandom)) {
       for (int i = 0; i < 2 * rows; i++) {
         Memory.putLong(bytes, Long.BYTES * i, shared.nextLong());
       }
+      return bytes;
+    }
+    if (rows < MIN_ROWS) {
+      byte[] drawn = new byte[16 * rows];
+      shared.nextBytes(drawn);
+      System.arraycopy(drawn, 0, bytes, 0, drawn.length);
       return bytes;
     }
     byte[] seed = new byte[32];

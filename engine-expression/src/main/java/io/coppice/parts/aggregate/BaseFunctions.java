@@ -224,6 +224,7 @@ final class BaseFunctions {
     addQuantiles("ExactLow", "chosen from all values; the lower of two medians");
     addQuantiles("ExactHigh", "chosen from all values; the higher of two medians");
     addQuantiles("ExactInclusive", "interpolated as by PERCENTILE.INC of a spreadsheet");
+    addQuantiles("ExactExclusive", "interpolated as by PERCENTILE.EXC of a spreadsheet");
     addQuantiles("ExactWeighted", "chosen from all weighted values");
     addQuantiles("Timing", "of whole numbers up to 30,000; exact below 1,024 or for few values");
     addQuantiles("TimingWeighted", "of such numbers with weights");
@@ -258,6 +259,7 @@ final class BaseFunctions {
     boolean weighted = method.endsWith("Weighted");
     String columns = weighted ? ")(Float64, small)" : ")(Float64)";
     String numbers = weighted ? ")(number, 1)" : ")(number)";
+    String highest = method.equals("ExactExclusive") ? "0.9" : "1";
     add(
         "quantile" + start + "0.9" + columns,
         "The quantile of a level (0.5), " + how + ".",
@@ -266,7 +268,7 @@ final class BaseFunctions {
     add(
         "quantiles" + start + "0.5, 0.9" + columns,
         "As `quantile" + method + "`, an array for several levels.",
-        "round(quantiles" + start + "0.5, 1" + numbers + "[2]) => 4",
+        "round(quantiles" + start + "0.5, " + highest + numbers + "[2]) => 4",
         resolver);
   }
 
@@ -494,14 +496,9 @@ final class BaseFunctions {
     }
     List<DataType> numbers = measure.arguments == 1 ? List.of(number(types.get(0))) : types;
     for (DataType type : numbers) {
-      if (type.isDecimal()) {
-        throw EngineException.of(
-            ErrorCode.NOT_IMPLEMENTED,
-            "%s of %s is not supported yet; convert it by toFloat64",
-            name,
-            type.text());
-      }
-      if (!TypePredicates.integer(type) && !type.isFloat()) {
+      if (!TypePredicates.integer(type)
+          && !type.isFloat()
+          && !(type.isDecimal() && measure.arguments == 1)) {
         throw illegal(name, type);
       }
     }

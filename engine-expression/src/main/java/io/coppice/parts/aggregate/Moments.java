@@ -3,6 +3,8 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.expression.scalar.NumberLimits;
+import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -67,8 +69,27 @@ final class Moments extends BlockAggregator {
   void read(List<BatchColumn> vectors, int first, int size) {
     for (int i = 0; i < arguments.size(); i++) {
       DataType type = arguments.get(i);
-      NumberVectors.asDoubles(
-          vectors.get(i).numbers(type), type, first, size, longs, i == 0 ? x : y);
+      if (type.isDecimal()) {
+        readDecimals(vectors.get(i), type, first, size);
+      } else {
+        NumberVectors.asDoubles(
+            vectors.get(i).numbers(type), type, first, size, longs, i == 0 ? x : y);
+      }
+    }
+  }
+
+  private void readDecimals(BatchColumn column, DataType type, int first, int size) {
+    if (Types.big(type)) {
+      Values wide = column.values(type);
+      for (int i = 0; i < size; i++) {
+        x[i] = Types.bigAt(wide, type, wide.at(first + i)).doubleValue();
+      }
+    } else {
+      NumberVectors.asDoubles(column.numbers(type), type, first, size, longs, x);
+    }
+    double unit = NumberLimits.power10(type.scale()).doubleValue();
+    for (int i = 0; i < size; i++) {
+      x[i] /= unit;
     }
   }
 

@@ -58,11 +58,17 @@ final class QuantileFunctions {
           switch (method) {
             case "" -> Choice.BETWEEN;
             case "ExactInclusive" -> Choice.INCLUSIVE;
+            case "ExactExclusive" -> Choice.EXCLUSIVE;
             case "ExactLow" -> Choice.LOW;
             default -> Choice.HIGH;
           };
-      if (choice == Choice.INCLUSIVE && !TypePredicates.integer(type) && !type.isFloat()) {
+      if (method.endsWith("clusive") && !TypePredicates.integer(type) && !type.isFloat()) {
         throw BaseFunctions.illegal(name, type);
+      }
+      if (choice == Choice.EXCLUSIVE
+          && numbers.stream().anyMatch(level -> level == 0 || level == 1)) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS, "%s: the levels 0 and 1 are excluded", name);
       }
       QuantileLevels levels = QuantileLevels.of(type, levels(name, numbers), choice, several);
       return new Resolved(

@@ -32,6 +32,8 @@ record QuantileLevels(
     BETWEEN,
     /** A point between two neighbours, rounded as by {@code quantileExactInclusive}. */
     INCLUSIVE,
+    /** The same, as by {@code quantileExactExclusive}. */
+    EXCLUSIVE,
     /** A value itself; the higher of two medians. */
     HIGH,
     /** A value itself; the lower of two medians. */
@@ -89,7 +91,13 @@ record QuantileLevels(
                 fractions[place] =
                     choice == Choice.BETWEEN
                         ? between(values, selection, size, level)
-                        : inclusive(values, selection, size, level);
+                        : atRank(
+                            values,
+                            selection,
+                            size,
+                            choice == Choice.INCLUSIVE
+                                ? level * (size - 1) + 1
+                                : Math.max(1, Math.min((double) size, level * (size + 1))));
                 whole[place] = (long) fractions[place];
               }
             }
@@ -113,9 +121,9 @@ record QuantileLevels(
     return several ? Results.arrays(Offsets.even(groups, levels.size()), results) : results;
   }
 
-  private static double inclusive(
-      OrderedValues values, RankSelection selection, long size, double level) {
-    double rank = level * (size - 1) + 1;
+  /** The point at a rank from 1 to the size. */
+  private static double atRank(
+      OrderedValues values, RankSelection selection, long size, double rank) {
     long whole = (long) rank;
     double low = values.number(selection.at(whole - 1));
     return whole == size ? low : low + (rank - whole) * (values.number(selection.at(whole)) - low);

@@ -15,8 +15,8 @@ options {
   superClass = BoundedParser;
 }
 
-// QueryWords tells it from a name.
-tokens { RECURSIVE }
+// QueryWords tells them from names.
+tokens { RECURSIVE, ESCAPE }
 
 @parser::members {
   /** Whether the next word is a later one of a type's name, as in DOUBLE PRECISION. */
@@ -48,6 +48,22 @@ tokens { RECURSIVE }
     int more = unmatched ? -1 : NestedComments.remainder(_input, _tokenStartCharIndex);
     unmatched = more < 0;
     for (int i = 0; i < more; i++) {
+      getInterpreter().consume(_input);
+    }
+  }
+
+  private final DollarQuotes dollarQuotes = new DollarQuotes();
+
+  /** Reads the token that begins with a dollar sign: a string, or else a name. */
+  private void readDollar() {
+    int start = _tokenStartCharIndex;
+    int word = _input.index() - start;
+    boolean name = word > 1 && getText().charAt(1) != '$';
+    int string = dollarQuotes.length(_input, start);
+    setType(string > 0 ? STRING : name ? ID : UNEXPECTED);
+    _input.seek(start);
+    setCharPositionInLine(_tokenStartCharPositionInLine);
+    for (int left = string > 0 ? string : word; left > 0; left--) {
       getInterpreter().consume(_input);
     }
   }
@@ -130,7 +146,7 @@ columnAliases: '(' identifier (',' identifier)* ')';
 
 withElement
   : identifier columnAliases? AS '(' selectUnion ')'                                          # withQuery
-  | expression AS identifier                                                   # withExpression
+  | expression (AS identifier)?                                                # withExpression
   ;
 
 selectItem: expression (AS identifier | alias)?;
@@ -341,7 +357,7 @@ tableStatement
     (DEDUPLICATE (BY arguments)?)? CLEANUP? (SETTINGS setting (',' setting)*)? # optimizeTable
   | DELETE FROM tableName onCluster? (IN PARTITION partition)? WHERE expression
     (SETTINGS setting (',' setting)*)?                                         # deleteRows
-  | UPDATE tableName onCluster? SET assignment (',' assignment)* (IN PARTITION partition)?
+  | UPDATE tableName onCluster? SET columnUpdate (',' columnUpdate)* (IN PARTITION partition)?
     WHERE expression (SETTINGS setting (',' setting)*)?                        # updateRows
   ;
 
@@ -550,6 +566,9 @@ ttlAction
 
 assignment: identifier '=' expression;
 
+// The names before the column are those of the statement's table.
+columnUpdate: (identifier '.')* assignment;
+
 // Types, by extent
 
 dataType: typeName typeWord* parenthesized?;
@@ -591,6 +610,7 @@ value
     // UPDATE a = 1 IN PARTITION (2) WHERE …: no function of that name.
     | {_input.LA(2) != PARTITION || !_input.LT(3).getText().equals("(")}? GLOBAL? NOT? op=IN
     ) value                                                                    # comparisonValue
+  | value ESCAPE STRING                                                        # escapeValue
   | value NOT? BETWEEN value AND value                                         # betweenValue
   | value IS NOT? DISTINCT FROM value                                          # distinctValue
   | value IS NOT? (NULL | TRUE | FALSE | unknown=ID)                           # isNullValue
@@ -600,7 +620,7 @@ value
 
 primary
   : NUMBER                                                                     # numberPrimary
-  | (STRING | HEX_STRING | BIN_STRING | HEREDOC)                               # stringPrimary
+  | (STRING | HEX_STRING | BIN_STRING)                                         # stringPrimary
   | NULL                                                                       # nullPrimary
   | (TRUE | FALSE)                                                             # boolPrimary
   | CASE expression? (WHEN expression THEN expression)+ (ELSE expression)? END # casePrimary
@@ -863,7 +883,8 @@ STRING: '\'' (~['\\] | '\\' . | '\'\'')* '\'';
 NAME_PARAMETER: PARAMETER_NAME 'IDENTIFIER' ' '* '}' -> type(QUOTED_ID);
 VALUE_PARAMETER: PARAMETER_NAME ~[{}]+ '}' -> type(STRING);
 fragment PARAMETER_NAME: '{' [ \t\r\n]* [A-Z_] [A-Z0-9_]* [ \t\r\n]* ':' ' '*;
-HEREDOC: '$$' .*? '$$';
+// No token keeps this type.
+HEREDOC: '$' [A-Z0-9_$]* {readDollar();};
 QUOTED_ID
   : '`' (~[`\\] | '\\' . | '``')* '`'
   | '"' (~["\\] | '\\' . | '""')* '"'
@@ -876,7 +897,6 @@ NUMBER
 // After NUMBER, which wins where both match: 1e3 and 0x1F are numbers, 2031_sales is a name.
 ID
   : [A-Z_] [A-Z0-9_$]*
-  | '$' [A-Z0-9_] [A-Z0-9_$]*
   | [0-9] [0-9_]* [A-Z] [A-Z0-9_$]*
   ;
 

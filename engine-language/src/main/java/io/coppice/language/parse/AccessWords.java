@@ -98,8 +98,7 @@ final class AccessWords {
   }
 
   boolean isString(int ahead) {
-    return tokens.LA(ahead) == ClickHouseParser.STRING
-        || tokens.LA(ahead) == ClickHouseParser.HEREDOC;
+    return tokens.LA(ahead) == ClickHouseParser.STRING;
   }
 
   /** A string, also as a server writes a query parameter. */

@@ -25,7 +25,7 @@ final class Placeholder extends CommonToken {
       Pattern.compile(
           "(?i)[-(\\[,?:=<>!+*/%|]+|SELECT|DISTINCT|WITH|(PRE)?WHERE|HAVING|AND|OR|NOT|IN|I?LIKE"
               + "|REGEXP|BETWEEN|CASE|WHEN|THEN|ELSE|BY|LIMIT|OFFSET|INTERVAL|FROM|FOR|DIV|MOD"
-              + "|PARTITION|BOTH|LEADING|TRAILING");
+              + "|ESCAPE|PARTITION|BOTH|LEADING|TRAILING");
 
   /** Empty for a question mark, like {@link #typeText}. */
   final String name;
@@ -77,6 +77,8 @@ final class Placeholder extends CommonToken {
       before.setType(ClickHouseParser.WITH);
     } else if (before.getText().equalsIgnoreCase("INTERVAL")) {
       before.setType(ClickHouseParser.INTERVAL);
+    } else if (before.getText().equalsIgnoreCase("ESCAPE")) {
+      before.setType(ClickHouseParser.ESCAPE);
     }
   }
 

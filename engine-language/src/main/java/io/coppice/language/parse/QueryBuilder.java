@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.antlr.v4.runtime.Token;
 
 /** The trees of queries. */
@@ -151,7 +152,7 @@ final class QueryBuilder {
     OrderByBuilder order = new OrderByBuilder(expressions, node);
     GroupByBuilder groups = new GroupByBuilder(expressions, node);
     return new Select(
-        node.withElement().stream().map(one -> with(one, node.recursive != null)).toList(),
+        node.withElement().stream().flatMap(one -> with(one, node.recursive != null)).toList(),
         node.distinct() != null && node.distinct().ON() == null,
         node.selectItem().stream().map(this::item).toList(),
         Optional.ofNullable(node.source()).map(this::source),
@@ -261,17 +262,27 @@ final class QueryBuilder {
     }
   }
 
-  private Select.With with(ClickHouseParser.WithElementContext node, boolean recursive) {
+  private Stream<Select.With> with(ClickHouseParser.WithElementContext node, boolean recursive) {
     if (node instanceof ClickHouseParser.WithQueryContext query) {
-      return new Select.With.Table(
-          TreeBuilder.name(query.identifier()),
-          union(query.selectUnion()),
-          names(query.columnAliases()),
-          recursive);
+      return Stream.of(
+          new Select.With.Table(
+              TreeBuilder.name(query.identifier()),
+              union(query.selectUnion()),
+              names(query.columnAliases()),
+              recursive));
     }
     ClickHouseParser.WithExpressionContext value = (ClickHouseParser.WithExpressionContext) node;
-    return new Select.With.Value(
-        expressions.expression(value.expression()), TreeBuilder.name(value.identifier()));
+    Expression expression = expressions.expression(value.expression());
+    return value.identifier() == null
+        ? aliasesIn(expression)
+        : Stream.of(new Select.With.Value(expression, TreeBuilder.name(value.identifier())));
+  }
+
+  /** An element of WITH without a name is never computed, so only its aliases are kept. */
+  private static Stream<Select.With> aliasesIn(Expression expression) {
+    return expression instanceof Expression.Aliased aliased
+        ? Stream.of(new Select.With.Value(aliased.inner(), aliased.alias()))
+        : expression.children().stream().flatMap(QueryBuilder::aliasesIn);
   }
 
   private Expression item(ClickHouseParser.SelectItemContext node) {

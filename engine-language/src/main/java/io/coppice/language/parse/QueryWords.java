@@ -80,6 +80,9 @@ final class QueryWords implements TokenSource {
   private boolean behindDot;
   private boolean behindWith;
 
+  /** Whether the next word may be the name in COMMENT COLUMN, which a string follows. */
+  private boolean beforeColumn;
+
   /** The dots of the name that is being read. */
   private int steps;
 
@@ -118,6 +121,11 @@ final class QueryWords implements TokenSource {
       if (beginsTable(ahead) && !ahead.getText().equals("(")) {
         ((WritableToken) token).setType(ClickHouseParser.RECURSIVE);
       }
+    } else if (type == ClickHouseLexer.ID && token.getText().equalsIgnoreCase("ESCAPE")) {
+      ahead = lexer.nextToken();
+      if (ahead.getType() == ClickHouseLexer.STRING && !member && !beforeColumn) {
+        ((WritableToken) token).setType(ClickHouseParser.ESCAPE);
+      }
     } else if (type == ClickHouseLexer.INTERVAL) {
       ahead = lexer.nextToken();
       // INTERVAL limit DAY and the like need the name in brackets or quotes.
@@ -131,6 +139,7 @@ final class QueryWords implements TokenSource {
       }
     }
     behindWith = type == ClickHouseLexer.WITH;
+    beforeColumn = type == ClickHouseLexer.COLUMN || type == ClickHouseLexer.EXISTS;
     return token;
   }
 

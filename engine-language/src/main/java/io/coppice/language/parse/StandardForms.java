@@ -8,9 +8,12 @@ import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.language.text.ByteText;
+import io.coppice.language.text.LikePatterns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.antlr.v4.runtime.Token;
@@ -23,7 +26,64 @@ final class StandardForms {
   private static final Set<String> KEEPING_NULLS =
       Set.of("lag", "lead", "laginframe", "leadinframe", "nth_value");
 
+  /** The functions that EXTRACT calls with its operand alone. */
+  private static final Map<String, String> EXTRACTED =
+      Map.ofEntries(
+          Map.entry("epoch", "toUnixTimestamp"),
+          Map.entry("year", "toYear"),
+          Map.entry("isoyear", "toISOYear"),
+          Map.entry("quarter", "toQuarter"),
+          Map.entry("month", "toMonth"),
+          Map.entry("week", "toISOWeek"),
+          Map.entry("day", "toDayOfMonth"),
+          Map.entry("doy", "toDayOfYear"),
+          Map.entry("isodow", "toDayOfWeek"),
+          Map.entry("hour", "toHour"),
+          Map.entry("minute", "toMinute"),
+          Map.entry("second", "toSecond"),
+          Map.entry("millisecond", "toMillisecond"),
+          Map.entry("microsecond", "toMicrosecond"),
+          Map.entry("nanosecond", "toNanosecond"));
+
   private StandardForms() {}
+
+  /** {@code EXTRACT(unit FROM time)}. */
+  static Expression extracted(Token unit, Expression time) {
+    String word = TreeBuilder.named(unit).toLowerCase(Locale.ROOT);
+    Expression year = FunctionCall.of("toYear", time);
+    Expression offset = FunctionCall.of("timezoneOffset", time);
+    return switch (word) {
+      case "dow" -> with("toDayOfWeek", time, 2);
+      case "decade" -> with("intDiv", year, 10);
+      case "century" -> with("plus", with("intDiv", with("minus", year, 1), 100), 1);
+      case "millennium" -> with("plus", with("intDiv", with("minus", year, 1), 1000), 1);
+      case "timezone_hour" -> with("intDiv", offset, 3600);
+      case "timezone_minute" -> with("intDiv", with("modulo", offset, 3600), 60);
+      default -> {
+        if (!EXTRACTED.containsKey(word)) {
+          throw SyntaxErrors.error(unit, "a unit, such as YEAR, DAY, DOW, SECOND or EPOCH");
+        }
+        yield FunctionCall.of(EXTRACTED.get(word), time);
+      }
+    };
+  }
+
+  private static Expression with(String function, Expression first, long second) {
+    return FunctionCall.of(function, first, Literal.IntegerLiteral.of(second));
+  }
+
+  /** A LIKE with ESCAPE. A literal pattern gets backslashes instead, so that indexes can use it. */
+  static Expression escaped(FunctionCall like, Expression escape) {
+    Expression subject = like.arguments().get(0);
+    Expression pattern = like.arguments().get(1);
+    if (pattern instanceof Literal.StringLiteral text
+        && escape instanceof Literal.StringLiteral mark) {
+      byte[] plain = LikePatterns.withBackslashes(text.bytes(), LikePatterns.escape(mark.bytes()));
+      return FunctionCall.operator(
+          like.name(), subject, new Literal.StringLiteral(ByteText.of(plain)));
+    }
+    return FunctionCall.of(like.name(), subject, pattern, escape);
+  }
 
   /** Whether an operand is {@code ALL}, {@code ANY} or {@code SOME} with a query. */
   static boolean isQuantifier(ClickHouseParser.ValueContext operand) {

@@ -316,7 +316,7 @@ final class StatementBuilder {
           new UpdateRows(
               QueryBuilder.tableName(update.tableName()),
               new Alter.Update(
-                  assignments(update.assignment()),
+                  assignments(unqualified(update)),
                   optionalPartition(update.partition(), null),
                   expressions.expression(update.expression())),
               expressions.settings(update.setting())));
@@ -329,6 +329,22 @@ final class StatementBuilder {
             optionalPartition(delete.partition(), null),
             expressions.expression(delete.expression()),
             expressions.settings(delete.setting())));
+  }
+
+  /** The assignments of an UPDATE. Generators of SQL write the table's name before each column. */
+  private static List<ClickHouseParser.AssignmentContext> unqualified(
+      ClickHouseParser.UpdateRowsContext update) {
+    List<String> table = update.tableName().identifier().stream().map(TreeBuilder::name).toList();
+    for (ClickHouseParser.ColumnUpdateContext column : update.columnUpdate()) {
+      List<String> before = column.identifier().stream().map(TreeBuilder::name).toList();
+      if (!before.equals(table.subList(Math.max(0, table.size() - before.size()), table.size()))) {
+        throw SyntaxErrors.error(
+            column.getStart(), "a column of the table; a name with a dot needs quotes");
+      }
+    }
+    return update.columnUpdate().stream()
+        .map(ClickHouseParser.ColumnUpdateContext::assignment)
+        .toList();
   }
 
   private Statement rename(ClickHouseParser.RenameStatementContext node) {

@@ -60,19 +60,6 @@ final class TreeBuilder {
           Map.entry(">", "greater"),
           Map.entry(">=", "greaterOrEquals"));
 
-  private static final Map<String, String> EXTRACTED =
-      Map.of(
-          "epoch", "toUnixTimestamp",
-          "week", "toISOWeek",
-          "doy", "toDayOfYear",
-          "year", "toYear",
-          "quarter", "toQuarter",
-          "month", "toMonth",
-          "day", "toDayOfMonth",
-          "hour", "toHour",
-          "minute", "toMinute",
-          "second", "toSecond");
-
   /** How many nodes an expression may have beyond those of its text. */
   private static final int MAX_REPEATED_NODES = 10_000_000;
 
@@ -322,6 +309,14 @@ final class TreeBuilder {
     if (node instanceof ClickHouseParser.BetweenValueContext between) {
       return between(left, between);
     }
+    if (node instanceof ClickHouseParser.EscapeValueContext escape) {
+      if (!(left instanceof FunctionCall like
+          && like.operator()
+          && like.name().matches("(?i)(not)?i?like"))) {
+        throw SyntaxErrors.error(escape.ESCAPE().getSymbol(), "LIKE before ESCAPE");
+      }
+      return StandardForms.escaped(like, stringValue(escape.STRING().getSymbol()));
+    }
     if (node instanceof ClickHouseParser.ZoneValueContext zone) {
       return FunctionCall.of("toTimeZone", left, value(zone.value(1)));
     }
@@ -486,11 +481,7 @@ final class TreeBuilder {
       return number(number.NUMBER().getSymbol(), "");
     }
     if (node instanceof ClickHouseParser.StringPrimaryContext string) {
-      return string.getStart() instanceof Placeholder placeholder
-          ? bound.apply(placeholder)
-          : QueryParameter.parse(string.getText())
-              .map(QueryParameter::expression)
-              .orElseGet(() -> new StringLiteral(string(string.getStart())));
+      return stringValue(string.getStart());
     }
     if (node instanceof ClickHouseParser.ViewPrimaryContext view) {
       return FunctionCall.of(
@@ -511,13 +502,8 @@ final class TreeBuilder {
       return FunctionCall.of("CAST", logical(cast.expression(0)), target);
     }
     if (node instanceof ClickHouseParser.ExtractPrimaryContext extract) {
-      String function = EXTRACTED.get(name(extract.identifier()).toLowerCase(Locale.ROOT));
-      if (function == null) {
-        throw SyntaxErrors.error(
-            extract.identifier().getStart(),
-            "YEAR, QUARTER, MONTH, WEEK, DAY, DOY, HOUR, MINUTE, SECOND or EPOCH");
-      }
-      return FunctionCall.of(function, logical(extract.expression()));
+      return StandardForms.extracted(
+          extract.identifier().getStart(), logical(extract.expression()));
     }
     if (node instanceof ClickHouseParser.SubstringPrimaryContext substring) {
       return new FunctionCall(
@@ -598,6 +584,15 @@ final class TreeBuilder {
     return all.columnsModifier().isEmpty()
         ? new Asterisk()
         : columns(Optional.empty(), Optional.empty(), all.columnsModifier());
+  }
+
+  /** A string, or the parameter that stands in its place. */
+  private Expression stringValue(Token token) {
+    return token instanceof Placeholder placeholder
+        ? bound.apply(placeholder)
+        : QueryParameter.parse(token.getText())
+            .map(QueryParameter::expression)
+            .orElseGet(() -> new StringLiteral(string(token)));
   }
 
   private Expression suffixed(Expression call, ClickHouseParser.CallSuffixContext suffix) {
@@ -765,9 +760,10 @@ final class TreeBuilder {
       case "datediff", "date_diff", "timestampdiff", "timestamp_diff" -> {
         Optional<IntervalType.Unit> unit =
             count >= 3 ? bareUnit(arguments.get(0)) : Optional.empty();
-        if (unit.isPresent()) {
+        if (count >= 3) {
           List<Expression> named = new ArrayList<>(arguments);
-          named.set(0, new StringLiteral(unit.get().text().toLowerCase(Locale.ROOT)));
+          unit.ifPresent(
+              word -> named.set(0, new StringLiteral(word.text().toLowerCase(Locale.ROOT))));
           return new FunctionCall("dateDiff", List.of(), named, false);
         }
       }
@@ -900,8 +896,7 @@ final class TreeBuilder {
           Quoted.hexValue(literal.substring(2, literal.length() - 1));
       case ClickHouseParser.BIN_STRING ->
           Quoted.binValue(literal.substring(2, literal.length() - 1));
-      case ClickHouseParser.HEREDOC -> literal.substring(2, literal.length() - 2);
-      default -> Quoted.value(literal);
+      default -> literal.startsWith("$") ? DollarQuotes.value(literal) : Quoted.value(literal);
     };
   }
 

@@ -28,23 +28,27 @@ public final class ChangeKeys {
       KEYS.flag(
           "materialize_ttl_after_modify",
           true,
-          "A changed TTL is applied to the parts that are there. With 0 it waits for their merges.");
+          "A changed TTL is applied to the parts that are there. With 0 it waits for their"
+              + " merges.");
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_TTL_EXPRESSIONS =
       KEYS.flag(
           "allow_suspicious_ttl_expressions",
           false,
-          "Allows a TTL rule that moves parts to an unknown disk or volume. Such a rule moves nothing.");
+          "Allows a TTL rule that moves parts to an unknown disk or volume. Such a rule moves"
+              + " nothing.");
   public static final SettingKey<Boolean> DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY =
       KEYS.flag(
               "database_atomic_wait_for_drop_and_detach_synchronously",
               true,
-              "DROP TABLE deletes the data at once. With 0 and without SYNC it is kept for 8 minutes, for UNDROP TABLE.")
+              "DROP TABLE deletes the data at once. With 0 and without SYNC it is kept for 8"
+                  + " minutes, for UNDROP TABLE.")
           .clickHouseDefault("0");
   public static final SettingKey<Long> ALTER_SYNC =
       KEYS.count(
               "alter_sync",
               1,
-              "Who must finish an ALTER, OPTIMIZE or TRUNCATE before it returns: 0 nobody, 1 this replica, 2 all replicas, 3 the active ones.")
+              "Who must finish an ALTER, OPTIMIZE or TRUNCATE before it returns: 0 nobody, 1 this"
+                  + " replica, 2 all replicas, 3 the active ones.")
           .alias("replication_alter_partitions_sync");
   public static final SettingKey<Long> MUTATIONS_SYNC =
       KEYS.count(
@@ -55,13 +59,21 @@ public final class ChangeKeys {
       KEYS.count(
               "lightweight_deletes_sync",
               1,
-              "Who must finish a DELETE FROM before it returns; the values are those of alter_sync.")
+              "Who must finish a DELETE FROM before it returns; the values are those of"
+                  + " alter_sync.")
           .clickHouseDefault("2");
   public static final SettingKey<Long> REPLICATION_WAIT_FOR_INACTIVE_REPLICA_TIMEOUT =
       KEYS.signed(
           "replication_wait_for_inactive_replica_timeout",
           120,
           "Seconds that a statement waits for replicas that lag; negative for no limit.");
+  public static final SettingKey<Boolean> FLATTEN_NESTED =
+      KEYS.flag(
+          "flatten_nested",
+          true,
+          "A new Nested column becomes an array for each of its elements; else it is one array of"
+              + " tuples.");
+
   public static final SettingKey<Boolean> ENABLE_LIGHTWEIGHT_UPDATE =
       KEYS.flag("enable_lightweight_update", true, "Allows UPDATE … SET.")
           .alias("allow_experimental_lightweight_update");
@@ -70,7 +82,8 @@ public final class ChangeKeys {
           "lightweight_delete_mode",
           "LightweightDeleteMode",
           "alter_update|lightweight_update|lightweight_update_force",
-          "Whether DELETE FROM is a mutation, writes patch parts where it can, or fails where it cannot.");
+          "Whether DELETE FROM is a mutation, writes patch parts where it can, or fails where it"
+              + " cannot.");
   public static final SettingKey<Boolean> OPTIMIZE_SKIP_MERGED_PARTITIONS =
       KEYS.flag(
           "optimize_skip_merged_partitions",
@@ -85,7 +98,8 @@ public final class ChangeKeys {
       KEYS.seconds(
               "orphaned_objects_min_age_seconds",
               86_400,
-              "Younger objects are left out by system.orphaned_objects and SYSTEM DROP ORPHANED OBJECTS.")
+              "Younger objects are left out by system.orphaned_objects and SYSTEM DROP ORPHANED"
+                  + " OBJECTS.")
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> TRAVERSE_SHADOW_REMOTE_DATA_PATHS =
       KEYS.flag(
@@ -97,14 +111,16 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_row_loss",
               false,
-              "A replica is dropped at once, even if it has the last copy of rows. A partition is copied from a replica that lacks some of its rows.")
+              "A replica is dropped at once, even if it has the last copy of rows. A partition is"
+                  + " copied from a replica that lacks some of its rows.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE =
       KEYS.flag(
           "allow_replace_partition_from_empty_source",
           false,
-          "REPLACE PARTITION drops the partition if the source has no rows of it. With 0 it fails.");
+          "REPLACE PARTITION drops the partition if the source has no rows of it. With 0 it"
+              + " fails.");
 
   public static final SettingKey<Boolean> COPPICE_SHARD_MOVE_DRY_RUN =
       KEYS.flag(
@@ -116,7 +132,8 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_shard_move_ignores_sharding_key",
               false,
-              "MOVE PARTITION TO SHARD also moves rows that a Distributed table has placed by their columns.")
+              "MOVE PARTITION TO SHARD also moves rows that a Distributed table has placed by their"
+                  + " columns.")
           .with(SettingKey.Trait.OWN);
 
   private ChangeKeys() {}

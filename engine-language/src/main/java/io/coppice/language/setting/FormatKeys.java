@@ -85,12 +85,14 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_csv_skip_trailing_empty_lines",
           false,
-          "Empty lines at the end of CSV with one column are not rows. With more columns they never are.");
+          "Empty lines at the end of CSV with one column are not rows. With more columns they never"
+              + " are.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TSV_SKIP_TRAILING_EMPTY_LINES =
       KEYS.flag(
           "input_format_tsv_skip_trailing_empty_lines",
           false,
-          "Empty lines at the end of TSV with one column are not rows. With more columns they never are.");
+          "Empty lines at the end of TSV with one column are not rows. With more columns they never"
+              + " are.");
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_ALLOW_VARIABLE_NUMBER_OF_COLUMNS =
       KEYS.flag(
           "input_format_csv_allow_variable_number_of_columns",
@@ -105,7 +107,8 @@ public final class FormatKeys {
       KEYS.flag(
           "input_format_tsv_crlf_end_of_line",
           false,
-          "Lines of TSV may end with carriage return and line feed. Unless set, it is detected from the first lines.");
+          "Lines of TSV may end with carriage return and line feed. Unless set, it is detected from"
+              + " the first lines.");
   public static final SettingKey<Boolean> INPUT_FORMAT_TSV_EMPTY_AS_DEFAULT =
       KEYS.flag(
           "input_format_tsv_empty_as_default",
@@ -144,13 +147,15 @@ public final class FormatKeys {
       KEYS.flag(
               "input_format_try_infer_exponent_floats",
               false,
-              "12E3 in CSV and TSV is inferred as a number. Unless it is set to 0, 1.2e3 and 1e-3 are.")
+              "12E3 in CSV and TSV is inferred as a number. Unless it is set to 0, 1.2e3 and 1e-3"
+                  + " are.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
           "input_format_csv_try_infer_numbers_from_strings",
           false,
-          "Numbers in quotes in CSV are inferred as numbers. Unless it is set to 0, they are if every field is in quotes.");
+          "Numbers in quotes in CSV are inferred as numbers. Unless it is set to 0, they are if"
+              + " every field is in quotes.");
   public static final SettingKey<Boolean> INPUT_FORMAT_JSON_TRY_INFER_NUMBERS_FROM_STRINGS =
       KEYS.flag(
               "input_format_json_try_infer_numbers_from_strings",
@@ -167,7 +172,8 @@ public final class FormatKeys {
       KEYS.character(
           "format_csv_delimiter",
           ",",
-          "The one character between the fields of CSV. Unless set, a semicolon, tab or bar is detected.");
+          "The one character between the fields of CSV. Unless set, a semicolon, tab or bar is"
+              + " detected.");
   public static final SettingKey<String> FORMAT_CSV_NULL_REPRESENTATION =
       KEYS.text("format_csv_null_representation", "\\N", "The text for NULL in CSV.");
   public static final SettingKey<String> FORMAT_TSV_NULL_REPRESENTATION =
@@ -221,14 +227,16 @@ public final class FormatKeys {
               "date_time_input_format",
               "DateTimeInputFormat",
               "best_effort|basic|best_effort_us",
-              "Set it to read 03/04/2024: best_effort has the day first, best_effort_us the month, and basic refuses it. All read the other forms.")
+              "Set it to read 03/04/2024: best_effort has the day first, best_effort_us the month,"
+                  + " and basic refuses it. All read the other forms.")
           .with(CHANGES_VALUES, DIFFERS_IF_STATED);
   public static final SettingKey<String> DATE_TIME_OUTPUT_FORMAT =
       KEYS.choice(
           "date_time_output_format",
           "DateTimeOutputFormat",
           "simple|iso|unix_timestamp",
-          "How times are written: 2024-01-02 03:04:05, 2024-01-02T03:04:05Z or seconds since 1970.");
+          "How times are written: 2024-01-02 03:04:05, 2024-01-02T03:04:05Z or seconds since"
+              + " 1970.");
   public static final SettingKey<String> BOOL_TRUE_REPRESENTATION =
       KEYS.text("bool_true_representation", "true", "The text for true in TSV and CSV.");
   public static final SettingKey<String> BOOL_FALSE_REPRESENTATION =
@@ -303,7 +311,8 @@ public final class FormatKeys {
           KEYS.flag(
                   "type_json_allow_duplicated_key_with_literal_and_nested_object",
                   true,
-                  "A key of a JSON value may occur once with an object and once with another value.")
+                  "A key of a JSON value may occur once with an object and once with another"
+                      + " value.")
               .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> TYPE_JSON_USE_PARTIAL_MATCH_TO_SKIP_PATHS_BY_REGEXP =
       KEYS.flag(
@@ -315,13 +324,15 @@ public final class FormatKeys {
       KEYS.flag(
               "type_json_skip_invalid_typed_paths",
               false,
-              "A value that its typed path does not hold is replaced by the type's default; else it is an error.")
+              "A value that its typed path does not hold is replaced by the type's default; else it"
+                  + " is an error.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> JSON_TYPE_ESCAPE_DOTS_IN_KEYS =
       KEYS.flag(
               "json_type_escape_dots_in_keys",
               false,
-              "A dot in a key of a JSON value is %2E in its path, and is printed as a dot; else it separates keys.")
+              "A dot in a key of a JSON value is %2E in its path, and is printed as a dot; else it"
+                  + " separates keys.")
           .with(CHANGES_VALUES);
   public static final SettingKey<Boolean> INPUT_FORMAT_BINARY_READ_JSON_AS_STRING =
       KEYS.flag(
@@ -338,7 +349,8 @@ public final class FormatKeys {
           KEYS.flag(
               "output_format_native_use_flattened_dynamic_and_json_serialization",
               false,
-              "Native gets a column for every path of a JSON and every type of a Dynamic, and nothing shared.");
+              "Native gets a column for every path of a JSON and every type of a Dynamic, and"
+                  + " nothing shared.");
   public static final SettingKey<Boolean> OUTPUT_FORMAT_BINARY_WRITE_JSON_AS_STRING =
       KEYS.flag(
           "output_format_binary_write_json_as_string",
@@ -363,8 +375,54 @@ public final class FormatKeys {
       KEYS.text(
               "input_format_decimal_separator",
               "",
-              "A comma or a point: the decimal separator in CSV and TSV. The other one may then group thousands. Unless set, decimal commas are detected.")
+              "A comma or a point: the decimal separator in CSV and TSV. The other one may then"
+                  + " group thousands. Unless set, decimal commas are detected.")
           .with(SettingKey.Trait.OWN);
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_ARROW_STRING_AS_STRING =
+      KEYS.flag(
+          "output_format_arrow_string_as_string",
+          true,
+          "The formats of Arrow write a String as Utf8; else as Binary.");
+
+  public static final SettingKey<String> FORMAT_CUSTOM_ESCAPING_RULE =
+      KEYS.choice(
+              "format_custom_escaping_rule",
+              "EscapingRule",
+              "Escaped|Quoted|CSV|JSON|Raw|XML|None",
+              "CustomSeparated has its fields as in TSV, Values, CSV, JSON or TSVRaw. The format"
+                  + " refuses XML and None.")
+          .with(ANY_CASE);
+
+  public static final SettingKey<String> FORMAT_CUSTOM_FIELD_DELIMITER =
+      KEYS.text(
+          "format_custom_field_delimiter", "\t", "The text between fields of CustomSeparated.");
+
+  public static final SettingKey<String> FORMAT_CUSTOM_ROW_BEFORE_DELIMITER =
+      KEYS.text(
+          "format_custom_row_before_delimiter", "", "The text before each row of CustomSeparated.");
+
+  public static final SettingKey<String> FORMAT_CUSTOM_ROW_AFTER_DELIMITER =
+      KEYS.text(
+          "format_custom_row_after_delimiter",
+          "\n",
+          "The text behind each row of CustomSeparated.");
+
+  public static final SettingKey<String> FORMAT_CUSTOM_ROW_BETWEEN_DELIMITER =
+      KEYS.text(
+          "format_custom_row_between_delimiter", "", "The text between rows of CustomSeparated.");
+
+  public static final SettingKey<String> FORMAT_CUSTOM_RESULT_BEFORE_DELIMITER =
+      KEYS.text(
+          "format_custom_result_before_delimiter",
+          "",
+          "The text before all rows of CustomSeparated.");
+
+  public static final SettingKey<String> FORMAT_CUSTOM_RESULT_AFTER_DELIMITER =
+      KEYS.text(
+          "format_custom_result_after_delimiter",
+          "",
+          "The text behind all rows of CustomSeparated.");
 
   private FormatKeys() {}
 }

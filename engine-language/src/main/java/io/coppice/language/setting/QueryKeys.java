@@ -4,6 +4,7 @@ import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_VALUES;
+import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
 import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
 import static io.coppice.language.setting.SettingKey.Trait.SENT_WITH_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.WHOLE_STATEMENT;
@@ -26,6 +27,20 @@ public final class QueryKeys {
           .with(READONLY_MAY_CHANGE);
   public static final SettingKey<Long> MAX_BLOCK_SIZE =
       KEYS.positive("max_block_size", 65_409, "Rows of a batch that a query reads and returns.");
+  public static final SettingKey<String> COUNT_DISTINCT_IMPLEMENTATION =
+      KEYS.text(
+              "count_distinct_implementation",
+              "uniqExact",
+              "The aggregate function that count(DISTINCT …) stands for.")
+          .with(CHANGES_CLAUSES);
+
+  public static final SettingKey<Boolean> EXTREMES =
+      KEYS.flag(
+              "extremes",
+              false,
+              "A result also has two rows with the least and the greatest value of each column.")
+          .with(NOT_SENT_WITH_QUERY, READONLY_MAY_CHANGE);
+
   public static final SettingKey<Boolean> FINAL =
       KEYS.flag("final", false, "Adds FINAL to every table whose engine combines rows.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
@@ -114,12 +129,14 @@ public final class QueryKeys {
       KEYS.flag(
           "query_plan_enable_optimizations",
           true,
-          "Conditions and limits move into subqueries, views and the operands of a UNION, and their unused columns are not computed.");
+          "Conditions and limits move into subqueries, views and the operands of a UNION, and their"
+              + " unused columns are not computed.");
   public static final SettingKey<Boolean> ENABLE_JOIN_RUNTIME_FILTERS =
       KEYS.flag(
           "enable_join_runtime_filters",
           true,
-          "The keys of the side of a join that is held in memory choose the granules and rows of the other side.");
+          "The keys of the side of a join that is held in memory choose the granules and rows of"
+              + " the other side.");
   public static final SettingKey<Boolean> OPTIMIZE_AGGREGATION_IN_ORDER =
       KEYS.flag(
           "optimize_aggregation_in_order",
@@ -174,7 +191,8 @@ public final class QueryKeys {
       KEYS.float64(
           "max_bytes_ratio_before_external_sort",
           0.5,
-          "The share of the available memory above which ORDER BY and windows spill to disk; 0 for no such limit.");
+          "The share of the available memory above which ORDER BY and windows spill to disk; 0 for"
+              + " no such limit.");
   public static final SettingKey<Long> MAX_BYTES_BEFORE_EXTERNAL_GROUP_BY =
       KEYS.count(
           "max_bytes_before_external_group_by",
@@ -184,22 +202,26 @@ public final class QueryKeys {
       KEYS.float64(
           "max_bytes_ratio_before_external_group_by",
           0.5,
-          "The share of the available memory above which GROUP BY and DISTINCT spill to disk; 0 for no such limit.");
+          "The share of the available memory above which GROUP BY and DISTINCT spill to disk; 0 for"
+              + " no such limit.");
   public static final SettingKey<Long> MAX_BYTES_BEFORE_EXTERNAL_JOIN =
       KEYS.count(
           "max_bytes_before_external_join",
           0,
-          "Bytes in memory above which a join or the set of IN spills to disk; 0 for no such limit.");
+          "Bytes in memory above which a join or the set of IN spills to disk; 0 for no such"
+              + " limit.");
   public static final SettingKey<Double> MAX_BYTES_RATIO_BEFORE_EXTERNAL_JOIN =
       KEYS.float64(
           "max_bytes_ratio_before_external_join",
           0.5,
-          "The share of the available memory above which a join or the set of IN spills to disk; 0 for no such limit.");
+          "The share of the available memory above which a join or the set of IN spills to disk; 0"
+              + " for no such limit.");
   public static final SettingKey<Long> SELECT_SEQUENTIAL_CONSISTENCY =
       KEYS.count(
           "select_sequential_consistency",
           0,
-          "Above 0, a replicated table hides the parts that await their quorum, and a replica that lacks a confirmed part refuses the read.");
+          "Above 0, a replicated table hides the parts that await their quorum, and a replica that"
+              + " lacks a confirmed part refuses the read.");
   public static final SettingKey<Boolean> CHECK_QUERY_SINGLE_VALUE_RESULT =
       KEYS.flag(
           "check_query_single_value_result",

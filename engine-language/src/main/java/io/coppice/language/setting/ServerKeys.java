@@ -1,5 +1,7 @@
 package io.coppice.language.setting;
 
+import static io.coppice.language.setting.SettingKey.Trait.ANY_CASE;
+import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
 import static io.coppice.language.setting.SettingKey.Trait.OF_HTTP;
 import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
 
@@ -9,13 +11,23 @@ import java.time.Duration;
 public final class ServerKeys {
   static final SettingTopic KEYS = new SettingTopic("Connections and backups");
 
+  public static final SettingKey<String> SEND_LOGS_LEVEL =
+      KEYS.choice(
+              "send_logs_level",
+              "LogsLevel",
+              "fatal|none|error|warning|information|debug|trace|test",
+              "A native client gets lines about its statement: its error, from information on what"
+                  + " it read, and from debug on its text and memory.")
+          .with(READONLY_MAY_CHANGE, NOT_SENT_WITH_QUERY, ANY_CASE);
+
   public static final SettingKey<Boolean> LOG_QUERIES =
       KEYS.flag("log_queries", true, "A server keeps the statement in system.query_log.");
   public static final SettingKey<Duration> RECEIVE_TIMEOUT =
       KEYS.seconds(
           "receive_timeout",
           300,
-          "Seconds that a native connection waits for data, and SYSTEM SYNC REPLICA for the queue.");
+          "Seconds that a native connection waits for data, and SYSTEM SYNC REPLICA for the"
+              + " queue.");
   public static final SettingKey<Duration> SEND_TIMEOUT =
       KEYS.seconds("send_timeout", 300, "Seconds that a write to a native connection may block.");
   public static final SettingKey<Long> IDLE_CONNECTION_TIMEOUT =
@@ -80,7 +92,8 @@ public final class ServerKeys {
       KEYS.count(
               "backup_restore_failure_after_host_disconnected_for_seconds",
               5,
-              "How long a host may be without a ZooKeeper session before the operation fails; 0 for no limit.")
+              "How long a host may be without a ZooKeeper session before the operation fails; 0 for"
+                  + " no limit.")
           .clickHouseDefault("3600");
   public static final SettingKey<Long> BACKUP_RESTORE_S3_RETRY_ATTEMPTS =
       KEYS.count("backup_restore_s3_retry_attempts", 1000, "Retries of one request to S3.");

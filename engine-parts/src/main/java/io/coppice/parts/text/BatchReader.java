@@ -4,8 +4,10 @@ import io.coppice.base.check.Check;
 import io.coppice.base.error.EngineException;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.rowformat.parse.CustomLayout;
 import io.coppice.rowformat.parse.RecordInput;
 import io.coppice.rowformat.read.ArrowStreamInput;
+import io.coppice.rowformat.read.CustomAsRows;
 import io.coppice.rowformat.read.JsonAsRows;
 import io.coppice.rowformat.read.JsonCompactReader;
 import io.coppice.rowformat.read.JsonReader;
@@ -196,6 +198,22 @@ public interface BatchReader extends AutoCloseable {
           JSON_COMPACT_EACH_ROW_WITH_NAMES,
           JSON_COMPACT_EACH_ROW_WITH_NAMES_AND_TYPES ->
           new JsonCompactReader(format, in, name, table, options, allocator);
+      case CUSTOM_SEPARATED, CUSTOM_SEPARATED_WITH_NAMES, CUSTOM_SEPARATED_WITH_NAMES_AND_TYPES -> {
+        CustomLayout layout = CustomLayout.of(options.settings());
+        yield open(
+            CustomAsRows.formatOfRows(format, layout),
+            new CustomAsRows(layout, in, name),
+            name,
+            table,
+            new Options(
+                options.zone(),
+                options.batchRows(),
+                options.skipUnknown(),
+                options.surroundings(),
+                layout.settings(),
+                options.columns()),
+            allocator);
+      }
       case VALUES -> new ValuesReader(in, name, table, options, allocator);
       case NATIVE -> new NativeInput(in, name, table, options, allocator);
       case ROW_BINARY,

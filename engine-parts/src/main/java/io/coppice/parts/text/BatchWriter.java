@@ -7,6 +7,8 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.write.Workers;
 import io.coppice.rowformat.write.ArrowFileOutput;
 import io.coppice.rowformat.write.ArrowStreamOutput;
+import io.coppice.rowformat.write.BinaryStrings;
+import io.coppice.rowformat.write.CustomWriter;
 import io.coppice.rowformat.write.JsonColumnsWriter;
 import io.coppice.rowformat.write.JsonRowsWriter;
 import io.coppice.rowformat.write.JsonTextWriter;
@@ -58,6 +60,15 @@ public interface BatchWriter extends AutoCloseable {
 
   /** Takes the row of WITH TOTALS, behind all others. Formats without a place for it ignore it. */
   default void totals(VectorSchemaRoot row) {}
+
+  /**
+   * Takes the rows of the least and the greatest values, behind the totals, where it has a place.
+   */
+  default void extremes(VectorSchemaRoot rows) {}
+
+  /** Gives the stream the rows that are ready, if the format has kept any. */
+  @Internal
+  default void flushRows() throws IOException {}
 
   /**
    * Says what some formats tell about the whole result, before {@link #close}.
@@ -136,6 +147,8 @@ public interface BatchWriter extends AutoCloseable {
           CSV_WITH_NAMES,
           CSV_WITH_NAMES_AND_TYPES ->
           new SeparatedWriter(format, out, schema, options);
+      case CUSTOM_SEPARATED, CUSTOM_SEPARATED_WITH_NAMES, CUSTOM_SEPARATED_WITH_NAMES_AND_TYPES ->
+          new CustomWriter(format, out, schema, options);
       case TSKV -> new TskvWriter(out, schema, options);
       case JSON_EACH_ROW,
           JSON_STRINGS_EACH_ROW,
@@ -182,9 +195,15 @@ public interface BatchWriter extends AutoCloseable {
       case ROW_BINARY, ROW_BINARY_WITH_NAMES, ROW_BINARY_WITH_NAMES_AND_TYPES ->
           new RowBinaryWriter(format, out, schema, options, allocator);
       case ARROW ->
-          JsonTextWriter.open(schema, allocator, given -> new ArrowFileOutput(out, given));
+          JsonTextWriter.open(
+              schema,
+              allocator,
+              given -> new ArrowFileOutput(out, BinaryStrings.of(given, options)));
       case ARROW_STREAM ->
-          JsonTextWriter.open(schema, allocator, given -> new ArrowStreamOutput(out, given));
+          JsonTextWriter.open(
+              schema,
+              allocator,
+              given -> new ArrowStreamOutput(out, BinaryStrings.of(given, options)));
       case PARQUET ->
           JsonTextWriter.open(
               schema,

@@ -148,7 +148,14 @@ public enum DataFormat {
       Family.JSON_ROWS, Head.NONE, Use.OUT, "JSONCompactEachRowWithProgress"),
   /** As JSONEachRowWithProgress, with rows as arrays of texts. */
   JSON_COMPACT_STRINGS_EACH_ROW_WITH_PROGRESS(
-      Family.JSON_ROWS, Head.NONE, Use.OUT, "JSONCompactStringsEachRowWithProgress");
+      Family.JSON_ROWS, Head.NONE, Use.OUT, "JSONCompactStringsEachRowWithProgress"),
+  /** Fields and rows between the delimiters of the settings {@code format_custom_…}. */
+  CUSTOM_SEPARATED(Family.OTHER, Head.NONE, Use.BOTH, "CustomSeparated"),
+  /** CustomSeparated behind a row of column names. */
+  CUSTOM_SEPARATED_WITH_NAMES(Family.OTHER, Head.NAMES, Use.BOTH, "CustomSeparatedWithNames"),
+  /** CustomSeparated behind a row of column names and one of types. */
+  CUSTOM_SEPARATED_WITH_NAMES_AND_TYPES(
+      Family.OTHER, Head.TYPES, Use.BOTH, "CustomSeparatedWithNamesAndTypes");
 
   /** Formats that are handled alike. */
   @Internal
@@ -235,11 +242,17 @@ public enum DataFormat {
   /** Whether an input is rows without blocks. */
   boolean rows() {
     return segmented()
+        || custom()
         || this == VALUES
         || this == ROW_BINARY_WITH_DEFAULTS
         || this == ROW_BINARY
         || this == ROW_BINARY_WITH_NAMES
         || this == ROW_BINARY_WITH_NAMES_AND_TYPES;
+  }
+
+  /** Whether it is one of the formats CustomSeparated. */
+  boolean custom() {
+    return text.startsWith("CustomSeparated");
   }
 
   /** Whether it is JSON with an array a row. */

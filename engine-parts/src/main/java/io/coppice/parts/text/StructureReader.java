@@ -7,8 +7,10 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.nativeformat.NativeReader;
 import io.coppice.parts.table.ArrowMapping;
+import io.coppice.rowformat.parse.CustomLayout;
 import io.coppice.rowformat.parse.RecordInput;
 import io.coppice.rowformat.read.ArrowStreamInput;
+import io.coppice.rowformat.read.CustomAsRows;
 import io.coppice.rowformat.read.JsonAsRows;
 import io.coppice.rowformat.read.JsonWhole;
 import io.coppice.rowformat.read.RowBinaryInput;
@@ -53,6 +55,18 @@ public final class StructureReader {
       FormatSettings settings,
       BufferAllocator allocator)
       throws IOException {
+    if (given.custom()) {
+      CustomLayout layout = CustomLayout.of(settings);
+      in.mark(BLOCK_BYTES);
+      byte[] rows = new CustomAsRows(layout, in, name).readNBytes(HEAD_BYTES);
+      in.reset();
+      return read(
+          CustomAsRows.formatOfRows(given, layout),
+          new BufferedInputStream(new ByteArrayInputStream(rows)),
+          name,
+          layout.settings(),
+          allocator);
+    }
     DataFormat format = JsonAsRows.formatOfRows(given);
     if (format.wholeFile()) {
       return wholeFile(format, in, name);

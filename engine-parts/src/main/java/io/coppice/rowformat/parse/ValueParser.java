@@ -304,9 +304,25 @@ public abstract class ValueParser {
     @Override
     public void plain(TextCursor in, FieldVector vector, int row) {
       in.skipSpace();
-      inner(in, vector, row);
+      if (in.atEnd() || in.peek() == '[') {
+        inner(in, vector, row);
+      } else {
+        withoutBrackets(in, vector, row);
+      }
       in.skipSpace();
       expectEnd(in);
+    }
+
+    private void withoutBrackets(TextCursor in, FieldVector vector, int row) {
+      int at = start(vector, row);
+      FieldVector elements = ((ListVector) vector).getDataVector();
+      do {
+        in.skipSpace();
+        Vectors.reserve(elements, at + 1);
+        element.inner(in, elements, at++);
+        in.skipSpace();
+      } while (in.accept(','));
+      end(vector, row, at);
     }
 
     @Override

@@ -63,12 +63,27 @@ public final class JsonColumnsWriter extends RowTextWriter {
 
   @Override
   public void totals(VectorSchemaRoot row) {
-    for (int i = 0; i < columns.size(); i++) {
-      totals.put(i > 0 ? ",\n" : "\t\"totals\":\n\t{\n");
-      append(columns.get(i).key(), totals);
-      columns.get(i).values().append(row.getVector(i), 0, totals);
-    }
+    special("", "totals", row, 0);
+    totals.put(",\n\n");
+  }
+
+  @Override
+  public void extremes(VectorSchemaRoot rows) {
+    totals.put("\t\"extremes\":\n\t{\n");
+    special("\t", "min", rows, 0);
+    totals.put(",\n");
+    special("\t", "max", rows, 1);
     totals.put("\n\t},\n\n");
+  }
+
+  private void special(String deeper, String name, VectorSchemaRoot rows, int row) {
+    totals.put(deeper + "\t\"" + name + "\":\n" + deeper + "\t{\n");
+    for (int i = 0; i < columns.size(); i++) {
+      totals.put(i > 0 ? ",\n" + deeper : deeper);
+      append(columns.get(i).key(), totals);
+      columns.get(i).values().append(rows.getVector(i), row, totals);
+    }
+    totals.put("\n" + deeper + "\t}");
   }
 
   @Override

@@ -136,9 +136,19 @@ public final class JsonRowsWriter extends RowTextWriter {
 
   @Override
   public void totals(VectorSchemaRoot row) {
+    special("totals", row, 0);
+  }
+
+  @Override
+  public void extremes(VectorSchemaRoot rows) {
+    special("min", rows, 0);
+    special("max", rows, 1);
+  }
+
+  private void special(String name, VectorSchemaRoot rows, int row) {
     if (progress) {
-      buffer.put("{\"totals\":");
-      values(PrintedColumns.of(row), 0);
+      buffer.put("{\"" + name + "\":");
+      values(PrintedColumns.of(rows), row);
       buffer.put("}\n");
     }
   }

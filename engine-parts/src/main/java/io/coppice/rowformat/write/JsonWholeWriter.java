@@ -91,19 +91,33 @@ public final class JsonWholeWriter extends RowTextWriter {
 
   @Override
   public void totals(VectorSchemaRoot row) {
-    totals.put(compact ? "\t\"totals\": [" : "\t\"totals\":\n\t{\n");
+    special("\t", "totals", row, 0);
+    totals.put(",\n\n");
+  }
+
+  @Override
+  public void extremes(VectorSchemaRoot rows) {
+    totals.put("\t\"extremes\":\n\t{\n");
+    special("\t\t", "min", rows, 0);
+    totals.put(",\n");
+    special("\t\t", "max", rows, 1);
+    totals.put("\n\t},\n\n");
+  }
+
+  private void special(String indent, String name, VectorSchemaRoot rows, int row) {
+    totals.put(indent + '"' + name + (compact ? "\": [" : "\":\n" + indent + "{\n"));
     for (int i = 0; i < totalValues.size(); i++) {
       if (i > 0) {
         totals.put(compact ? ", " : ",\n");
       }
       if (!compact) {
-        totals.put("\t\t");
+        totals.put(indent + "\t");
         totals.put(keys.get(i), 0, keys.get(i).length);
         totals.put(": ");
       }
-      totalValues.get(i).append(row.getVector(i), 0, totals);
+      totalValues.get(i).append(rows.getVector(i), row, totals);
     }
-    totals.put(compact ? "],\n\n" : "\n\t},\n\n");
+    totals.put(compact ? "]" : "\n" + indent + "}");
   }
 
   @Override

@@ -36,6 +36,11 @@ public final class NativeBatches implements BatchWriter {
   }
 
   @Override
+  public void flushRows() throws IOException {
+    writer.flush();
+  }
+
+  @Override
   public void close() throws IOException {
     writer.close();
     out.flush();

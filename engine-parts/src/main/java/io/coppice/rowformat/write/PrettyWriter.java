@@ -165,6 +165,13 @@ public final class PrettyWriter implements BatchWriter {
     write(row);
   }
 
+  @Override
+  public void extremes(VectorSchemaRoot rows) {
+    endTable();
+    put("\nExtremes:\n");
+    write(rows);
+  }
+
   private void endTable() {
     if (rows > 0) {
       List<byte[][]> shown = new ArrayList<>(first);

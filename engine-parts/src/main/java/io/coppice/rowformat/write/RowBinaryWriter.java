@@ -129,6 +129,11 @@ public final class RowBinaryWriter implements BatchWriter {
   }
 
   @Override
+  public void flushRows() throws IOException {
+    sink.flush();
+  }
+
+  @Override
   public void close() throws IOException {
     sink.close();
     out.flush();

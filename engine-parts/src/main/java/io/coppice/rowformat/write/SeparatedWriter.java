@@ -99,6 +99,13 @@ public final class SeparatedWriter extends RowTextWriter {
   }
 
   @Override
+  public void extremes(VectorSchemaRoot rows) {
+    buffer.put('\n');
+    row(PrintedColumns.of(rows), 0);
+    row(PrintedColumns.of(rows), 1);
+  }
+
+  @Override
   void row(PrintedColumns columns, int row) {
     for (int i = 0; i < texts.size(); i++) {
       if (i > 0) {

@@ -69,11 +69,21 @@ public final class VerticalWriter extends RowTextWriter {
 
   @Override
   public void totals(VectorSchemaRoot row) {
+    special("\n\nTotals:\n───────\n", row, 0);
+  }
+
+  @Override
+  public void extremes(VectorSchemaRoot rows) {
+    special("\n\nMin:\n────\n", rows, 0);
+    special("\nMax:\n────\n", rows, 1);
+  }
+
+  private void special(String headline, VectorSchemaRoot rows, int row) {
     end();
     cut = false;
-    byte[] headline = "\n\nTotals:\n───────\n".getBytes(StandardCharsets.UTF_8);
-    buffer.put(headline, 0, headline.length);
-    values(PrintedColumns.of(row), 0);
+    byte[] bytes = headline.getBytes(StandardCharsets.UTF_8);
+    buffer.put(bytes, 0, bytes.length);
+    values(PrintedColumns.of(rows), row);
   }
 
   private void values(PrintedColumns columns, int row) {

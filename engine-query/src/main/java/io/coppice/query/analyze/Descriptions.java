@@ -34,10 +34,9 @@ import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Relation;
-import io.coppice.query.system.InformationSchema;
+import io.coppice.query.system.BuiltInTables;
 import io.coppice.query.system.Secrets;
 import io.coppice.query.system.SystemAccess;
-import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,10 +74,7 @@ public final class Descriptions {
               "name",
               show.filter());
         }
-        List<String> names = new ArrayList<>();
-        if (database.equals(SystemTables.DATABASE)) {
-          SystemTables.all().forEach(table -> names.add(table.name()));
-        }
+        List<String> names = new ArrayList<>(BuiltInTables.names(context.engine(), database));
         // In this order, a table that is opened meanwhile is not missed.
         List<TableName> all = new ArrayList<>(context.engine().unservedTables().keySet());
         context.engine().storages().forEach(table -> all.add(table.name()));
@@ -95,7 +91,7 @@ public final class Descriptions {
       }
       case DATABASES -> {
         List<String> names = new ArrayList<>(context.engine().databases());
-        names.add(SystemTables.DATABASE);
+        names.addAll(BuiltInTables.databases(context.engine()));
         names.removeIf(name -> !SystemAccess.shows(context.access(), List.of(name)));
         yield listed(names.stream().sorted().toList(), show);
       }
@@ -158,7 +154,7 @@ public final class Descriptions {
                     "CREATE DATABASE "
                         + Identifiers.backQuoteIfNeeded(database)
                         + "\nENGINE = "
-                        + (database.equals(SystemTables.DATABASE)
+                        + (BuiltInTables.databases(context.engine()).contains(database)
                             ? "Memory"
                             : context
                                 .engine()
@@ -276,7 +272,7 @@ public final class Descriptions {
   }
 
   private void requireDatabase(String database) {
-    if (!database.equals(SystemTables.DATABASE)
+    if (!BuiltInTables.databases(context.engine()).contains(database)
         && !context.engine().databases().contains(database)) {
       throw EngineException.of(ErrorCode.UNKNOWN_DATABASE, "database %s does not exist", database);
     }
@@ -344,9 +340,9 @@ public final class Descriptions {
     if (describe.source() instanceof Select.Source.Table named
         && (named.name().database().isPresent()
             || !context.inputs().containsKey(named.name().table()))
-        && (!InformationSchema.holds(named.name())
-            || context.engine().databases().contains(named.name().database().orElseThrow()))
-        && !named.name().in(context.database()).database().get().equals(SystemTables.DATABASE)) {
+        && (context.isOfSession(named.name())
+            || !BuiltInTables.databases(context.engine())
+                .contains(named.name().database().orElse(context.database())))) {
       Storage table = context.storage(named.name());
       table.create().columns().forEach(column -> rows.add(described(column)));
       table.create().columns().forEach(column -> types.add(column.type()));
@@ -399,7 +395,7 @@ public final class Descriptions {
     boolean found;
     if (exists.database()) {
       found =
-          exists.name().table().equals(SystemTables.DATABASE)
+          BuiltInTables.databases(context.engine()).contains(exists.name().table())
               || context.engine().databases().contains(exists.name().table());
     } else if (exists.kind() != TableKind.TEMPORARY_TABLE
         && context.engine().unservedTables().containsKey(exists.name().in(context.database()))) {
@@ -414,12 +410,8 @@ public final class Descriptions {
     } else {
       String database = exists.name().database().orElse(context.database());
       found =
-          database.equals(SystemTables.DATABASE)
-              ? SystemTables.all().stream()
-                      .anyMatch(table -> table.name().equals(exists.name().table()))
-                  || List.of("one", "numbers", "numbers_mt", "zeros", "zeros_mt")
-                      .contains(exists.name().table())
-              : context.engine().databases().contains(database)
+          BuiltInTables.has(context.engine(), exists.name().in(database))
+              || context.engine().databases().contains(database)
                   && context.engine().findStorage(exists.name().in(database)).isPresent();
     }
     return FixedRows.number("result", found ? 1 : 0, context.allocator());

@@ -517,7 +517,24 @@ public final class NameResolver {
       }
     }
     List<Expression> parameters = call.parameters().stream().map(this::resolve).toList();
-    return new FunctionCall(call.name(), parameters, resolved, false);
+    return new FunctionCall(implementation(call.name()), parameters, resolved, false);
+  }
+
+  /** The function that a name stands for under {@code count_distinct_implementation}. */
+  private String implementation(String name) {
+    if (!name.equalsIgnoreCase("countDistinct")
+        || QueryKeys.COUNT_DISTINCT_IMPLEMENTATION.agrees(subqueries.settings(), Map.of())) {
+      return name;
+    }
+    String chosen = QueryKeys.COUNT_DISTINCT_IMPLEMENTATION.in(subqueries.settings());
+    if (!AggregateFunctions.known(chosen)) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_AGGREGATE_FUNCTION,
+          "%s = '%s' is no aggregate function",
+          QueryKeys.COUNT_DISTINCT_IMPLEMENTATION,
+          chosen);
+    }
+    return chosen;
   }
 
   /** The set after IN, if it is a query or a table. */

@@ -15,7 +15,6 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.InputTable;
 import io.coppice.query.clause.WithQueries;
-import io.coppice.query.context.BoundedRows;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.CountedRows;
 import io.coppice.query.exec.FixedRows;
@@ -271,9 +270,7 @@ public final class QueryPlanner {
     Context inner = context.nested(select.settings());
     QueryPlanner apart = new QueryPlanner(inner, queries, steps, outer, values, own, false);
     PlanNode plan = limited(apart.analyze(select, analysis), select.settings());
-    return new SettingsSource(
-            context, inner, plan, analysis, BoundedRows.isSetBy(select.settings()))
-        .whole();
+    return new SettingsSource(context, inner, plan, analysis).whole();
   }
 
   /** A subquery that can be planned anywhere: what it uses of WITH stands before it. */
@@ -370,7 +367,7 @@ public final class QueryPlanner {
       }
       TableName full = name.in(context.database());
       if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {
-        Source table = analysis.own(system(full.table(), named.alias()));
+        Source table = analysis.own(system(full, named.alias()));
         SystemAccess.require(context.access(), full.table());
         boolean free = SystemAccess.isFree(context.access(), full.table());
         return ReadGuard.around(
@@ -380,7 +377,7 @@ public final class QueryPlanner {
           && !context.engine().databases().contains(full.database().orElseThrow())) {
         return new PlanNode.Subquery(
             of(context).analyze(InformationSchema.query(full), analysis),
-            List.of(List.of(named.alias().orElse(name.table()))));
+            qualifiers(full, named.alias()));
       }
       ReadGuard.requireSome(context, full);
       Storage storage = context.engine().storage(full);
@@ -502,26 +499,28 @@ public final class QueryPlanner {
     return new CountedRows(rows, context.read());
   }
 
-  private Source system(String table, Optional<String> alias) throws IOException {
-    return switch (table) {
-      case "one" -> one(alias.or(() -> Optional.of(table)));
-      case "numbers", "numbers_mt", "zeros", "zeros_mt" ->
-          new RowsSource(
-              context,
-              counted(new TableFunctions(context).open(FunctionCall.of(table))),
-              alias.or(() -> Optional.of(table)));
-      default -> new SystemSource(context, SystemTables.table(table), alias);
-    };
+  private Source system(TableName name, Optional<String> alias) throws IOException {
+    String table = name.table();
+    if (!SystemTables.GENERATED.containsKey(table)) {
+      return new SystemSource(context, SystemTables.table(table), alias);
+    }
+    Rows rows =
+        table.equals("one") ? oneRow() : new TableFunctions(context).open(FunctionCall.of(table));
+    return new RowsSource(context, counted(rows), qualifiers(name, alias));
+  }
+
+  private static List<List<String>> qualifiers(TableName name, Optional<String> alias) {
+    return List.of(
+        List.of(name.database().orElseThrow(), name.table()), List.of(alias.orElse(name.table())));
   }
 
   /** The one row that a SELECT without FROM reads. */
   Source one() {
-    return one(Optional.empty());
+    return new RowsSource(context, counted(oneRow()), Optional.empty());
   }
 
-  private Source one(Optional<String> alias) {
-    return new RowsSource(
-        context, counted(FixedRows.number("dummy", 0, context.allocator())), alias);
+  private Rows oneRow() {
+    return FixedRows.number("dummy", 0, context.allocator());
   }
 
   /** Whether a name is that of a table, of an input or of a query of WITH. */

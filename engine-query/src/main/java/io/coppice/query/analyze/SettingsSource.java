@@ -4,7 +4,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.query.context.BoundedRows;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.physical.PhysicalPlanner;
@@ -20,20 +19,16 @@ final class SettingsSource extends QuerySource {
   private final Context inside;
   private final PlanNode plan;
   private final Analysis analysis;
-  private final boolean limitsResult;
 
   /**
    * @param context that of the query around it
    * @param plan analysed in {@code inside}, with an analysis that outlives its rows
-   * @param limitsResult whether its clause limits the size of its result
    */
-  SettingsSource(
-      Context context, Context inside, PlanNode plan, Analysis analysis, boolean limitsResult) {
+  SettingsSource(Context context, Context inside, PlanNode plan, Analysis analysis) {
     super(context, columnsOf(plan), false);
     this.inside = inside;
     this.plan = plan;
     this.analysis = analysis;
-    this.limitsResult = limitsResult;
   }
 
   private static DeclaredColumns columnsOf(PlanNode plan) {
@@ -53,7 +48,7 @@ final class SettingsSource extends QuerySource {
   /** Only a read takes conditions, and it knows columns by their names. */
   @Override
   Optional<PlanNode> inlined(Analysis unused) {
-    if (limitsResult || types().size() < plan.columns().size()) {
+    if (types().size() < plan.columns().size()) {
       return Optional.empty();
     }
     return Optional.of(
@@ -75,10 +70,7 @@ final class SettingsSource extends QuerySource {
 
   @Override
   public Rows openAll() throws IOException {
-    Rows rows =
-        new PhysicalPlanner(inside)
-            .open(
-                Optimizer.optimize(expanded(plan, analysis), inside.settings(), inside::compiler));
-    return limitsResult ? BoundedRows.of(rows, inside) : rows;
+    return new PhysicalPlanner(inside)
+        .open(Optimizer.optimize(expanded(plan, analysis), inside.settings(), inside::compiler));
   }
 }

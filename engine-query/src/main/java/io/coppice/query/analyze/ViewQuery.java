@@ -119,7 +119,8 @@ public record ViewQuery(Context context, Query.Body body) {
         isolated ? view.create().view().flatMap(one -> definer(reader, one)) : Optional.empty();
     all.putAll(unstated(reader.engine(), definer));
     inside = inside.under(all).as(rights);
-    return of(isolated ? inside.readingWhole() : inside, query);
+    // A view names a table without its database only if that was temporary.
+    return of(isolated ? inside.readingWhole() : inside.withTemporaryTablesOf(reader), query);
   }
 
   /** Whether the reader's conditions and settings must not reach the rows that the view hides. */

@@ -297,6 +297,25 @@ public record Context(
         : Optional.empty();
   }
 
+  /** This context with the temporary tables that another one sees. */
+  public Context withTemporaryTablesOf(Context other) {
+    return new Context(
+        engine,
+        database,
+        settings,
+        inputs,
+        surroundings,
+        formats,
+        read,
+        allocator,
+        client,
+        distributedDepth,
+        new TableScope(other.scope.temporary(), scope.newRows(), scope.within()),
+        login,
+        access,
+        onBehalfOf);
+  }
+
   /** The context in which a view or a Merge table reads other tables. */
   public Context inside(TableName table) {
     return new Context(
@@ -402,7 +421,8 @@ public record Context(
         column -> filter.flatMap(condition -> Conditions.values(this, condition, column)),
         column -> true,
         login,
-        access);
+        access,
+        scope.temporary().all());
   }
 
   /** The engine's threads, but no more than {@code max_threads}. */

@@ -31,6 +31,10 @@ public final class TemporaryTables {
                     ErrorCode.UNKNOWN_TABLE, "temporary table %s does not exist", name.text()));
   }
 
+  public List<Storage> all() {
+    return tables.values().stream().<Storage>map(TemporaryTable::table).toList();
+  }
+
   public List<String> names() {
     return List.copyOf(tables.keySet());
   }

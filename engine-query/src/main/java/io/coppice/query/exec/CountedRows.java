@@ -5,6 +5,7 @@ import java.io.IOException;
 /** Rows that a statement reads from what is no table, counted. */
 public final class CountedRows extends ForwardedRows {
   private final ReadProgress counter;
+  private boolean begun;
 
   /** Rows, which are taken over. */
   public CountedRows(Rows from, ReadProgress counter) {
@@ -14,6 +15,10 @@ public final class CountedRows extends ForwardedRows {
 
   @Override
   public boolean next() throws IOException {
+    if (!begun && from instanceof NumbersRows numbers) {
+      counter.expect(numbers.left());
+    }
+    begun = true;
     boolean more = !counter.exhausted() && from.next();
     if (more) {
       counter.add(batchRows(), batchBytes());

@@ -40,6 +40,7 @@ public final class Feed implements AutoCloseable {
   private boolean asked;
   private long rowCount;
 
+  private long rowsExpected;
   private ScanReport counted;
   private boolean closed;
 
@@ -184,6 +185,8 @@ public final class Feed implements AutoCloseable {
       }
       if (runs != null) {
         counted = runs.report();
+        read.expect(counted.rowsChosen() - rowsExpected);
+        rowsExpected = counted.rowsChosen();
         read.add(
             counted.rowsRead() - before.rowsRead(),
             counted.uncompressedBytes() - before.uncompressedBytes());

@@ -104,6 +104,7 @@ public final class MergedRows extends ColumnRows {
                 ? null
                 : Block.copyOf(Batches.types(columns), batch.columns(), 0, batch.rows());
       }
+      counter.expect(rowsCounted == 0 ? stream.report().rowsChosen() : 0);
       long read = stream.report().rowsRead();
       long bytes = stream.report().uncompressedBytes();
       counter.add(read - rowsCounted, bytes - bytesCounted);

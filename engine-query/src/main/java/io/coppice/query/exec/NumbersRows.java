@@ -42,6 +42,11 @@ public final class NumbersRows extends ColumnRows {
     return COLUMNS;
   }
 
+  /** How many numbers are still to come; negative if they have no end to speak of. */
+  long left() {
+    return left;
+  }
+
   @Override
   protected ColumnBatch nextBatch() {
     if (left == 0) {

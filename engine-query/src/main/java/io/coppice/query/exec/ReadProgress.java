@@ -27,6 +27,7 @@ public final class ReadProgress {
 
   private final LongAdder rows = new LongAdder();
   private final LongAdder bytes = new LongAdder();
+  private final AtomicLong expectedRows = new AtomicLong();
   private final AtomicLong temporaryBytes = new AtomicLong();
   private final ColumnCache.Statement scans;
   private final Cancellation cancellation;
@@ -248,7 +249,21 @@ public final class ReadProgress {
     return rows.sum();
   }
 
-  /** Their bytes, as they are held in memory. */
+  /** Announces rows that a source is about to read. */
+  public void expect(long moreRows) {
+    if (moreRows > 0) {
+      root()
+          .expectedRows
+          .accumulateAndGet(moreRows, (sum, more) -> sum + more < 0 ? Long.MAX_VALUE : sum + more);
+    }
+  }
+
+  /** The rows that the statement is known to read in all, unless a LIMIT ends it. It only grows. */
+  public long totalRows() {
+    return Math.max(root().expectedRows.get(), rows());
+  }
+
+  /** The bytes of the rows that were read, as they are held in memory. */
   public long bytes() {
     return bytes.sum();
   }

@@ -61,6 +61,7 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
   /** Null unless the groups of the runs are the finest of several grouping sets. */
   private Subtotals subtotals;
 
+  private long rowsExpected;
   private long rowsCounted;
   private long bytesCounted;
 
@@ -123,6 +124,8 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
     // Rows that are read a second time count once.
     long rows = Math.max(rowsCounted, from.report().rowsRead());
     long bytes = Math.max(bytesCounted, from.report().uncompressedBytes());
+    counter.expect(from.report().rowsChosen() - rowsExpected);
+    rowsExpected = Math.max(rowsExpected, from.report().rowsChosen());
     try {
       counter.add(rows - rowsCounted, bytes - bytesCounted);
     } catch (RuntimeException e) { // the statement was killed, or its time is over

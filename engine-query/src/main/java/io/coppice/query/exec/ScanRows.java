@@ -29,6 +29,7 @@ public final class ScanRows extends ColumnRows {
   private Runs<BatchSink> runs;
 
   private boolean isOutput;
+  private long rowsExpected;
   private long rowsCounted;
   private long bytesCounted;
 
@@ -91,6 +92,8 @@ public final class ScanRows extends ColumnRows {
   }
 
   private void count(ScanReport report) {
+    counter.expect(report.rowsChosen() - rowsExpected);
+    rowsExpected = report.rowsChosen();
     counter.add(report.rowsRead() - rowsCounted, report.uncompressedBytes() - bytesCounted);
     rowsCounted = report.rowsRead();
     bytesCounted = report.uncompressedBytes();

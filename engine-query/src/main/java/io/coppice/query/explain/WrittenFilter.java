@@ -200,7 +200,8 @@ public final class WrittenFilter {
 
   /** Only one % at an end: the affix itself. */
   private static Expression like(FunctionCall call) {
-    if (!(call.arguments().get(1).bare() instanceof Literal.StringLiteral pattern)) {
+    if (call.arguments().size() != 2
+        || !(call.arguments().get(1).bare() instanceof Literal.StringLiteral pattern)) {
       return call;
     }
     String text = ByteText.of(pattern.bytes());

@@ -4,12 +4,14 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
+import io.coppice.query.exec.Extremes;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.file.LocalPaths;
 import java.io.BufferedOutputStream;
@@ -86,11 +88,15 @@ public final class OutputFiles {
                 new BatchWriter.Options(context.surroundings().zone(), context.formats(), false),
                 context.workers(),
                 context.allocator());
-        BatchMemory memory = new BatchMemory(context.allocator())) {
+        BatchMemory memory = new BatchMemory(context.allocator());
+        Extremes extremes = new Extremes(rows.columns(), context.allocator())) {
       rows.markAsOutput();
       while (rows.next()) {
         ColumnBatch batch = rows.columnBatch(memory);
         writer.writeColumns(batch);
+        if (QueryKeys.EXTREMES.in(context.settings())) {
+          extremes.add(batch.toArrow());
+        }
         count += batch.rows();
         memory.release();
       }
@@ -99,6 +105,7 @@ public final class OutputFiles {
           writer.totals(totals.batch());
         }
       }
+      extremes.rows().ifPresent(writer::extremes);
     } catch (IOException e) {
       if (e instanceof FileSystemException || e instanceof InterruptedIOException) {
         throw e;

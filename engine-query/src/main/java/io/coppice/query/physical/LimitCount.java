@@ -21,9 +21,7 @@ final class LimitCount {
   /** Chooses the steps of a plan that count. */
   void of(PlanNode plan) {
     PlanNode node = plan;
-    while (node instanceof PlanNode.Unary unary
-        && !(node instanceof PlanNode.Limit)
-        && !(node instanceof PlanNode.Aggregate)) {
+    while (node instanceof PlanNode.Unary unary && !(node instanceof PlanNode.Limit)) {
       node = unary.input();
     }
     if (node instanceof PlanNode.Opaque && plan == node) {

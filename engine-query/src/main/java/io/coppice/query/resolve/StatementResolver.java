@@ -69,7 +69,8 @@ public final class StatementResolver {
     if (given instanceof Query || given instanceof Insert) {
       return SecretColumns.named(given);
     }
-    Statement statement = SecretColumns.named(withObjectsResolved(context, given));
+    Statement statement =
+        SecretColumns.named(withObjectsResolved(context, NewColumns.of(context, given)));
     if (statement instanceof OnCluster on) {
       QualifiedNames.Place place =
           context
@@ -248,7 +249,9 @@ public final class StatementResolver {
                   ? QualifiedNames.Place.VIEW
                   : QualifiedNames.Place.VIEW_ELSEWHERE);
       qualified = names.query(query, KnownColumns.scope(author));
-      names.refuseTableOfSession("a view");
+      if (hosts.isPresent() || view == null || view.materialized() || !view.security().isEmpty()) {
+        names.refuseTableOfSession("a view with a target, a definer or replicas");
+      }
     }
     return withSettings
         ? ViewQuery.stored(author, Optional.ofNullable(view), qualified)

@@ -158,6 +158,7 @@ final class ShardStream implements AutoCloseable {
   private void countProgress() {
     Progress now = result.orElseThrow().progress();
     Progress more = now.since(counted);
+    context.read().expect(more.totalRows());
     counted = now;
     context.read().add(more.readRows(), more.readBytes());
   }

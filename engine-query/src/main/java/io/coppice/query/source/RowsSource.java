@@ -22,9 +22,14 @@ public final class RowsSource implements Source {
 
   /** Rows, which are taken over. */
   public RowsSource(Context context, Rows rows, Optional<String> alias) {
+    this(context, rows, alias.map(name -> List.of(List.of(name))).orElse(List.of()));
+  }
+
+  /** The same with all names that may stand before its columns. */
+  public RowsSource(Context context, Rows rows, List<List<String>> qualifiers) {
     this.context = context;
     this.rows = rows;
-    this.qualifiers = alias.map(name -> List.of(List.of(name))).orElse(List.of());
+    this.qualifiers = qualifiers;
   }
 
   @Override

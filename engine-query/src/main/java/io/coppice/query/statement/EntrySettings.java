@@ -88,7 +88,7 @@ public final class EntrySettings {
           statement instanceof CreateTable create
               && create.engine().isEmpty()
               && create.view().map(CreateTable.Source.View::hasInnerTable).orElse(true);
-      case "data_type_default_nullable", "flatten_nested" ->
+      case "data_type_default_nullable" ->
           statement instanceof CreateTable
               || alters(
                   statement,

@@ -26,9 +26,14 @@ import java.util.Optional;
  * @param session the state of the session before the statement
  * @param data the rows that come with an INSERT
  * @param stage how far a query is to run, if another server asks this one as a shard
+ * @param countsChanges whether a DELETE or UPDATE is to count its rows
  */
 public record Execution(
-    Context context, SessionState session, InsertData data, Optional<StagedSelect.Request> stage) {
+    Context context,
+    SessionState session,
+    InsertData data,
+    Optional<StagedSelect.Request> stage,
+    boolean countsChanges) {
   /**
    * Resolves a statement and checks the user's access. Then submits it to the log of its Replicated
    * database, or runs it here.

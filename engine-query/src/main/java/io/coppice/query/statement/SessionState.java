@@ -14,7 +14,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.context.ProfileConstraints;
 import io.coppice.query.context.SettingChanges;
 import io.coppice.query.settings.Settings;
-import io.coppice.query.system.SystemTables;
+import io.coppice.query.system.BuiltInTables;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -62,7 +62,7 @@ public record SessionState(
   }
 
   SessionState use(Context context, UseDatabase use) {
-    boolean system = use.database().equals(SystemTables.DATABASE);
+    boolean system = BuiltInTables.databases(context.engine()).contains(use.database());
     if (!system && !context.engine().databases().contains(use.database())) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_DATABASE, "database %s does not exist", use.database());

@@ -149,10 +149,14 @@ public final class StatementDeclarations {
             .runs(Execution::insert),
         declare(DeleteRows.class, CHANGE, CLUSTER_OR_DATABASE)
             .needs(StatementRules::delete)
-            .does((context, delete) -> new TableStatements(context).delete(delete)),
+            .runs(
+                (run, delete) ->
+                    new TableStatements(run.context()).delete(delete, run.countsChanges())),
         declare(UpdateRows.class, CHANGE, CLUSTER_OR_DATABASE)
             .needs(StatementRules::update)
-            .does((context, update) -> new TableStatements(context).update(update)),
+            .runs(
+                (run, update) ->
+                    new TableStatements(run.context()).update(update, run.countsChanges())),
         declare(TruncateTable.class, DDL, CLUSTER_OR_DATABASE)
             .needs(StatementRules::truncate)
             .does((context, truncate) -> new TableStatements(context).truncate(truncate)),
@@ -161,7 +165,9 @@ public final class StatementDeclarations {
             .does((context, optimize) -> new TableStatements(context).optimize(optimize)),
         declare(Alter.class, DDL, CLUSTER_OR_DATABASE)
             .needs((rules, alter) -> rules.definitions().alter(alter))
-            .does((context, alter) -> new TableStatements(context).alter(alter)));
+            .runs(
+                (run, alter) ->
+                    new TableStatements(run.context()).alter(alter, run.countsChanges())));
   }
 
   private static List<StatementDeclaration<?>> catalog() {

@@ -5,12 +5,15 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.query.context.Context;
 import io.coppice.query.resolve.MutationResolver;
+import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** The statements that change one table in place: ALTER, DELETE, UPDATE, TRUNCATE and OPTIMIZE. */
 final class TableStatements {
@@ -22,11 +25,25 @@ final class TableStatements {
     this.engine = context.engine();
   }
 
-  void alter(Alter alter) {
+  /** With {@code counts}, this and the next methods report the rows of a DELETE or UPDATE. */
+  StatementResult alter(Alter alter, boolean counts) throws IOException {
     new Safeguards(context).check(alter);
     List<Alter.Command> commands = alter.commands().stream().map(this::checked).toList();
-    engine.alterTable(
-        MutationResolver.of(context, new Alter(full(alter.table()), commands, context.settings())));
+    Alter resolved =
+        MutationResolver.of(context, new Alter(full(alter.table()), commands, context.settings()));
+    boolean ofRows =
+        commands.size() == 1
+            && (commands.get(0) instanceof Alter.Delete || commands.get(0) instanceof Alter.Update);
+    return change(resolved, counts && ofRows, engine::alterTable);
+  }
+
+  private <S extends Statement> StatementResult change(
+      S statement, boolean counts, Consumer<S> uncounted) throws IOException {
+    if (counts) {
+      return StatementResult.written(engine.changeRows(statement));
+    }
+    uncounted.accept(statement);
+    return StatementResult.DONE;
   }
 
   /** Refuses a command that is wrong as written, and gives its other table a database. */
@@ -42,16 +59,19 @@ final class TableStatements {
         : command;
   }
 
-  void delete(DeleteRows delete) {
+  StatementResult delete(DeleteRows delete, boolean counts) throws IOException {
     TableName table = full(delete.table());
     Expression where = new MutationResolver(context, table).condition(delete.where());
-    engine.deleteRows(new DeleteRows(table, delete.partition(), where, context.settings()));
+    return change(
+        new DeleteRows(table, delete.partition(), where, context.settings()),
+        counts,
+        engine::deleteRows);
   }
 
-  void update(UpdateRows update) {
+  StatementResult update(UpdateRows update, boolean counts) throws IOException {
     TableName table = full(update.table());
     Alter.Update resolved = new MutationResolver(context, table).resolve(update.update());
-    engine.updateRows(new UpdateRows(table, resolved, context.settings()));
+    return change(new UpdateRows(table, resolved, context.settings()), counts, engine::updateRows);
   }
 
   void truncate(TruncateTable truncate) {

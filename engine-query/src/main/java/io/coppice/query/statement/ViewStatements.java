@@ -80,6 +80,10 @@ final class ViewStatements {
     CreateTable create =
         withColumns(StatementResolver.qualified(context, given).from(Optional.of(view)));
     Map<String, Literal> allowing = Settings.allowing(context.settings());
+    if (readsTemporary(view)) {
+      engine.createCheckedView(create, allowing);
+      return StatementResult.DONE;
+    }
     if (!written.populate() || (given.ifNotExists() && exists(name))) {
       boolean made = !given.ifNotExists() || !exists(name);
       Storage table = engine.createStorage(create, allowing);
@@ -98,13 +102,21 @@ final class ViewStatements {
     }
   }
 
-  /** The types of custom settings are those of this session, which the engine does not know. */
+  private boolean readsTemporary(CreateTable.Source.View view) {
+    return !view.materialized()
+        && QueryTables.of(view.body()).all().stream().anyMatch(context::isOfSession);
+  }
+
+  /**
+   * The engine knows neither this session's temporary tables nor the types of its custom settings.
+   */
   private CreateTable withColumns(CreateTable create) throws IOException {
     CreateTable.Source.View view = create.view().orElseThrow();
+    boolean custom =
+        !CustomSettings.inForce(context).isEmpty() && view.body().text(0).contains("getSetting");
     if (!create.columns().isEmpty()
-        || CustomSettings.inForce(context).isEmpty()
-        || QueryTables.isParameterized(view.body())
-        || !view.body().text(0).contains("getSetting")) {
+        || !(custom || readsTemporary(view))
+        || QueryTables.isParameterized(view.body())) {
       return create;
     }
     try (Analysis analysis = new Analysis(true)) {

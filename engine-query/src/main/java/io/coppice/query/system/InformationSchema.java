@@ -2,20 +2,30 @@ package io.coppice.query.system;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * The SQL standard's views of the catalog, as queries of the system tables. The database, its
  * tables and their columns exist in lower and in upper case. Stateless.
  */
 public final class InformationSchema {
+  static final List<String> DATABASES = List.of("INFORMATION_SCHEMA", "information_schema");
+
   private static final String NO_TEXT = "CAST(NULL, 'Nullable(String)')";
   private static final String VIEWS = "engine LIKE '%View'";
 
@@ -122,13 +132,40 @@ public final class InformationSchema {
               referenced_table_name ''
               """));
 
+  private static final Map<String, List<SystemTables.SystemColumn>> COLUMNS =
+      new ConcurrentHashMap<>();
+
   private InformationSchema() {}
+
+  static List<String> names() {
+    return DEFINITIONS.keySet().stream()
+        .flatMap(name -> Stream.of(name, name.toUpperCase(Locale.ROOT)))
+        .sorted()
+        .toList();
+  }
+
+  static List<SystemTables.SystemColumn> columns(TableName name) {
+    return COLUMNS.computeIfAbsent(
+        name.table().toLowerCase(Locale.ROOT), any -> columns((Select) query(name)));
+  }
+
+  private static List<SystemTables.SystemColumn> columns(Select query) {
+    Map<String, DataType> types = new HashMap<>();
+    BuiltInTables.columns(((Select.Source.Table) query.from().orElseThrow()).name())
+        .forEach(column -> types.put(column.name(), column.type()));
+    List<SystemTables.SystemColumn> columns = new ArrayList<>();
+    for (Expression item : query.items()) {
+      Expression.Aliased named = (Expression.Aliased) item;
+      DataType type = ExpressionCompiler.of(types).typeOf(named.inner());
+      types.put(named.alias(), type);
+      columns.add(new SystemTables.SystemColumn(named.alias(), type, Optional.empty()));
+    }
+    return List.copyOf(columns);
+  }
 
   /** Whether a table's database is this one. */
   public static boolean holds(TableName name) {
-    return name.database()
-        .filter(d -> d.equals("information_schema") || d.equals("INFORMATION_SCHEMA"))
-        .isPresent();
+    return name.database().filter(DATABASES::contains).isPresent();
   }
 
   /**

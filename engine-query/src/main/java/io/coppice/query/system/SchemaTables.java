@@ -13,6 +13,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
@@ -34,6 +35,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The tables databases, tables and columns. Stateless. */
 final class SchemaTables {
@@ -41,8 +43,10 @@ final class SchemaTables {
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("databases", asked -> databases(asked.engine()));
-    sources.put("tables", asked -> tables(asked.engine(), showsUuid(asked)));
-    sources.put("columns", asked -> columns(asked.engine(), asked.only().apply("table")));
+    sources.put("tables", asked -> tables(asked.engine(), asked.temporary(), showsUuid(asked)));
+    sources.put(
+        "columns",
+        asked -> columns(asked.engine(), asked.temporary(), asked.only().apply("table")));
   }
 
   private static List<SystemRow> databases(Engine engine) {
@@ -58,11 +62,10 @@ final class SchemaTables {
       row.set("comment", database.comment().orElse(""));
       rows.add(row);
     }
-    rows.add(
-        new SystemRow()
-            .set("name", SystemTables.DATABASE)
-            .set("engine", "Memory")
-            .set("engine_full", "Memory"));
+    for (String name : BuiltInTables.databases(engine)) {
+      rows.add(
+          new SystemRow().set("name", name).set("engine", "Memory").set("engine_full", "Memory"));
+    }
     return rows;
   }
 
@@ -70,7 +73,8 @@ final class SchemaTables {
     return QueryKeys.SHOW_TABLE_UUID_IN_TABLE_CREATE_QUERY_IF_NOT_NIL.inTexts(asked.settings());
   }
 
-  private static List<SystemRow> tables(Engine engine, boolean withUuid) throws IOException {
+  private static List<SystemRow> tables(Engine engine, List<Storage> temporary, boolean withUuid)
+      throws IOException {
     Map<TableName, List<TableName>> views = new HashMap<>();
     Map<TableName, Unserved> closed = new LinkedHashMap<>(engine.unservedTables());
     List<Storage> open = engine.storages();
@@ -89,12 +93,16 @@ final class SchemaTables {
                     .entry()
                     .map(entry -> defined(name, entry.uuid(), entry.create(), withUuid))
                     .orElseGet(() -> named(name))));
-    for (SystemTables.SystemTable table : SystemTables.all()) {
+    for (TableName name : BuiltInTables.all(engine)) {
+      String kind = "System" + camel(name.table().replaceFirst("_mt$", ""));
+      rows.add(named(name).set("engine", InformationSchema.holds(name) ? "View" : kind));
+    }
+    for (Storage table : temporary) {
+      String text = oneLine(new CreateTemporaryTable(table.create()).text());
       rows.add(
-          new SystemRow()
-              .set("database", SystemTables.DATABASE)
-              .set("name", table.name())
-              .set("engine", "System" + camel(table.name())));
+          table(engine, table, Map.of(), false)
+              .set("is_temporary", true)
+              .set("create_table_query", Secrets.maskDefinition(text)));
     }
     return rows;
   }
@@ -108,7 +116,7 @@ final class SchemaTables {
   }
 
   private static SystemRow named(TableName name) {
-    return new SystemRow().set("database", name.database()).set("name", name.table());
+    return new SystemRow().set("database", name.database().orElse("")).set("name", name.table());
   }
 
   /** What is known of a table without opening it. */
@@ -226,19 +234,22 @@ final class SchemaTables {
     return full.endsWith(comment) ? full.substring(0, full.length() - comment.length()) : full;
   }
 
-  private static List<SystemRow> columns(Engine engine, Optional<Set<String>> names)
-      throws IOException {
+  private static List<SystemRow> columns(
+      Engine engine, List<Storage> temporary, Optional<Set<String>> names) throws IOException {
     List<Storage> asked =
-        engine.storages().stream()
+        Stream.concat(engine.storages().stream(), temporary.stream())
             .filter(table -> names.isEmpty() || names.get().contains(table.name().table()))
             .toList();
     List<SystemRow> rows = ServedTables.rows(asked, (table, to) -> columns(engine, table, to));
-    for (SystemTables.SystemTable table : SystemTables.all()) {
+    for (TableName table : BuiltInTables.all(engine)) {
+      if (names.isPresent() && !names.get().contains(table.table())) {
+        continue;
+      }
       int position = 0;
-      for (SystemTables.SystemColumn column : table.columns()) {
+      for (SystemTables.SystemColumn column : BuiltInTables.columns(table)) {
         SystemRow row = new SystemRow();
-        row.set("database", SystemTables.DATABASE);
-        row.set("table", table.name());
+        row.set("database", table.database());
+        row.set("table", table.table());
         row.set("position", ++position);
         described(row, column.name(), column.type());
         column
@@ -265,7 +276,7 @@ final class SchemaTables {
     for (ColumnDefinition column : definition.columns()) {
       SystemRow row = new SystemRow();
       String name = column.name();
-      row.set("database", table.name().database());
+      row.set("database", table.name().database().orElse(""));
       row.set("table", table.name().table());
       row.set("position", ++position);
       described(row, name, column.type());

@@ -55,17 +55,23 @@ public final class SystemAccess {
   static {
     rule(
         Rule.OPEN,
-        "one numbers numbers_mt zeros zeros_mt build_options codecs data_type_families formats functions table_engines table_functions settings merge_tree_settings privileges current_roles enabled_roles quota_usage");
+        "one numbers numbers_mt zeros zeros_mt build_options codecs data_type_families formats"
+            + " functions table_engines table_functions settings merge_tree_settings privileges"
+            + " current_roles enabled_roles quota_usage");
     rule(Rule.CATALOG, "databases tables columns dictionaries data_skipping_indices projections");
     rule(
         Rule.GRANTED,
-        "clusters disks storage_policies macros events metrics metric_log asynchronous_metrics asynchronous_metric_log user_directories zookeeper_connection");
+        "clusters disks storage_policies macros events metrics metric_log asynchronous_metrics"
+            + " asynchronous_metric_log user_directories zookeeper_connection");
     rule(
         Rule.OF_TABLES,
-        "parts parts_columns projection_parts detached_parts part_log merges moves mutations replicas replicated_fetches replication_queue distribution_queue asynchronous_inserts view_refreshes coppice_producers coppice_shared_parts");
+        "parts parts_columns projection_parts detached_parts part_log merges moves mutations"
+            + " replicas replicated_fetches replication_queue distribution_queue"
+            + " asynchronous_inserts view_refreshes coppice_producers coppice_shared_parts");
     rule(
         Rule.REVEALING,
-        "errors warnings backups coppice_status database_replicas distributed_ddl_queue zookeeper zookeeper_log remote_data_paths orphaned_objects");
+        "errors warnings backups coppice_status database_replicas distributed_ddl_queue zookeeper"
+            + " zookeeper_log remote_data_paths orphaned_objects");
     rule(Rule.OWN, "processes query_log");
     rule(Rule.ENTITIES, String.join(" ", AccessTables.KINDS.keySet()));
   }
@@ -130,7 +136,8 @@ public final class SystemAccess {
       throw access.denied(
           "system."
               + table
-              + " may quote any data, so it needs a grant of its own, or SELECT ON *.* with no revoke and no row policy");
+              + " may quote any data, so it needs a grant of its own, or SELECT ON *.* with no"
+              + " revoke and no row policy");
     }
   }
 
@@ -158,9 +165,7 @@ public final class SystemAccess {
   }
 
   private static boolean isOpen(Permissions access, List<String> path) {
-    return path.get(0).equalsIgnoreCase("information_schema")
-            && path.size() > 1
-            && InformationSchema.holds(TableName.of(path.get(0), path.get(1)))
+    return InformationSchema.DATABASES.contains(path.get(0))
         || path.get(0).equals(SystemTables.DATABASE)
             && (path.size() == 1 || isFree(access, path.get(1)));
   }
@@ -220,6 +225,9 @@ public final class SystemAccess {
     Permissions access = asked.access();
     if (name.equals("databases")) {
       return Optional.of(row).filter(any -> shows(access, List.of(row.text("name"))));
+    }
+    if (row.text("database").isEmpty() && name.matches("tables|columns")) {
+      return Optional.of(row); // a temporary table of the asking session
     }
     boolean ofTable = name.equals("tables") || name.equals("dictionaries");
     List<String> table =

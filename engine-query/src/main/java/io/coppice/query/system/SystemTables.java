@@ -3,6 +3,7 @@ package io.coppice.query.system;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
@@ -33,6 +34,15 @@ public final class SystemTables {
   /** The name of the database. */
   public static final String DATABASE = "system";
 
+  /** The tables whose rows the planner generates, each with its one column. */
+  public static final Map<String, SystemColumn> GENERATED =
+      Map.of(
+          "one", new SystemColumn("dummy", PlainType.UINT8, Optional.empty()),
+          "numbers", new SystemColumn("number", PlainType.UINT64, Optional.empty()),
+          "numbers_mt", new SystemColumn("number", PlainType.UINT64, Optional.empty()),
+          "zeros", new SystemColumn("zero", PlainType.UINT8, Optional.empty()),
+          "zeros_mt", new SystemColumn("zero", PlainType.UINT8, Optional.empty()));
+
   private static final Map<String, SystemTable> TABLES = read();
 
   private SystemTables() {}
@@ -50,6 +60,7 @@ public final class SystemTables {
    * @param engine that the tables tell of
    * @param settings those of the statement, by name, that were set
    * @param only of a column of strings, the values to which the condition confines it, if it does
+   * @param temporary the tables of the session
    */
   public record Asked(
       Engine engine,
@@ -58,9 +69,22 @@ public final class SystemTables {
       Function<String, Optional<Set<String>>> only,
       Predicate<String> wanted,
       Optional<Login> login,
-      Permissions access) {
+      Permissions access,
+      List<Storage> temporary) {
     public Asked {
       settings = Map.copyOf(settings);
+    }
+
+    /** A question of a session without temporary tables. */
+    public Asked(
+        Engine engine,
+        Optional<ServerState> server,
+        Map<String, String> settings,
+        Function<String, Optional<Set<String>>> only,
+        Predicate<String> wanted,
+        Optional<Login> login,
+        Permissions access) {
+      this(engine, server, settings, only, wanted, login, access, List.of());
     }
 
     /** A question with all rights. */
@@ -85,7 +109,7 @@ public final class SystemTables {
     /** The same about some columns: the others may be left out, or be wrong. */
     public Asked withColumns(Collection<String> columns) {
       return new Asked(
-          engine, server, settings, only, Set.copyOf(columns)::contains, login, access);
+          engine, server, settings, only, Set.copyOf(columns)::contains, login, access, temporary);
     }
 
     /** The tables that the column {@code table} may name: rows of others need not be made. */

@@ -43,8 +43,10 @@ class AccessTest {
   @BeforeEach
   void makeTables() {
     admin(
-        "CREATE DATABASE d; CREATE DATABASE own; CREATE TABLE d.t (k UInt8, s String, big String ALIAS upper(s)) ENGINE = MergeTree PARTITION BY s ORDER BY k;"
-            + " INSERT INTO d.t VALUES (1, 'a'), (2, 'b'); CREATE USER u IDENTIFIED BY 'pw'; GRANT ALL ON own.* TO u");
+        "CREATE DATABASE d; CREATE DATABASE own; CREATE TABLE d.t (k UInt8, s String, big String"
+            + " ALIAS upper(s)) ENGINE = MergeTree PARTITION BY s ORDER BY k; INSERT INTO d.t"
+            + " VALUES (1, 'a'), (2, 'b'); CREATE USER u IDENTIFIED BY 'pw'; GRANT ALL ON own.* TO"
+            + " u");
   }
 
   @AfterEach
@@ -113,9 +115,13 @@ class AccessTest {
   @Test
   void everythingIsShownAndOutlastsARestart() throws IOException {
     admin(
-        "CREATE ROLE r; CREATE SETTINGS PROFILE p SETTINGS max_threads = 2 MAX 4 TO r; ALTER USER u ADD IDENTIFIED WITH plaintext_password BY 'other' HOST LOCAL, IP '10.0.0.0/8' SETTINGS PROFILE p;"
-            + " GRANT r TO u WITH ADMIN OPTION; REVOKE ALL ON *.* FROM u; GRANT SELECT, INSERT ON d.* TO r; REVOKE SELECT(s, big) ON d.t FROM r; GRANT ALTER UPDATE(k) ON d.t TO u WITH GRANT OPTION;"
-            + " USE d; CREATE ROW POLICY low ON t USING k < 2 AS RESTRICTIVE TO ALL EXCEPT r; CREATE QUOTA q KEYED BY user_name FOR INTERVAL 60 minute MAX queries = 10 TO u; ALTER ROLE r RENAME TO reader");
+        "CREATE ROLE r; CREATE SETTINGS PROFILE p SETTINGS max_threads = 2 MAX 4 TO r; ALTER USER u"
+            + " ADD IDENTIFIED WITH plaintext_password BY 'other' HOST LOCAL, IP '10.0.0.0/8'"
+            + " SETTINGS PROFILE p; GRANT r TO u WITH ADMIN OPTION; REVOKE ALL ON *.* FROM u; GRANT"
+            + " SELECT, INSERT ON d.* TO r; REVOKE SELECT(s, big) ON d.t FROM r; GRANT ALTER"
+            + " UPDATE(k) ON d.t TO u WITH GRANT OPTION; USE d; CREATE ROW POLICY low ON t USING k"
+            + " < 2 AS RESTRICTIVE TO ALL EXCEPT r; CREATE QUOTA q KEYED BY user_name FOR INTERVAL"
+            + " 60 minute MAX queries = 10 TO u; ALTER ROLE r RENAME TO reader");
     restart();
     assertThat(admin("SHOW ACCESS"))
         .isEqualTo(
@@ -128,19 +134,24 @@ class AccessTest {
             GRANT ALTER UPDATE(k) ON d.t TO u WITH GRANT OPTION
             GRANT reader TO u WITH ADMIN OPTION
             GRANT SELECT, INSERT ON d.* TO reader
-            REVOKE SELECT(big, s) ON d.t FROM reader""");
+            REVOKE SELECT(big, s) ON d.t FROM reader\
+            """);
     assertThat(files())
         .noneMatch(text -> text.contains("pw") || text.contains("other"))
         .anyMatch(
             text ->
                 text.matches(
-                    "ATTACH USER u IDENTIFIED WITH sha256_hash BY '\\w{64}' SALT '\\w{64}', (?s).*;\nATTACH GRANT ID\\('[-\\w]+'\\) TO u WITH ADMIN OPTION;\n"));
+                    "ATTACH USER u IDENTIFIED WITH sha256_hash BY '\\w{64}' SALT '\\w{64}',"
+                        + " (?s).*;\n"
+                        + "ATTACH GRANT ID\\('[-\\w]+'\\) TO u WITH ADMIN OPTION;\n"));
     assertThat(admin("SELECT name, storage, auth_type, host_ip, host_names FROM system.users"))
         .isEqualTo(
-            "u\tlocal_directory\t['sha256_password','sha256_password']\t['10.0.0.0/8']\t['localhost']");
+            "u\tlocal_directory\t['sha256_password','sha256_password']\t['10.0.0.0/8']"
+                + "\t['localhost']");
     assertThat(
             admin(
-                "SELECT access_type, table, column, is_partial_revoke FROM system.grants WHERE role_name = 'reader' AND column = 's'"))
+                "SELECT access_type, table, column, is_partial_revoke FROM system.grants WHERE"
+                    + " role_name = 'reader' AND column = 's'"))
         .isEqualTo("SELECT\tt\ts\t1");
     assertThat(user("SHOW GRANTS FINAL")).contains("GRANT SELECT, INSERT ON d.* TO u");
     for (String table :
@@ -157,11 +168,16 @@ class AccessTest {
   void theFilesOfClickHouseAreRead() throws IOException {
     writeFile(
         1,
-        "ATTACH ROLE r;\nATTACH GRANT SOURCES ON *.* TO r;\nATTACH GRANT TABLE ENGINE ON * TO r;\nATTACH GRANT KILL TRANSACTION, SELECT ON *.* TO r;\n");
+        "ATTACH ROLE r;\n"
+            + "ATTACH GRANT SOURCES ON *.* TO r;\n"
+            + "ATTACH GRANT TABLE ENGINE ON * TO r;\n"
+            + "ATTACH GRANT KILL TRANSACTION, SELECT ON *.* TO r;\n");
     // The hash is that of the text secretsalt.
     writeFile(
         2,
-        "ATTACH USER ann IDENTIFIED WITH sha256_hash BY 'F84FA2149DBB62ED4E0CF1F550D2949B33A6513D3A7707E08502511C79CCB0EE' SALT 'salt' DEFAULT ROLE ID('"
+        "ATTACH USER ann IDENTIFIED WITH sha256_hash BY"
+            + " 'F84FA2149DBB62ED4E0CF1F550D2949B33A6513D3A7707E08502511C79CCB0EE' SALT 'salt'"
+            + " DEFAULT ROLE ID('"
             + new UUID(0, 1)
             + "');\nATTACH GRANT ID('"
             + new UUID(0, 1)
@@ -257,13 +273,15 @@ class AccessTest {
   @Test
   void rolesAreChosenAndChangesReachOpenSessions() {
     admin(
-        "CREATE ROLE a, b, c; GRANT SELECT ON d.t TO b; GRANT b TO a; GRANT a TO u; SET DEFAULT ROLE NONE TO u");
+        "CREATE ROLE a, b, c; GRANT SELECT ON d.t TO b; GRANT b TO a; GRANT a TO u; SET DEFAULT"
+            + " ROLE NONE TO u");
     denied("SELECT k FROM d.t");
     Session session = Session.of(engine, "u", "pw");
     assertThat(
             run(
                 session,
-                "SET ROLE a; SELECT currentRoles(), enabledRoles(), defaultRoles(), count() FROM d.t"))
+                "SET ROLE a; SELECT currentRoles(), enabledRoles(), defaultRoles(), count() FROM"
+                    + " d.t"))
         .isEqualTo("['a']\t['a','b']\t[]\t2");
     fails(ErrorCode.SET_NON_GRANTED_ROLE, () -> run(session, "SET ROLE c"));
     fails(ErrorCode.BAD_ARGUMENTS, () -> admin("GRANT a TO b"));
@@ -276,7 +294,9 @@ class AccessTest {
   @Test
   void nobodyGivesOrTakesMoreThanTheOptionsAllow() {
     admin(
-        "CREATE USER v, w; CREATE ROLE a, b; GRANT SELECT ON d.* TO u WITH GRANT OPTION; REVOKE SELECT(s) ON d.t FROM u; GRANT a TO u WITH ADMIN OPTION; GRANT b TO u, v; GRANT INSERT ON d.t TO v; ALTER USER u GRANTEES v");
+        "CREATE USER v, w; CREATE ROLE a, b; GRANT SELECT ON d.* TO u WITH GRANT OPTION; REVOKE"
+            + " SELECT(s) ON d.t FROM u; GRANT a TO u WITH ADMIN OPTION; GRANT b TO u, v; GRANT"
+            + " INSERT ON d.t TO v; ALTER USER u GRANTEES v");
     denied(
         "GRANT SELECT ON d.t TO v",
         "GRANT SELECT ON own.* TO v",
@@ -289,14 +309,18 @@ class AccessTest {
     user("GRANT a TO v; GRANT CURRENT GRANTS ON *.* TO v");
     assertThat(admin("SHOW GRANTS FOR v"))
         .isEqualTo(
-            "GRANT SELECT ON d.* TO v\nGRANT INSERT ON d.t TO v\nREVOKE SELECT(s) ON d.t FROM v\nGRANT a, b TO v");
+            "GRANT SELECT ON d.* TO v\n"
+                + "GRANT INSERT ON d.t TO v\n"
+                + "REVOKE SELECT(s) ON d.t FROM v\n"
+                + "GRANT a, b TO v");
     user("REVOKE SELECT ON *.* FROM v");
   }
 
   @Test
   void permissivePoliciesAddRowsAndRestrictiveOnesTakeThem() {
     admin(
-        "INSERT INTO d.t VALUES (3, 'c'); GRANT SELECT ON d.* TO u; CREATE ROLE other; CREATE POLICY none ON d.t USING 0 TO other");
+        "INSERT INTO d.t VALUES (3, 'c'); GRANT SELECT ON d.* TO u; CREATE ROLE other; CREATE"
+            + " POLICY none ON d.t USING 0 TO other");
     String keys = "SELECT arraySort(groupArray(k)) FROM d.t";
     assertThat(user(keys)).isEqualTo("[1,2,3]");
     admin(
@@ -323,8 +347,9 @@ class AccessTest {
   @Test
   void theAliasOfAnotherTableShowsNoRevokedColumn() {
     admin(
-        "CREATE TABLE d.every (k UInt8, s String, same String ALIAS s) ENGINE = Distributed(c, d, t); CREATE TABLE d.source AS d.t;"
-            + " CREATE MATERIALIZED VIEW d.w TO d.t AS SELECT k, s FROM d.source; GRANT SELECT ON d.* TO u; REVOKE SELECT(s) ON d.w FROM u");
+        "CREATE TABLE d.every (k UInt8, s String, same String ALIAS s) ENGINE = Distributed(c, d,"
+            + " t); CREATE TABLE d.source AS d.t; CREATE MATERIALIZED VIEW d.w TO d.t AS SELECT k,"
+            + " s FROM d.source; GRANT SELECT ON d.* TO u; REVOKE SELECT(s) ON d.w FROM u");
     denied("SELECT big FROM d.w");
     admin("GRANT SELECT ON d.* TO u; REVOKE SELECT(s) ON d.t FROM u");
     denied("SELECT same FROM d.every", "SELECT s FROM d.w");
@@ -336,7 +361,8 @@ class AccessTest {
     for (String restriction :
         List.of("REVOKE SELECT(s) ON d.t FROM u", "CREATE POLICY p ON d.t USING k = 1 TO u")) {
       admin(
-          "GRANT ALL ON *.* TO u; REVOKE ACCESS MANAGEMENT, SET DEFINER ON *.* FROM u; GRANT CREATE ROW POLICY ON own.* TO u; CREATE OR REPLACE TABLE own.t AS d.t; "
+          "GRANT ALL ON *.* TO u; REVOKE ACCESS MANAGEMENT, SET DEFINER ON *.* FROM u; GRANT CREATE"
+              + " ROW POLICY ON own.* TO u; CREATE OR REPLACE TABLE own.t AS d.t; "
               + restriction);
       denied(
           "RENAME TABLE d.t TO own.x",
@@ -354,12 +380,14 @@ class AccessTest {
           "BACKUP TABLE d.t TO File('b')",
           "RESTORE TABLE d.t AS own.x FROM File('b')",
           "CREATE MATERIALIZED VIEW own.x ENGINE = Memory AS SELECT s FROM d.t",
-          "CREATE MATERIALIZED VIEW own.x REFRESH EVERY 1 HOUR ENGINE = Memory AS SELECT s FROM d.t",
+          "CREATE MATERIALIZED VIEW own.x REFRESH EVERY 1 HOUR ENGINE = Memory AS SELECT s FROM"
+              + " d.t",
           "CREATE MATERIALIZED VIEW own.x TO d.t AS SELECT * FROM own.t",
           "CREATE VIEW own.x AS SELECT (SELECT toInt8(max(s)) FROM d.t)",
           "CREATE VIEW own.x SQL SECURITY NONE AS SELECT * FROM own.t",
           "CREATE VIEW own.x DEFINER = default AS SELECT * FROM own.t",
-          "CREATE DICTIONARY own.x (k UInt64, s String) PRIMARY KEY k SOURCE(CLICKHOUSE(DB d TABLE t)) LAYOUT(FLAT()) LIFETIME(0)",
+          "CREATE DICTIONARY own.x (k UInt64, s String) PRIMARY KEY k SOURCE(CLICKHOUSE(DB d TABLE"
+              + " t)) LAYOUT(FLAT()) LIFETIME(0)",
           "CREATE TABLE own.x UUID '"
               + admin("SELECT uuid FROM system.tables WHERE database = 'd'")
               + "' (k UInt8) ENGINE = MergeTree ORDER BY k",
@@ -367,8 +395,10 @@ class AccessTest {
           "CREATE TABLE own.x AS own.t ENGINE = Merge(d, 't')",
           "CREATE TABLE own.x AS own.t ENGINE = Merge(REGEXP('.'), 't')",
           "CREATE TABLE own.x AS own.t ENGINE = Distributed(c, d, t)",
-          "CREATE OR REPLACE TABLE own.y (k UInt8, x String ALIAS (SELECT max(s) FROM d.t)) ENGINE = Distributed(c, own, t); SELECT x FROM own.y",
-          "CREATE OR REPLACE TABLE own.y (k UInt8, `d.t` Array(UInt8), x UInt8 ALIAS k IN d.t) ENGINE = Distributed(c, own, t); SELECT x FROM own.y",
+          "CREATE OR REPLACE TABLE own.y (k UInt8, x String ALIAS (SELECT max(s) FROM d.t)) ENGINE"
+              + " = Distributed(c, own, t); SELECT x FROM own.y",
+          "CREATE OR REPLACE TABLE own.y (k UInt8, `d.t` Array(UInt8), x UInt8 ALIAS k IN d.t)"
+              + " ENGINE = Distributed(c, own, t); SELECT x FROM own.y",
           "SELECT k FROM cluster(c, own.t) WHERE s IN (SELECT name FROM system.columns)",
           "SELECT k FROM cluster(c, own.t) WHERE s IN (SELECT s FROM d.t)",
           "SELECT * FROM cluster(c, view(SELECT s FROM d.t))",
@@ -405,7 +435,8 @@ class AccessTest {
   @Test
   void aViewHasTheRightsThatItsDefinerHasNow() {
     admin(
-        "CREATE USER v; GRANT SELECT ON d.t TO v; CREATE POLICY p ON d.t USING k = 2 TO v; CREATE VIEW own.w DEFINER = v SQL SECURITY DEFINER AS SELECT s FROM d.t");
+        "CREATE USER v; GRANT SELECT ON d.t TO v; CREATE POLICY p ON d.t USING k = 2 TO v; CREATE"
+            + " VIEW own.w DEFINER = v SQL SECURITY DEFINER AS SELECT s FROM d.t");
     assertThat(user("SELECT * FROM own.w")).isEqualTo("b");
     fails(ErrorCode.HAVE_DEPENDENT_OBJECTS, () -> admin("DROP USER v"));
     admin("REVOKE SELECT ON d.t FROM v");
@@ -428,7 +459,8 @@ class AccessTest {
   @Test
   void theInnerTableOfAViewCountsAsTheView() {
     admin(
-        "CREATE MATERIALIZED VIEW d.w ENGINE = MergeTree ORDER BY k POPULATE AS SELECT k FROM d.t; GRANT SELECT ON d.* TO u; CREATE POLICY p ON d.w USING k = 1 TO u");
+        "CREATE MATERIALIZED VIEW d.w ENGINE = MergeTree ORDER BY k POPULATE AS SELECT k FROM d.t;"
+            + " GRANT SELECT ON d.* TO u; CREATE POLICY p ON d.w USING k = 1 TO u");
     String inner = "SELECT * FROM d.`" + admin("SHOW TABLES FROM d LIKE '.inner%'") + "`";
     assertThat(user(inner)).isEqualTo("1");
     admin("REVOKE SELECT ON d.w FROM u");
@@ -438,15 +470,18 @@ class AccessTest {
   @Test
   void onlyWhatIsGrantedIsListed() {
     admin("CREATE DATABASE e; CREATE TABLE d.hidden AS d.t; GRANT SELECT(k) ON d.t TO u");
-    assertThat(user("SHOW DATABASES")).isEqualTo("d\nown\nsystem");
+    assertThat(user("SHOW DATABASES"))
+        .isEqualTo("INFORMATION_SCHEMA\nd\ninformation_schema\nown\nsystem");
     assertThat(user("SHOW TABLES FROM d")).isEqualTo("t");
     assertThat(
             user(
-                "SELECT name, create_table_query, partition_key, 1 FROM system.tables WHERE database = 'd'"))
+                "SELECT name, create_table_query, partition_key, 1 FROM system.tables WHERE"
+                    + " database = 'd'"))
         .isEqualTo("t\t\t\t1");
     assertThat(
             user(
-                "SELECT table_name, column_name FROM information_schema.columns WHERE table_schema = 'd'"))
+                "SELECT table_name, column_name FROM information_schema.columns WHERE table_schema"
+                    + " = 'd'"))
         .isEqualTo("t\tk");
     assertThat(user("SELECT count() FROM merge(d, '.*')")).isEqualTo("2");
     denied(
@@ -465,10 +500,13 @@ class AccessTest {
   @Test
   void constraintsHoldWhereverASettingIsChanged() {
     admin(
-        "CREATE PROFILE base SETTINGS max_result_rows = 10 MIN 2 MAX 100, join_use_nulls = 1 CONST; CREATE PROFILE p SETTINGS INHERIT base, max_result_rows = 20; ALTER USER u SETTINGS PROFILE p");
+        "CREATE PROFILE base SETTINGS max_result_rows = 10 MIN 2 MAX 100, join_use_nulls = 1 CONST;"
+            + " CREATE PROFILE p SETTINGS INHERIT base, max_result_rows = 20; ALTER USER u SETTINGS"
+            + " PROFILE p");
     assertThat(
             user(
-                "SELECT getSetting('max_result_rows'), getSetting('join_use_nulls') SETTINGS join_use_nulls = 1"))
+                "SELECT getSetting('max_result_rows'), getSetting('join_use_nulls') SETTINGS"
+                    + " join_use_nulls = 1"))
         .isEqualTo("20\ttrue");
     for (String sql :
         List.of(
@@ -487,7 +525,8 @@ class AccessTest {
   @Test
   void aQuotaRefusesUntilItsIntervalEnds() {
     admin(
-        "CREATE QUOTA q FOR INTERVAL 1 minute MAX query_selects = 2, FOR INTERVAL 1 year MAX result_rows = 10, errors = 5 TO u");
+        "CREATE QUOTA q FOR INTERVAL 1 minute MAX query_selects = 2, FOR INTERVAL 1 year MAX"
+            + " result_rows = 10, errors = 5 TO u");
     user("SELECT 1; SET final = 1; SELECT 2");
     fails(ErrorCode.QUOTA_EXCEEDED, () -> user("SELECT 3"));
     assertThat(user("SHOW QUOTA")).startsWith("q\t");
@@ -496,7 +535,8 @@ class AccessTest {
     assertThatThrownBy(() -> user("SHOW DATABASES")).hasMessageContaining("result_rows = 22 of 10");
 
     admin(
-        "CREATE QUOTA OR REPLACE q FOR INTERVAL 1 hour MAX failed_sequential_authentications = 2 TO u");
+        "CREATE QUOTA OR REPLACE q FOR INTERVAL 1 hour MAX failed_sequential_authentications = 2 TO"
+            + " u");
     for (int i = 0; i < 2; i++) {
       fails(ErrorCode.AUTHENTICATION_FAILED, () -> Session.of(engine, "u", "guess"));
     }

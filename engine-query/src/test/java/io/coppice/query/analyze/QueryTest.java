@@ -406,7 +406,8 @@ class QueryTest {
     assertThat(tsv("SHOW CREATE TABLE a")).startsWith("CREATE TABLE d.a\\n(\\n");
     session.execute("DROP TABLE a, c").close();
     session.execute("DROP DATABASE d").close();
-    assertThat(tsv("SHOW DATABASES")).isEqualTo("default\nsystem");
+    assertThat(tsv("SHOW DATABASES"))
+        .isEqualTo("INFORMATION_SCHEMA\ndefault\ninformation_schema\nsystem");
     assertThat(tsv("DESCRIBE TABLE default.t")).startsWith("id\tUInt64\t\t\t\t\t\n");
   }
 }

@@ -97,7 +97,8 @@ final class DeclaredCalls implements AutoCloseable {
 
   /** Rows of one value in the format Values, as examples write them. */
   static String asExample(String rows) {
-    return rows.strip().replaceAll("^\\(|\\)$", "").replaceAll("(?<=\\d)\\),\\((?=\\d)", ", ");
+    String inner = rows.strip().replaceAll("^\\(|\\)$", "");
+    return inner.startsWith("[") ? inner : inner.replaceAll("(?<=\\d)\\),\\((?=\\d)", ", ");
   }
 
   /** The result of a query, or its error. */

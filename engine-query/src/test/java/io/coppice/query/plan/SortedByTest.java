@@ -74,8 +74,8 @@ class SortedByTest {
           "SELECT * REPLACE (cityHash64(id, row_number() OVER ()) AS id) FROM (@)",
           "SELECT * REPLACE (cityHash64(id, row_number() OVER (ORDER BY #)) AS id) FROM (@)",
           "SELECT * REPLACE (cityHash64(id, sum(a) OVER (PARTITION BY $)) AS id) FROM (@)",
-          "SELECT * REPLACE (cityHash64(id, rank() OVER (PARTITION BY $), lag(id) OVER (ORDER BY #))"
-              + " AS id) FROM (@) ORDER BY #",
+          "SELECT * REPLACE (cityHash64(id, rank() OVER (PARTITION BY $), lag(id) OVER (ORDER BY"
+              + " #)) AS id) FROM (@) ORDER BY #",
           "SELECT * FROM (@) UNION ALL SELECT * FROM ^",
           "(SELECT * FROM (@) ORDER BY #) UNION ALL (SELECT * FROM ^ ORDER BY #)");
 
@@ -108,7 +108,7 @@ class SortedByTest {
               PlanNode.Union.class, "SELECT a, t FROM t0 UNION ALL SELECT * FROM @ | a ASC, t ASC"),
           Map.entry(
               PlanNode.Exchange.class, "SELECT a, t FROM shards ORDER BY a LIMIT 2 BY t | a ASC"),
-          Map.entry(PlanNode.Opaque.class, "SELECT * FROM @ SETTINGS max_result_rows = 9999 | "),
+          Map.entry(PlanNode.Opaque.class, "SELECT *, t FROM @ SETTINGS max_threads = 2 | "),
           Map.entry(PlanNode.Distinct.class, "SELECT DISTINCT * FROM @ | "),
           Map.entry(PlanNode.Aggregate.class, "SELECT a, t FROM @ GROUP BY a, t | "),
           Map.entry(PlanNode.Totals.class, "SELECT a, t FROM @ GROUP BY a, t WITH TOTALS | "),
@@ -141,10 +141,10 @@ class SortedByTest {
       int rows = table == KEYS.size() - 1 ? 7000 : 200;
       for (int part = 0; part < 3; part++) {
         session.update(
-            ("INSERT INTO t%d SELECT cityHash64(number, 1) %% 8, nullIf(cityHash64(number, 2) %% 6, 1),"
-                    + " [nan, -0., 0., -inf, 1.5, -2.][cityHash64(number, 3) %% 6 + 1],"
-                    + " toString(cityHash64(number, 4) %% 12), 1e9 + cityHash64(number, 5) %% 300 * 900,"
-                    + " number FROM numbers(%d, %d)")
+            ("INSERT INTO t%d SELECT cityHash64(number, 1) %% 8, nullIf(cityHash64(number, 2) %% 6,"
+                    + " 1), [nan, -0., 0., -inf, 1.5, -2.][cityHash64(number, 3) %% 6 + 1],"
+                    + " toString(cityHash64(number, 4) %% 12), 1e9 + cityHash64(number, 5) %% 300 *"
+                    + " 900, number FROM numbers(%d, %d)")
                 .formatted(table, part * rows, rows));
       }
     }
@@ -348,7 +348,8 @@ class SortedByTest {
         String right =
             "(SELECT %s AS k, t, id, rowNumberInAllBlocks() AS n FROM t0) AS r".formatted(key);
         String joined =
-            "SELECT l.id, %s FROM (SELECT %s AS k, t, id FROM t1) AS l %s JOIN %s ON l.k = r.k AND l.t %s r.t %s ORDER BY 1";
+            "SELECT l.id, %s FROM (SELECT %s AS k, t, id FROM t1) AS l %s JOIN %s ON l.k = r.k AND"
+                + " l.t %s r.t %s ORDER BY 1";
         assertThat(tsv(joined.formatted("r.id", key, "ASOF", right, sign, "")))
             .as("%s, %s", key, sign)
             .isNotEmpty()

@@ -37,7 +37,7 @@ class ExplainAnalyzeTest {
           sample(PlanNode.Read.class, "SELECT v FROM d.n WHERE k < 10", "ReadFromMergeTree", "10"),
           sample(
               PlanNode.Opaque.class,
-              "SELECT * FROM (SELECT k FROM d.n WHERE k < 5 SETTINGS max_result_rows = 9)",
+              "SELECT * FROM (SELECT k, k FROM d.n WHERE k < 5 SETTINGS max_threads = 9)",
               "ReadFromRows",
               "5 → 5"),
           sample(
@@ -127,15 +127,15 @@ class ExplainAnalyzeTest {
   static void create() {
     db = new Tenants(0);
     db.admin(
-        "CREATE TABLE d.n (k UInt64, v UInt64, s String, INDEX by_s s TYPE bloom_filter(0.0001) GRANULARITY 1)"
-            + " ENGINE = MergeTree PARTITION BY intDiv(k, 5000) ORDER BY k SETTINGS index_granularity = 100;"
-            + " INSERT INTO d.n SELECT number, number % 10, toString(number) FROM numbers(10000);"
-            + " CREATE TABLE d.small (k UInt64, v UInt64) ENGINE = MergeTree ORDER BY k;"
-            + " INSERT INTO d.small VALUES (1, 1), (2, 2), (3, 3);"
-            + " CREATE TABLE d.big (k UInt64) ENGINE = MergeTree ORDER BY tuple();"
-            + " INSERT INTO d.big SELECT number * 7919 FROM numbers(400000);"
-            + " CREATE TABLE d.shards AS d.n ENGINE = Distributed(c, d, n);"
-            + " CREATE TABLE d.merged (k UInt64) ENGINE = Merge(d, '^(n|small)$')");
+        "CREATE TABLE d.n (k UInt64, v UInt64, s String, INDEX by_s s TYPE bloom_filter(0.0001)"
+            + " GRANULARITY 1) ENGINE = MergeTree PARTITION BY intDiv(k, 5000) ORDER BY k SETTINGS"
+            + " index_granularity = 100; INSERT INTO d.n SELECT number, number % 10,"
+            + " toString(number) FROM numbers(10000); CREATE TABLE d.small (k UInt64, v UInt64)"
+            + " ENGINE = MergeTree ORDER BY k; INSERT INTO d.small VALUES (1, 1), (2, 2), (3, 3);"
+            + " CREATE TABLE d.big (k UInt64) ENGINE = MergeTree ORDER BY tuple(); INSERT INTO"
+            + " d.big SELECT number * 7919 FROM numbers(400000); CREATE TABLE d.shards AS d.n"
+            + " ENGINE = Distributed(c, d, n); CREATE TABLE d.merged (k UInt64) ENGINE = Merge(d,"
+            + " '^(n|small)$')");
   }
 
   @AfterAll
@@ -266,11 +266,12 @@ class ExplainAnalyzeTest {
   @Test
   void orderedReadsFinalAndProjectionsShowTheirScans() {
     db.admin(
-        "CREATE TABLE d.r (k UInt64, v UInt64) ENGINE = ReplacingMergeTree ORDER BY k SETTINGS index_granularity = 10;"
-            + " INSERT INTO d.r SELECT number, 1 FROM numbers(100); INSERT INTO d.r VALUES (5, 2);"
-            + " CREATE TABLE d.p (k UInt64, v UInt64) ENGINE = MergeTree ORDER BY k SETTINGS index_granularity = 10;"
-            + " INSERT INTO d.p VALUES (1000, 3); ALTER TABLE d.p ADD PROJECTION by_v (SELECT * ORDER BY v);"
-            + " INSERT INTO d.p SELECT number, 99 - number FROM numbers(100)");
+        "CREATE TABLE d.r (k UInt64, v UInt64) ENGINE = ReplacingMergeTree ORDER BY k SETTINGS"
+            + " index_granularity = 10; INSERT INTO d.r SELECT number, 1 FROM numbers(100); INSERT"
+            + " INTO d.r VALUES (5, 2); CREATE TABLE d.p (k UInt64, v UInt64) ENGINE = MergeTree"
+            + " ORDER BY k SETTINGS index_granularity = 10; INSERT INTO d.p VALUES (1000, 3); ALTER"
+            + " TABLE d.p ADD PROJECTION by_v (SELECT * ORDER BY v); INSERT INTO d.p SELECT number,"
+            + " 99 - number FROM numbers(100)");
     for (String items : List.of("v", "sum(v)")) {
       String plan = analyzed("SELECT " + items + " FROM d.r FINAL WHERE k < 25");
       assertThat(plan).contains("FINAL: 1", "Granules: 4/11");
@@ -342,7 +343,8 @@ class ExplainAnalyzeTest {
         "7");
     String recursive =
         analyzed(
-            "WITH RECURSIVE r AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM r WHERE n < 50) SELECT * FROM r");
+            "WITH RECURSIVE r AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM r WHERE n < 50) SELECT"
+                + " * FROM r");
     assertRows(recursive, "ReadFromRows", "50 → 50");
     assertThat(recursive).containsOnlyOnce("Runs: 50");
     assertThat(recursive.lines()).hasSizeLessThan(60);
@@ -352,8 +354,8 @@ class ExplainAnalyzeTest {
   void itCanBeReadAsATableAndRunsOnlyWhenItIsRead() {
     assertThat(
             db.admin(
-                "WITH w AS (SELECT k FROM d.small) SELECT count() FROM (EXPLAIN ANALYZE SELECT * FROM w)"
-                    + " WHERE explain LIKE '%(d.small)'"))
+                "WITH w AS (SELECT k FROM d.small) SELECT count() FROM (EXPLAIN ANALYZE SELECT *"
+                    + " FROM w) WHERE explain LIKE '%(d.small)'"))
         .isEqualTo("1");
     String failing = "SELECT * FROM (EXPLAIN ANALYZE SELECT throwIf(k = 2) FROM d.small)";
     assertThat(db.admin("DESCRIBE (" + failing + ")")).startsWith("explain\tString");
@@ -399,17 +401,17 @@ class ExplainAnalyzeTest {
   void hiddenRowsDoNotChangeTheText() {
     db.admin(
         "CREATE DATABASE pub; CREATE DATABASE secret; CREATE USER owner; GRANT ALL ON *.* TO owner;"
-            + " GRANT SELECT ON pub.* TO ann; GRANT SELECT ON d.t TO ann;"
-            + " CREATE TABLE pub.t (k UInt64, tenant String) ENGINE = MergeTree ORDER BY k SETTINGS index_granularity = 4;"
-            + " CREATE TABLE secret.t AS pub.t; CREATE POLICY p ON pub.t USING tenant = 'mine' TO ann;"
-            + " CREATE VIEW pub.defined DEFINER = owner SQL SECURITY DEFINER AS SELECT * FROM secret.t"
-            + " WHERE tenant = 'mine' AND k IN (SELECT k FROM secret.t) AND (SELECT count() FROM secret.t) > 0;"
-            + " CREATE VIEW pub.none SQL SECURITY NONE AS SELECT * FROM secret.t WHERE tenant = 'mine';"
-            + " CREATE VIEW pub.over AS SELECT * FROM pub.defined;"
+            + " GRANT SELECT ON pub.* TO ann; GRANT SELECT ON d.t TO ann; CREATE TABLE pub.t (k"
+            + " UInt64, tenant String) ENGINE = MergeTree ORDER BY k SETTINGS index_granularity ="
+            + " 4; CREATE TABLE secret.t AS pub.t; CREATE POLICY p ON pub.t USING tenant = 'mine'"
+            + " TO ann; CREATE VIEW pub.defined DEFINER = owner SQL SECURITY DEFINER AS SELECT *"
+            + " FROM secret.t WHERE tenant = 'mine' AND k IN (SELECT k FROM secret.t) AND (SELECT"
+            + " count() FROM secret.t) > 0; CREATE VIEW pub.none SQL SECURITY NONE AS SELECT * FROM"
+            + " secret.t WHERE tenant = 'mine'; CREATE VIEW pub.over AS SELECT * FROM pub.defined;"
             + " CREATE TABLE pub.open AS pub.t; CREATE VIEW pub.filtered AS SELECT * FROM pub.open;"
-            + " CREATE POLICY q ON pub.filtered USING tenant = 'mine' TO ann;"
-            + " CREATE TABLE pub.merged AS pub.t ENGINE = Merge(pub, '^(t|defined)$');"
-            + " CREATE TABLE pub.shards AS pub.t ENGINE = Distributed(c, pub, t)");
+            + " CREATE POLICY q ON pub.filtered USING tenant = 'mine' TO ann; CREATE TABLE"
+            + " pub.merged AS pub.t ENGINE = Merge(pub, '^(t|defined)$'); CREATE TABLE pub.shards"
+            + " AS pub.t ENGINE = Distributed(c, pub, t)");
     List<String> tables = List.of("pub.t", "secret.t", "pub.open");
     tables.forEach(
         table -> db.admin("INSERT INTO " + table + " SELECT number, 'mine' FROM numbers(20)"));

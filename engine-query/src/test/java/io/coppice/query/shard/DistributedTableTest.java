@@ -135,10 +135,22 @@ class DistributedTableTest {
   }
 
   @Test
+  void updateCountsTheRowsOfAllShardsOnce() throws IOException {
+    assertThat(session.update("INSERT INTO d (k) VALUES (0), (1), (3)")).isEqualTo(3);
+    sql("SET distributed_foreground_insert = 1");
+    assertThat(session.update("INSERT INTO d (k) SELECT number + 4 FROM numbers(5)")).isEqualTo(5);
+    for (String change :
+        new String[] {"DELETE FROM d WHERE k = 0", "UPDATE d SET s = '' WHERE 1"}) {
+      assertThatThrownBy(() -> session.update(change)).isInstanceOf(EngineException.class);
+    }
+    assertThat(sql("SELECT k, s FROM t WHERE k = 0")).isEqualTo("0\tnone");
+  }
+
+  @Test
   void definitionIsStoredAsClickHouseStoresIt() throws IOException {
     sql(
-        "CREATE TABLE u (k UInt64, s String TTL day + INTERVAL 1 DAY, day Date, INDEX i k TYPE minmax,"
-            + " CONSTRAINT x CHECK k > 0) ENGINE = MergeTree ORDER BY k COMMENT 'hi'");
+        "CREATE TABLE u (k UInt64, s String TTL day + INTERVAL 1 DAY, day Date, INDEX i k TYPE"
+            + " minmax, CONSTRAINT x CHECK k > 0) ENGINE = MergeTree ORDER BY k COMMENT 'hi'");
     sql(
         "CREATE TABLE e AS u ENGINE = Distributed('{cluster}', default, u, k)"
             + " SETTINGS flush_on_detach = 0, max_threads = 1");
@@ -309,7 +321,8 @@ class DistributedTableTest {
     List<String> inserts =
         List.of(
             "INSERT INTO d (k) VALUES (1), (2)",
-            "INSERT INTO d (k, s) SETTINGS distributed_foreground_insert = 1 VALUES (3, 'a'), (4, 'b')",
+            "INSERT INTO d (k, s) SETTINGS distributed_foreground_insert = 1 VALUES (3, 'a'), (4,"
+                + " 'b')",
             "INSERT INTO d (k, s) VALUES (3, 'other'), (4, 'b')");
     for (String column : List.of("a UInt8", "b UInt64 DEFAULT rand64()", "c String FIRST")) {
       for (String insert : inserts) {

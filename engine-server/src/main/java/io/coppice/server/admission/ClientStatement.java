@@ -37,7 +37,7 @@ public record ClientStatement(Script.Item item, InputStream data) {
       Pattern.compile(
           "(?is)"
               + QUOTED
-              + "|--[^\\n"
+              + "|(?<![\\w$])(?<tag>\\$\\w*+\\$).*?(?:(?-i:\\k<tag>)|$)|--[^\\n"
               + "]*+|/\\*.*?(?:\\*/|$)|\\b(?<word>INSERT(?=\\s+INTO)|FORMAT(?=\\s+\\w))|\\{\\s*+(?<name>\\w++)\\s*+:(?<type>[^{}]++)\\}");
   private static final Pattern ROWS_FOLLOW =
       Pattern.compile("(?is)\\s*INSERT\\s.*\\sFORMAT\\s++\\w++\\s*+");

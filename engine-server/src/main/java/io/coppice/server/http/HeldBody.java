@@ -24,6 +24,8 @@ final class HeldBody extends OutputStream {
   private final Runnable beforeSending;
   private final ByteWriter held = new ByteWriter();
   private FileChannel spool;
+  private boolean broken;
+  private boolean dropping;
 
   /** With {@code whole}, all is held back, beyond a megabyte in a file. */
   HeldBody(Response response, boolean whole, Runnable beforeSending) {
@@ -39,6 +41,9 @@ final class HeldBody extends OutputStream {
 
   @Override
   public void write(byte[] bytes, int from, int count) throws IOException {
+    if (dropping) {
+      return;
+    }
     held.bytes(bytes, from, count);
     if (held.size() < HELD_BYTES) {
       return;
@@ -59,13 +64,34 @@ final class HeldBody extends OutputStream {
     held.clear();
   }
 
+  /** Whether bytes may be sent before the end. */
+  boolean streams() {
+    return !whole;
+  }
+
+  /** Sends the bytes that are held. */
+  void sendHeld() throws IOException {
+    if (held.size() > 0) {
+      send(held.toByteBuffer());
+      held.clear();
+    }
+  }
+
+  /** Whether more can follow the bytes that were sent. If not, all further bytes are dropped. */
+  boolean continues() {
+    dropping = broken || !response.isCommitted();
+    return !dropping;
+  }
+
   private void send(ByteBuffer bytes) throws IOException {
     if (!response.isCommitted()) {
+      RowStream.tag(response);
       beforeSending.run();
     }
     try {
       Content.Sink.write(response, false, bytes);
     } catch (IOException e) {
+      broken = true;
       // Jetty throws the same object again when a writer closes, and it cannot suppress itself.
       throw new IOException("sending the answer: " + e, e);
     }

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -25,6 +26,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -34,11 +36,12 @@ import org.eclipse.jetty.util.Callback;
  * ClickHouse's HTTP interface over an engine, which is borrowed. Thread-safe; its owner closes it.
  *
  * <p>An error is answered with its status and {@code X-ClickHouse-Exception-Code}. If rows have
- * been sent already, its text follows them and the connection is cut, so that no client takes the
- * answer for whole.
+ * been sent already, it follows them as {@link RowStream} says and the connection is cut, so that
+ * no client takes the answer for whole.
  */
 public final class HttpInterface implements AutoCloseable {
   private static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS", "POST");
+  private static final Duration TIME_TO_DECOMPRESS = Duration.ofSeconds(1);
   private static final String OK = "Ok.\n";
 
   private final Engine engine;
@@ -153,7 +156,7 @@ public final class HttpInterface implements AutoCloseable {
         default -> page(path, request, response, callback);
       }
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
-      fail(request, response, Admission.typed(e), callback);
+      fail(request, response, Admission.typed(e), AnswerEncoding.NONE, callback);
     }
   }
 
@@ -211,36 +214,58 @@ public final class HttpInterface implements AutoCloseable {
     connection.setIdleTimeout(asked.patience().toMillis());
     Request.addCompletionListener(
         request, failure -> connection.setIdleTimeout(settings.idle().toMillis()));
+    AnswerEncoding encoding = AnswerEncoding.of(asked, engine.allocator());
     ByteBuffer last;
     try (QuerySlots.Slot place = admission.slot()) {
       InputStream body = asked.body();
       try (Sessions.Lease lease = sessions.take(asked)) {
         last =
-            new QueryCall(engine, server, asked, response, lease.session(), place)
+            new QueryCall(engine, server, asked, response, encoding, lease.session(), place)
                 .run(body, settings.mostRequestBytes());
       }
+    } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
+      fail(request, response, Admission.typed(e), encoding, callback);
+      return;
     }
     response.write(
         true, last, callback); // only now: the client's next request may want the session
   }
 
-  private void fail(Request request, Response response, EngineException error, Callback callback) {
-    String text = Listener.errorText(error.code(), error.getMessage());
+  private void fail(
+      Request request,
+      Response response,
+      EngineException error,
+      AnswerEncoding encoding,
+      Callback callback) {
     if (response.isCommitted()) {
-      // If the client has gone, the write's own failure ends the request, which Jetty does not log.
-      Content.Sink.write(
-          response, false, text, Callback.from(() -> callback.failed(error), callback::failed));
+      cut(request, response, () -> callback.failed(new EofException(error)));
       return;
     }
-    mark(response, error);
+    response.setStatus(status(error.code()));
+    response
+        .getHeaders()
+        .put("X-ClickHouse-Exception-Code", error.code().number())
+        .put("Content-Type", "text/plain; charset=UTF-8")
+        .remove("Content-Encoding");
     boolean sending =
         Request.getContentBytesRead(request) > 0
             || !request.getHeaders().contains(HttpHeader.EXPECT);
-    say(
-        response,
-        response.getStatus(),
-        text,
+    response.write(
+        true,
+        encoding.whole(response, Listener.errorText(error.code(), error.getMessage())),
         sending ? Callback.from(() -> discard(request, callback), callback::failed) : callback);
+  }
+
+  /**
+   * Cuts the connection; Jetty does not log an EofException. Node's client drops what it has not
+   * yet decompressed when that happens, so it gets a moment to reach the error.
+   */
+  private static void cut(Request request, Response response, Runnable cut) {
+    if (response.getHeaders().contains(HttpHeader.CONTENT_ENCODING)) {
+      request.getComponents().getScheduler().schedule(cut, TIME_TO_DECOMPRESS);
+    } else {
+      cut.run();
+    }
   }
 
   /**
@@ -262,15 +287,6 @@ public final class HttpInterface implements AutoCloseable {
         return;
       }
     }
-  }
-
-  /** Gives an answer the status and the headers of an error. */
-  static void mark(Response response, EngineException error) {
-    response.setStatus(status(error.code()));
-    response
-        .getHeaders()
-        .put("X-ClickHouse-Exception-Code", error.code().number())
-        .remove("Content-Encoding");
   }
 
   private static int status(ErrorCode code) {

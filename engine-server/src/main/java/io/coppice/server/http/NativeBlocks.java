@@ -1,7 +1,5 @@
 package io.coppice.server.http;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.column.DynamicForm;
 import io.coppice.parts.stream.ChannelSink;
@@ -16,22 +14,12 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The Native format of the revision that a client names in {@code client_protocol_version}. */
 final class NativeBlocks implements BatchWriter {
-  /** Clients before it do not know LowCardinality. */
-  private static final int OLDEST = 54405;
-
   private final ChannelSink sink;
   private final int revision;
   private final DynamicForm form;
   private final BufferAllocator allocator;
 
   NativeBlocks(OutputStream out, long revision, Options options, BufferAllocator allocator) {
-    if (revision < OLDEST) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "client_protocol_version = %d is not supported; expected 0, or %d and later",
-          revision,
-          OLDEST);
-    }
     this.sink = new ChannelSink(Channels.newChannel(out));
     this.revision = Math.toIntExact(revision);
     this.form = NativeForms.of(BlockFormat.form(this.revision), options.settings(), options.zone());
@@ -51,6 +39,11 @@ final class NativeBlocks implements BatchWriter {
       BlockFormat.write(
           batch.schema(), batch.indexed(), batch.rows(), sink, revision, form, allocator);
     }
+  }
+
+  @Override
+  public void flushRows() throws IOException {
+    sink.flush();
   }
 
   @Override

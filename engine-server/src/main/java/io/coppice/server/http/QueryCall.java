@@ -22,14 +22,10 @@ import io.coppice.server.admission.ClientStatement;
 import io.coppice.server.admission.QuerySlots;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.ZoneOffset;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.stream.Stream;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Response;
 
 /**
@@ -40,6 +36,7 @@ final class QueryCall {
   private final Engine engine;
   private final RequestParameters asked;
   private final Response response;
+  private final AnswerEncoding encoding;
   private final QuerySlots.Slot place;
   private final Session lasting;
   private final Session session;
@@ -50,6 +47,7 @@ final class QueryCall {
   private final Cancellation cancellation = new Cancellation();
   private volatile Optional<HangUp> hangUp = Optional.empty();
   private volatile Optional<ProcessList.Running> listed = Optional.empty();
+  private volatile Optional<RowStream> streaming = Optional.empty();
   private String statementText = "";
   private boolean logged;
   private final LongAdder resultRows = new LongAdder();
@@ -62,8 +60,10 @@ final class QueryCall {
       ServerState server,
       RequestParameters asked,
       Response response,
+      AnswerEncoding encoding,
       Session lasting,
       QuerySlots.Slot place) {
+    this.encoding = encoding;
     this.place = place;
     this.engine = engine;
     this.asked = asked;
@@ -93,17 +93,14 @@ final class QueryCall {
       EngineException failure = Admission.typed(e);
       listed.ifPresent(
           running -> running.end(counts(), Optional.of(failure), statementText, logged));
-      if (progress.filter(ProgressHeaders::end).isPresent() && !response.isCommitted()) {
-        // The client has status 200, so this answer too is cut behind the error's text.
-        HttpInterface.mark(response, failure);
-        Content.Sink.write(response, false, ByteBuffer.allocate(0));
-      }
+      progress.ifPresent(ProgressHeaders::end);
       throw failure;
     }
   }
 
   private void progressed() {
     listed.ifPresent(running -> running.progress(counts()));
+    streaming.ifPresent(RowStream::sendIfDue);
     if (hangUp.isPresent() && hangUp.get().seen(elapsedNanos())) {
       cancellation.cancel("the client of query " + caller.queryId() + " has hung up");
     }
@@ -131,14 +128,14 @@ final class QueryCall {
     if (database.isPresent() && !database.get().equals(session.database())) {
       session.execute(new UseDatabase(database.get())).close();
     }
-    FileCompression encoding =
+    FileCompression sent =
         FileCompression.of(
             asked
                 .header("Content-Encoding")
                 .filter(name -> !name.equals("identity"))
                 .orElse("none"),
             "");
-    try (InputStream plain = encoding.open(Bodies.bounded(body, mostBytes))) {
+    try (InputStream plain = sent.open(Bodies.bounded(body, mostBytes))) {
       InputStream bounded = Bodies.bounded(plain, mostBytes);
       ClientStatement text =
           ClientStatement.read(
@@ -189,6 +186,8 @@ final class QueryCall {
     try {
       if (result.givesRows()) {
         write(result, body);
+      } else {
+        response.getHeaders().put("Content-Type", "text/plain; charset=UTF-8");
       }
       return body.finish();
     } finally {
@@ -196,44 +195,44 @@ final class QueryCall {
     }
   }
 
-  private void write(QueryResult result, OutputStream body) throws IOException {
+  private void write(QueryResult result, HeldBody body) throws IOException {
     String name =
         result
             .format()
             .or(() -> asked.either("default_format", "X-ClickHouse-Format"))
             .orElse("TabSeparated");
     DataFormat format = DataFormat.named(name);
-    List<String> accepted = List.of(asked.header("Accept-Encoding").orElse("").split("\\s*,\\s*"));
-    Optional<FileCompression> encoding =
-        Stream.of(FileCompression.ZSTD, FileCompression.GZIP, FileCompression.DEFLATE)
-            .filter(
-                one ->
-                    asked.setting(ServerKeys.ENABLE_HTTP_COMPRESSION)
-                        && accepted.contains(one.text()))
-            .findFirst();
-    encoding.ifPresent(one -> response.getHeaders().put("Content-Encoding", one.text()));
     response.getHeaders().put("X-ClickHouse-Format", name).put("Content-Type", contentType(format));
     BatchWriter.Options options = new BatchWriter.Options(result.zone(), result.formats(), false);
-    try (OutputStream encoded = encoding.orElse(FileCompression.NONE).open(body, 0);
-        OutputStream out =
-            asked.flag("compress") ? Bodies.framed(encoded, engine.allocator()) : encoded;
-        BatchWriter writer =
-            format == DataFormat.NATIVE && asked.protocolVersion() > 0
-                ? new NativeBlocks(out, asked.protocolVersion(), options, engine.allocator())
-                : BatchWriter.open(
-                    format, out, result.schema(), options, result.workers(), engine.allocator())) {
+    RowStream rows = new RowStream(response, body, encoding, this::elapsedNanos);
+    try {
+      rows.open(
+          out ->
+              format == DataFormat.NATIVE && asked.protocolVersion() > 0
+                  ? new NativeBlocks(out, asked.protocolVersion(), options, engine.allocator())
+                  : BatchWriter.open(
+                      format, out, result.schema(), options, result.workers(), engine.allocator()));
+      streaming = Optional.of(rows);
       for (ColumnBatch batch; (batch = result.nextColumns()) != null; ) {
         resultRows.add(batch.rows());
         resultBytes.add(result.batchBytes());
-        writer.writeColumns(batch);
+        rows.write(batch);
       }
-      result.totals().ifPresent(writer::totals);
-      writer.finish(
-          new BatchWriter.Statistics(
-              elapsedNanos() / 1e9,
-              session.read().rows(),
-              session.read().bytes(),
-              result.rowsBeforeLimit()));
+      rows.finish(
+          writer -> {
+            result.totals().ifPresent(writer::totals);
+            result.extremes().ifPresent(writer::extremes);
+            writer.finish(
+                new BatchWriter.Statistics(
+                    elapsedNanos() / 1e9,
+                    session.read().rows(),
+                    session.read().bytes(),
+                    result.rowsBeforeLimit()));
+          });
+    } catch (IOException | RuntimeException | Error e) {
+      EngineException failure = Admission.typed(e);
+      rows.fail(failure);
+      throw failure;
     }
   }
 
@@ -250,7 +249,8 @@ final class QueryCall {
             : name.startsWith("CSV")
                 ? "text/csv"
                 : name.matches("(TSV|TabSeparated).*") ? "text/tab-separated-values" : "text/plain";
-    return type + "; charset=UTF-8";
+    String header = format.names() ? "; header=present" : "; header=absent";
+    return type + "; charset=UTF-8" + (name.startsWith("CSV") ? header : "");
   }
 
   private long elapsedNanos() {
@@ -267,7 +267,9 @@ final class QueryCall {
             + now.writtenRows()
             + "','written_bytes':'"
             + now.writtenBytes()
-            + "','total_rows_to_read':'0','result_rows':'"
+            + "','total_rows_to_read':'"
+            + session.read().totalRows()
+            + "','result_rows':'"
             + now.resultRows()
             + "','result_bytes':'"
             + now.resultBytes()

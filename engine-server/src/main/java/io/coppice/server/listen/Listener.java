@@ -2,6 +2,7 @@ package io.coppice.server.listen;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.protocol.ErrorPhrases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -151,7 +152,8 @@ public final class Listener implements AutoCloseable {
 
   /** An error as the body of an answer. */
   public static String errorText(ErrorCode code, String message) {
-    return "Code: %s. DB::Exception: %s. (%s)\n".formatted(code.number(), message, code);
+    return "Code: %s. DB::Exception: %s. (%s)\n"
+        .formatted(code.number(), ErrorPhrases.opened(code, String.valueOf(message)), code);
   }
 
   /** Answers requests from this process, given as text, without a port. */

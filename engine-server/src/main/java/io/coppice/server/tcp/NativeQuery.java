@@ -37,6 +37,7 @@ import io.coppice.query.Session;
 import io.coppice.query.context.CustomSettings;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.Secrets;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.admission.ClientStatement;
 import io.coppice.server.admission.QuerySlots;
@@ -89,6 +90,7 @@ final class NativeQuery implements AutoCloseable {
   private volatile Optional<ProcessList.Running> listed = Optional.empty();
   private volatile Optional<InsertResult> inserted = Optional.empty();
   private volatile boolean cancelledByClient;
+  private Optional<ClientLog> log = Optional.empty();
   private boolean givesRows;
   private boolean awaitsBlocks;
   private boolean logged;
@@ -208,6 +210,19 @@ final class NativeQuery implements AutoCloseable {
     list(caller, own.database(), text.item().text().strip());
     listed.orElseThrow().of(statement);
 
+    if (!secondary()) {
+      Optional<String> level = own.setting(ServerKeys.SEND_LOGS_LEVEL, statement);
+      log = level.map(word -> new ClientLog(client, blocks, caller.queryId(), word));
+      if (log.isPresent()) {
+        send(
+            () ->
+                log.get()
+                    .write(
+                        ClientLog.DEBUG,
+                        "executeQuery",
+                        () -> Secrets.mask(text.item().text().strip())));
+      }
+    }
     byte[] inline = text.data().readAllBytes();
     boolean ofBlocks =
         statement instanceof Insert insert
@@ -302,6 +317,10 @@ final class NativeQuery implements AutoCloseable {
     if (totals.isPresent()) {
       send(() -> blocks.write(ServerPacket.TOTALS.number(), "", totals.get()));
     }
+    Optional<VectorSchemaRoot> extremes = result.extremes();
+    if (extremes.isPresent()) {
+      send(() -> blocks.write(ServerPacket.EXTREMES.number(), "", extremes.get()));
+    }
     ProfileInfo info =
         new ProfileInfo(resultRows.sum(), count, resultBytes.sum(), result.rowsBeforeLimit());
     transfer(
@@ -384,6 +403,9 @@ final class NativeQuery implements AutoCloseable {
     if (damage != Damage.NONE) {
       throw new IOException("the connection is broken", failure.orElse(null));
     }
+    if (log.isPresent()) {
+      logEnd(log.get(), failure);
+    }
     if (failure.isPresent() && !(cancelledByClient && givesRows)) {
       connection.send(ServerException.packet(failure.get()));
       // A client that has not seen the error yet sends on; one that has may begin anew.
@@ -400,6 +422,28 @@ final class NativeQuery implements AutoCloseable {
       blocks.writeProfileEvents();
     }
     connection.send(ServerPacket.END_OF_STREAM.begin());
+  }
+
+  private void logEnd(ClientLog to, Optional<EngineException> failure) throws IOException {
+    ProcessList.Counts all = counts();
+    if (failure.isPresent()) {
+      to.write(
+          ClientLog.ERROR,
+          "executeQuery",
+          () -> Secrets.mask(String.valueOf(failure.get().getMessage())));
+    } else {
+      to.write(
+          ClientLog.INFORMATION,
+          "executeQuery",
+          () ->
+              "Read %s rows, %s bytes in %s ms"
+                  .formatted(
+                      all.readRows(), all.readBytes(), (nowNanos() - begunNanos) / 1_000_000));
+    }
+    to.write(
+        ClientLog.DEBUG,
+        "MemoryTracker",
+        () -> "Peak memory usage: " + session.orElseThrow().peakMemoryBytes() + " bytes");
   }
 
   @FunctionalInterface
@@ -496,7 +540,8 @@ final class NativeQuery implements AutoCloseable {
         now.readBytes(),
         now.writtenRows(),
         now.writtenBytes(),
-        nowNanos() - begunNanos);
+        nowNanos() - begunNanos,
+        session.map(own -> own.read().totalRows()).orElse(0L));
   }
 
   private ProcessList.Counts counts() {

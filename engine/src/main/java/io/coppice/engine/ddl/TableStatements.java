@@ -67,6 +67,14 @@ public record TableStatements(
     }
   }
 
+  /** Creates a plain view with its columns, without planning its query. */
+  public void createCheckedView(CreateTable create, Map<String, Literal> allowing) {
+    resources.refuseIfReadOnly("create view " + Tables.inDefault(create.name()).text());
+    try (LeavingReplicas.Guard guard = guardReplaced(create, allowing)) {
+      new TableCreation(registry, waiting).createComplete(create, allowing);
+    }
+  }
+
   private LeavingReplicas.Guard guardReplaced(CreateTable create, Map<String, Literal> allowing) {
     return registry
         .leaving()

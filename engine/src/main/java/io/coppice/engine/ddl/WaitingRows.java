@@ -10,6 +10,7 @@ import io.coppice.engine.distributed.DistributedStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
+import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.Tables;
@@ -119,7 +120,7 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
   }
 
   /** Runs an ALTER of a table whose own waiting rows have been flushed. */
-  void alter(ManagedStorage table, Alter alter) throws IOException {
+  void alter(ManagedStorage table, Alter alter, ChangedRows changed) throws IOException {
     Predicate<TableName> own = table.name()::equals;
     for (Alter.Command command : alter.commands()) {
       if (command instanceof Alter.ReplacePartition replace) {
@@ -132,13 +133,13 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
     // Parts follow the ALTERs that they have missed, so only other changes need a pause.
     if (Tables.holder(table).table().isPresent()
         && alter.commands().stream().noneMatch(Alter.ModifySetting.class::isInstance)) {
-      table.alter(alter);
+      table.alter(alter, changed);
       return;
     }
     during(
         own,
         () -> {
-          table.alter(alter);
+          table.alter(alter, changed);
           return Optional.empty();
         });
   }
@@ -154,7 +155,8 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
       if (!resources.asyncInserts().flushRoutes(routes, TIMEOUT)) {
         LOG.log(
             System.Logger.Level.WARNING,
-            "table {0} follows an ALTER while asynchronous inserts that need it are still being written",
+            "table {0} follows an ALTER while asynchronous inserts that need it are still being"
+                + " written",
             table.text());
       }
       change.run();

@@ -11,6 +11,7 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.resources.DiskSpace;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
@@ -19,6 +20,7 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
@@ -80,24 +82,38 @@ public record WriteStatements(
     return not;
   }
 
-  public void alter(Alter alter) {
+  public void alter(Alter alter, ChangedRows changed) {
     if (!registry.ranThroughLog(alter, Map.of())) {
       awaitCatchUp(DdlStatements.tables(alter));
-      write("alter table", alter.table(), table -> waiting.alter(table, alter));
+      write("alter table", alter.table(), table -> waiting.alter(table, alter, changed));
     }
   }
 
-  public void delete(DeleteRows delete) {
+  public void delete(DeleteRows delete, ChangedRows changed) {
     if (!registry.ranThroughLog(delete, Map.of())) {
       awaitCatchUp(List.of(delete.table()));
-      write("delete from table", delete.table(), table -> table.deleteRows(delete));
+      write("delete from table", delete.table(), table -> table.deleteRows(delete, changed));
     }
   }
 
-  public void update(UpdateRows update) {
+  public void update(UpdateRows update, ChangedRows changed) {
     if (!registry.ranThroughLog(update, Map.of())) {
       awaitCatchUp(List.of(update.table()));
-      write("update table", update.table(), table -> table.updateRows(update));
+      write("update table", update.table(), table -> table.updateRows(update, changed));
+    }
+  }
+
+  /** Runs a DELETE, an UPDATE or an ALTER with one of them, and returns how many rows it found. */
+  public long counting(Statement change) throws IOException {
+    try (ChangedRows changed = new ChangedRows()) {
+      if (change instanceof DeleteRows delete) {
+        delete(delete, changed);
+      } else if (change instanceof UpdateRows update) {
+        update(update, changed);
+      } else {
+        alter((Alter) change, changed);
+      }
+      return changed.count();
     }
   }
 

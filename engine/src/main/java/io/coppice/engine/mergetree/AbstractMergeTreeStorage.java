@@ -26,6 +26,7 @@ import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.AlterSteps;
+import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.PartLog;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.RestoreReceipts;
@@ -101,7 +102,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     this.inserts =
         new InsertPipeline(
             table, merges, () -> context.tables().requireViewsRun(name(), uuid()), this);
-    this.updates = new TableUpdates(table, reader, partitionCommands, this::renumber);
+    this.updates = new TableUpdates(table, reader, partitionCommands, mutating, this::renumber);
     table.partSet().listener(partLog);
     table.onRetire(mutating::cancelAll);
     table.onRetire(merges::cancelAll);
@@ -117,9 +118,13 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
    * Starts a mutation of rows.
    *
    * @param sync the setting that says what to wait for
+   * @param changed gets the snapshot that the mutation begins with
    */
   public abstract void commitMutation(
-      List<Alter.Command> commands, Map<String, Literal> settings, SettingKey<Long> sync)
+      List<Alter.Command> commands,
+      Map<String, Literal> settings,
+      SettingKey<Long> sync,
+      ChangedRows changed)
       throws IOException;
 
   /** Runs one of the {@link #groups} of commands that change which parts the table has. */
@@ -159,7 +164,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       throws IOException {
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
-        "can't move rows of %s to another shard: it is not replicated. Give each shard a ReplicatedMergeTree table, and fill it with ATTACH PARTITION ALL FROM",
+        "can't move rows of %s to another shard: it is not replicated. Give each shard a"
+            + " ReplicatedMergeTree table, and fill it with ATTACH PARTITION ALL FROM",
         name().text());
   }
 
@@ -343,12 +349,17 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   @Override
   public void alter(Alter alter) throws IOException {
+    alter(alter, ChangedRows.UNCOUNTED);
+  }
+
+  @Override
+  public void alter(Alter alter, ChangedRows changed) throws IOException {
     table.refuseIfOpenedReadOnly("alter");
     TableProtection.checkAlter(table, alter);
     context.alters().check(this, alter.commands());
     boolean frees = alter.commands().stream().allMatch(AbstractMergeTreeStorage::freesSpace);
     try (DiskSpace.Loan room = frees ? context.resources().space().lendIfFull() : () -> {}) {
-      run(alter);
+      run(alter, changed);
     }
   }
 
@@ -360,7 +371,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
         || command instanceof Alter.ClearElement;
   }
 
-  private void run(Alter alter) throws IOException {
+  private void run(Alter alter, ChangedRows changed) throws IOException {
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
     AlterSteps steps = new AlterSteps(name());
@@ -379,7 +390,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
             .isPresent()) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
-              "table %s: %s would run before the command ahead of it that needs the column; send them as two statements",
+              "table %s: %s would run before the command ahead of it that needs the column; send"
+                  + " them as two statements",
               name().text(),
               command.text());
         }
@@ -396,7 +408,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     } else if (!definition.isEmpty()) {
       steps.add(definition, () -> table.using(() -> alterDefinition(definition, alter.settings())));
     } else if (!rows.isEmpty()) {
-      steps.add(rows, () -> mutate(rows, alter.settings(), ChangeKeys.MUTATIONS_SYNC));
+      steps.add(rows, () -> mutate(rows, alter.settings(), ChangeKeys.MUTATIONS_SYNC, changed));
     }
     steps.run();
   }
@@ -522,7 +534,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     if (!kind.isInstance(to)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't move a partition from %s to %s: only one is replicated; use ATTACH PARTITION FROM, then DROP PARTITION",
+          "can't move a partition from %s to %s: only one is replicated; use ATTACH PARTITION FROM,"
+              + " then DROP PARTITION",
           name().text(),
           to.name().text());
     }
@@ -531,6 +544,15 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   private void mutate(
       List<Alter.Command> given, Map<String, Literal> settings, SettingKey<Long> sync)
+      throws IOException {
+    mutate(given, settings, sync, ChangedRows.UNCOUNTED);
+  }
+
+  private void mutate(
+      List<Alter.Command> given,
+      Map<String, Literal> settings,
+      SettingKey<Long> sync,
+      ChangedRows changed)
       throws IOException {
     table.refuseIfReadOnly("change rows of");
     Cancellation.current().check();
@@ -543,11 +565,13 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
                     ::pinned)
             .toList(),
         settings,
-        sync);
+        sync,
+        changed);
+    changed.countFound();
   }
 
   @Override
-  public void deleteRows(DeleteRows delete) throws IOException {
+  public void deleteRows(DeleteRows delete, ChangedRows changed) throws IOException {
     TableProtection.requireWritable(table, "delete from");
     requireMode("DELETE FROM", DeclaredProjections.DELETING, DeclaredProjections::afterDelete);
     dropIgnoredRows();
@@ -559,9 +583,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
             delete.partition(),
             delete.where());
     if (patches(delete)) {
-      updates.run(update, delete.settings());
+      updates.run(update, delete.settings(), changed);
     } else {
-      mutate(List.of(update), delete.settings(), ChangeKeys.LIGHTWEIGHT_DELETES_SYNC);
+      mutate(List.of(update), delete.settings(), ChangeKeys.LIGHTWEIGHT_DELETES_SYNC, changed);
     }
   }
 
@@ -599,7 +623,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   }
 
   @Override
-  public void updateRows(UpdateRows update) throws IOException {
+  public void updateRows(UpdateRows update, ChangedRows changed) throws IOException {
     if (!ChangeKeys.ENABLE_LIGHTWEIGHT_UPDATE.in(update.settings())) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
@@ -607,7 +631,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
           name().text());
     }
     TableProtection.requireWritable(table, "update");
-    updates.run(update.update(), update.settings());
+    if (updates.obstacle().isEmpty()) {
+      updates.run(update.update(), update.settings(), changed);
+    } else {
+      alter(new Alter(update.table(), List.of(update.update()), update.settings()), changed);
+    }
   }
 
   /** Stores a definition and files in one step with the views that follow its commands. */

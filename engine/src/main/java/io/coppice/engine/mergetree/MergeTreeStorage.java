@@ -25,6 +25,7 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.AlterSteps;
+import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
@@ -351,22 +352,39 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   @Override
   public void commitMutation(
-      List<Alter.Command> commands, Map<String, Literal> settings, SettingKey<Long> sync)
+      List<Alter.Command> commands,
+      Map<String, Literal> settings,
+      SettingKey<Long> sync,
+      ChangedRows changed)
       throws IOException {
+    boolean waits = sync.in(settings) != 0;
     table.using(
         () -> {
           checkRows(commands);
           mutating.requireServed();
-          Mutation mutation;
-          table.commits().writeLock().lock();
-          try {
-            RowRules.check(table.definition(), commands); // an ALTER may have come between
-            mutation = store(create(), List.of(commands), Map.of()).get(0);
-          } finally {
-            table.commits().writeLock().unlock();
+          Optional<Mutation> mutation = Optional.empty();
+          while (mutation.isEmpty()) {
+            boolean alone = changed.wanted() && waits && mutating.tryToFinish();
+            mutation = storeMutation(commands, alone, changed);
           }
-          follow(mutation, sync.in(settings) != 0, TableMutations.Stored.ALONE);
+          follow(mutation.get(), waits, TableMutations.Stored.ALONE);
         });
+  }
+
+  /** Stores a mutation of rows; empty if it is to be alone, and another has come between. */
+  private Optional<Mutation> storeMutation(
+      List<Alter.Command> commands, boolean alone, ChangedRows changed) throws IOException {
+    table.commits().writeLock().lock();
+    try {
+      if (alone && mutating.hasUnfinished()) {
+        return Optional.empty();
+      }
+      RowRules.check(table.definition(), commands); // an ALTER may have come between
+      changed.find(table, commands);
+      return Optional.of(store(create(), List.of(commands), Map.of()).get(0));
+    } finally {
+      table.commits().writeLock().unlock();
+    }
   }
 
   private void follow(Mutation mutation, boolean wait, TableMutations.Stored how)

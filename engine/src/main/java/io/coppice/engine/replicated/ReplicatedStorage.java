@@ -23,6 +23,7 @@ import io.coppice.engine.insert.PartitionDedupIds;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.table.AlterPreflight;
+import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableMutations;
@@ -60,6 +61,7 @@ import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.shared.Leases;
 import io.coppice.replicated.table.MutationStatus;
 import io.coppice.replicated.table.ReplicatedTable;
+import io.coppice.replicated.table.SyncMode;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -625,7 +627,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   /** Begins a mutation of rows. */
   @Override
   public void commitMutation(
-      List<Command> commands, Map<String, Literal> settings, SettingKey<Long> sync) {
+      List<Command> commands,
+      Map<String, Literal> settings,
+      SettingKey<Long> sync,
+      ChangedRows changed) {
     if (commands.stream().anyMatch(MutationSettings::needsCoppice) && !replica.allCurrent()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
@@ -639,6 +644,12 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         .run(
             unfinished -> {
               checkRows(commands);
+              if (changed.wanted() && sync.in(settings) != 0) {
+                // The commit fails if another mutation comes after these, and this runs again.
+                protocol.alters().finish(mutation -> true, awaited.limit());
+                protocol.sync(SyncMode.LIGHTWEIGHT, awaited.limit());
+              }
+              changed.find(table, commands);
               return new Alters.Change(table.create(), commands, namedPartitions(commands));
             },
             awaited);

@@ -523,6 +523,26 @@ public final class TableMutations {
     }
   }
 
+  /**
+   * Carries out all mutations. Returns false if they cannot go on now; the mutation that comes next
+   * reports why.
+   */
+  public boolean tryToFinish() throws IOException {
+    try {
+      finishAll();
+      return true;
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.UNFINISHED && e.code() != ErrorCode.ABORTED) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  public boolean hasUnfinished() {
+    return !unfinished().isEmpty();
+  }
+
   /** Carries out all mutations. */
   public void finishAll() throws IOException {
     for (Mutation mutation : unfinished()) {

@@ -1,6 +1,7 @@
 package io.coppice.engine.table;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -9,13 +10,9 @@ import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
-import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
-import io.coppice.language.statement.PartitionId;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.UpdatedRows;
 import io.coppice.parts.expression.Surroundings;
@@ -43,7 +40,8 @@ import java.util.stream.Collectors;
  *
  * <p>Updates run one after the other, so each sees the values of the earlier ones. A mutation that
  * starts meanwhile gets a higher number, and parts apply both in that order. As in ClickHouse, an
- * update does not see the results of an unfinished mutation.
+ * update does not see the results of an unfinished mutation. One whose rows are counted waits for
+ * it.
  *
  * <p>Thread-safe.
  */
@@ -51,6 +49,7 @@ public final class TableUpdates {
   private final TableState table;
   private final SnapshotReader reader;
   private final PartitionCommands commands;
+  private final TableMutations mutating;
   private final RowIdCheck ids;
   private final Renumbering renumbering;
   private final TimeSource time;
@@ -66,7 +65,9 @@ public final class TableUpdates {
       TableState table,
       SnapshotReader reader,
       PartitionCommands commands,
+      TableMutations mutating,
       Renumbering renumbering) {
+    this.mutating = mutating;
     this.renumbering = renumbering;
     this.ids = new RowIdCheck(table, reader);
     this.commands = commands;
@@ -81,7 +82,8 @@ public final class TableUpdates {
       return Optional.of(
           "table "
               + table.name().text()
-              + " is replicated, and patch parts are not written for such; use ALTER TABLE … UPDATE");
+              + " is replicated, and patch parts are not written for such; use ALTER TABLE …"
+              + " UPDATE");
     }
     MutationOptions options = MutationOptions.of(table.create().settings());
     String lacking =
@@ -100,16 +102,15 @@ public final class TableUpdates {
    * @throws EngineException with ClickHouse's code for what it would refuse; nothing is changed
    *     then
    */
-  public void run(Alter.Update update, Map<String, Literal> settings) throws IOException {
+  public void run(Alter.Update update, Map<String, Literal> settings, ChangedRows changed)
+      throws IOException {
     requireEnabled();
     turn.lock();
     try {
       table.using(
           () -> {
-            for (Set<String> ambiguous = attempt(update, settings);
-                !ambiguous.isEmpty();
-                ambiguous = attempt(update, settings)) {
-              renumbering.run(ambiguous);
+            while (!attempt(update, settings, changed)) {
+              Cancellation.current().check();
             }
           });
     } finally {
@@ -117,17 +118,29 @@ public final class TableUpdates {
     }
   }
 
-  /** Returns the partitions whose rows need new ids first; the update is done if there are none. */
-  private Set<String> attempt(Alter.Update update, Map<String, Literal> settings)
+  /** Returns false after it has done what must come first: earlier mutations, or new row ids. */
+  private boolean attempt(Alter.Update update, Map<String, Literal> settings, ChangedRows changed)
       throws IOException {
+    boolean ordered = changed.wanted() && mutating.tryToFinish();
+    Set<String> ambiguous;
     table.commits().readLock().lock();
     try {
       requireEnabled(); // an ALTER may have come between
-      return patch(
-          (Alter.Update) new MutationSettings(table.definition(), settings, time).pinned(update));
+      if (ordered && mutating.hasUnfinished()) {
+        return false;
+      }
+      ambiguous =
+          patch(
+              (Alter.Update)
+                  new MutationSettings(table.definition(), settings, time).pinned(update),
+              changed);
     } finally {
       table.commits().readLock().unlock();
     }
+    if (!ambiguous.isEmpty()) {
+      renumbering.run(ambiguous);
+    }
+    return ambiguous.isEmpty();
   }
 
   private void requireEnabled() {
@@ -152,12 +165,13 @@ public final class TableUpdates {
     }
   }
 
-  private Set<String> patch(Alter.Update update) throws IOException {
+  /** Returns the partitions whose rows need new ids first; the update is done if there are none. */
+  private Set<String> patch(Alter.Update update, ChangedRows changed) throws IOException {
     TableDefinition now = table.definition();
     RowRules.checkUpdate(now, update);
     Surroundings here = new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment();
     UpdatedRows rows = UpdatedRows.of(now, update, here);
-    Expression where = where(now, update);
+    Expression where = ChangedRows.condition(table, update);
     long version = table.nextBlock();
     PatchParts parts = PatchParts.of(now, rows.columns(), version);
     String temporary = "tmp_patch_" + version;
@@ -171,6 +185,7 @@ public final class TableUpdates {
                   .collect(Collectors.toSet()));
       if (ambiguous.isEmpty()) {
         commit(temporary, version, written);
+        changed.patched(written.stream().mapToLong(WrittenPart::rowCount).sum());
       }
       return ambiguous;
     } finally {
@@ -180,20 +195,6 @@ public final class TableUpdates {
             () -> directory.deleteRecursively(temporary));
       }
     }
-  }
-
-  private Expression where(TableDefinition now, Alter.Update update) {
-    Optional<PartitionId> partition = update.partition();
-    if (partition.isEmpty() || partition.get() instanceof PartitionId.All) {
-      return update.where();
-    }
-    return FunctionCall.operator(
-        "and",
-        FunctionCall.operator(
-            "equals",
-            Identifier.of("_partition_id"),
-            new Literal.StringLiteral(PartitionIds.id(now, partition.get(), table.allocator()))),
-        update.where());
   }
 
   private List<WrittenPart> write(

@@ -9,6 +9,7 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.Storage;
 import io.coppice.engine.background.WorkSource;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.table.ChangedRows;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
@@ -75,11 +76,16 @@ public interface ManagedStorage extends Storage, WorkSource {
     throw unsupported("OPTIMIZE");
   }
 
-  default void deleteRows(DeleteRows delete) throws IOException {
+  /** As {@link #alter(Alter)}. The rows are counted only for an ALTER with one DELETE or UPDATE. */
+  default void alter(Alter alter, ChangedRows changed) throws IOException {
+    alter(alter);
+  }
+
+  default void deleteRows(DeleteRows delete, ChangedRows changed) throws IOException {
     throw unsupported("DELETE");
   }
 
-  default void updateRows(UpdateRows update) throws IOException {
+  default void updateRows(UpdateRows update, ChangedRows changed) throws IOException {
     throw unsupported("UPDATE");
   }
 

@@ -221,12 +221,9 @@ public final class ArrayFunctions {
 
   private static Resolved mapFromArrays(Call call) {
     call.requireCount(2, 2);
-    if (array(call, 0).element().nullable()) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS, "function %s: keys cannot be Nullable", call.name());
-    }
+    DataType key = array(call, 0).element();
     DataType.MapType type =
-        new DataType.MapType(array(call, 0).element(), array(call, 1).element());
+        new DataType.MapType(key.nullable() ? key.bare() : key, array(call, 1).element());
     return new Resolved(
         type,
         (args, rows) -> {
@@ -239,9 +236,20 @@ public final class ArrayFunctions {
                 "function %s: keys and values differ in number in a row",
                 call.name());
           }
+          for (int i = 0; keys.elements.nulls() != null && i < keys.offsets[count]; i++) {
+            if (keys.elements.isNull(i)) {
+              throw EngineException.of(
+                  ErrorCode.BAD_ARGUMENTS, "function %s: a key is NULL", call.name());
+            }
+          }
           Values pairs =
               new Values.Tuples(
-                  keys.offsets[count], List.of(keys.elements, values.elements), false, null);
+                  keys.offsets[count],
+                  List.of(
+                      key.nullable() ? keys.elements.withNulls(null) : keys.elements,
+                      values.elements),
+                  false,
+                  null);
           return new Values.Lists(keys.offsets, pairs, Kernel.allConstant(args), null);
         });
   }

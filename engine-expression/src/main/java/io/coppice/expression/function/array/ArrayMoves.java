@@ -303,7 +303,7 @@ public final class ArrayMoves {
           RandomGenerator random =
               call.count() == 2 && !sample
                   ? new java.util.SplittableRandom(number)
-                  : RandomDraws.fast(call.surroundings().random(), rows);
+                  : RandomDraws.fast(call.surroundings().random());
           Values.Lists lists = ((Values.Lists) args[0]).packed(rows);
           int[] order = Offsets.first(lists.offsets[rows]);
           return ArraysBuilder.of(

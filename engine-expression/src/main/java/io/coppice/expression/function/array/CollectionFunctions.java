@@ -28,7 +28,6 @@ import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.parts.expression.Values;
-import io.coppice.parts.expression.VariantTypes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -187,7 +186,7 @@ public final class CollectionFunctions {
 
   private static Resolved array(Call call) {
     List<DataType> types = call.arguments().stream().map(Argument::type).toList();
-    DataType element = VariantTypes.common(types, call);
+    DataType element = SignedConstants.common(types, call);
     int width = call.count();
     Kernel kernel =
         (args, rows) -> {

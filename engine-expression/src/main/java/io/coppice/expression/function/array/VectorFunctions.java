@@ -12,6 +12,7 @@ import io.coppice.expression.vector.NumberColumns;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -131,6 +132,21 @@ public final class VectorFunctions {
     DataType b = call.type(1);
     String name = call.name();
     boolean sum = name.equals("plus") || name.equals("minus");
+    if (sum && hasIntervals(a) && b.isInterval()) {
+      int size = a.children().size();
+      List<String> all =
+          new ArrayList<>(IntStream.rangeClosed(1, size).mapToObj(i -> "a." + i).toList());
+      // Only the last interval takes up one of its unit, because the order of months and days
+      // counts.
+      all.add(
+          a.children().get(size - 1).equals(b)
+              ? name + "(" + all.remove(size - 1) + ", b)"
+              : name.equals("plus") ? "b" : "-b");
+      return Formulas.of(call, 2, "tuple(" + String.join(", ", all) + ")");
+    }
+    if (name.equals("plus") && hasIntervals(a) && b.isDateOrInstant()) {
+      return Formulas.of(call, 2, "b + a");
+    }
     if (sum
         && a.isDateOrInstant()
         && b.isTuple()
@@ -161,6 +177,12 @@ public final class VectorFunctions {
       }
     }
     throw call.illegalTypes();
+  }
+
+  private static boolean hasIntervals(DataType type) {
+    return type.isTuple()
+        && !type.children().isEmpty()
+        && type.children().stream().allMatch(DataType::isInterval);
   }
 
   /** A text for each element of the first argument, with its position for {@code #}. */

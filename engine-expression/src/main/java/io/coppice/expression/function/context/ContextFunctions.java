@@ -230,7 +230,7 @@ public final class ContextFunctions {
     return new Resolved(
         type,
         (args, rows) -> {
-          RandomGenerator random = RandomDraws.fast(call.surroundings().random(), rows);
+          RandomGenerator random = RandomDraws.fast(call.surroundings().random());
           return type == PlainType.UINT32
               ? Loops.rows(rows, false, type, row -> random.nextInt())
               : Loops.rows(rows, false, type, row -> random.nextLong());

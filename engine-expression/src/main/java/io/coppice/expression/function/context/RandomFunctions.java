@@ -139,7 +139,7 @@ public final class RandomFunctions {
     return new Resolved(
         type,
         (args, rows) -> {
-          RandomGenerator random = RandomDraws.fast(call.surroundings().random(), rows);
+          RandomGenerator random = RandomDraws.fast(call.surroundings().random());
           double[] lengths = NumberColumns.doubles(args[0], call.type(0)).values();
           return TextLoops.rows(
               rows,
@@ -171,7 +171,7 @@ public final class RandomFunctions {
     return new Resolved(
         PlainType.FLOAT64,
         (args, rows) -> {
-          RandomGenerator random = RandomDraws.fast(call.surroundings().random(), rows);
+          RandomGenerator random = RandomDraws.fast(call.surroundings().random());
           return Loops.doubleRows(
               rows, false, PlainType.FLOAT64, row -> distribution.draw(random, given[0], given[1]));
         });

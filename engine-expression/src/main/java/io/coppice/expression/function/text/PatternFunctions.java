@@ -18,11 +18,14 @@ import io.coppice.expression.vector.RepeatedStrings;
 import io.coppice.expression.vector.Slices;
 import io.coppice.expression.vector.StringMemo;
 import io.coppice.expression.vector.TextLoops;
+import io.coppice.language.text.LikePatterns;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Regex;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.expression.Values.StringsBuilder;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /** LIKE and the functions of regular expressions. Stateless. */
@@ -38,7 +41,8 @@ public final class PatternFunctions {
   public static void register(Family family) {
     family.add(
         "like(String, '%blue%') | (url, 'https://%/red/%')",
-        "The operator `LIKE`: `%` matches any text and `_` one character.",
+        "The operator `LIKE`: `%` matches any text and `_` one character. A third argument is that"
+            + " of `ESCAPE`, in the place of the backslash.",
         "like('hello', 'h_l%') => 1",
         matching(Matching.LIKE, false));
     family.add(
@@ -86,6 +90,9 @@ public final class PatternFunctions {
   private static Function matching(Matching kind, boolean not) {
     return TextArguments.takingEnums(
         call -> {
+          if (kind != Matching.REGEXP && call.count() == 3) {
+            return likeEscaped(call, kind == Matching.ILIKE, not);
+          }
           TextArguments.strings(call, 2);
           return kind == Matching.REGEXP ? match(call) : like(call, kind == Matching.ILIKE, not);
         });
@@ -100,6 +107,28 @@ public final class PatternFunctions {
     return Optional.of(
         new ArgumentTest.Strings(
             0, new ByteMatcher(bytes, ByteMatcher.Place.ANYWHERE), false, false));
+  }
+
+  private static Resolved likeEscaped(Call call, boolean anyCase, boolean not) {
+    TextArguments.strings(call, 3);
+    byte escape = LikePatterns.escape(call.constantBytes(2));
+    Function.Argument anyPattern = new Function.Argument(PlainType.STRING, Optional.empty());
+    Kernel plain =
+        like(call.withArguments(List.of(call.arguments().get(0), anyPattern)), anyCase, not)
+            .kernel();
+    return new Resolved(
+        PlainType.UINT8,
+        (args, rows) -> {
+          Values patterns =
+              TextLoops.strings(
+                  args[1],
+                  (bytes, from, to, out) -> {
+                    byte[] pattern =
+                        LikePatterns.withBackslashes(Arrays.copyOfRange(bytes, from, to), escape);
+                    out.put(pattern, 0, pattern.length);
+                  });
+          return plain.run(new Values[] {args[0], patterns}, rows);
+        });
   }
 
   private static Resolved like(Call call, boolean anyCase, boolean not) {

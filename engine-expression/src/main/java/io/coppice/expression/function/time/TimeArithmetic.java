@@ -6,6 +6,7 @@ import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.call.TimeOrder;
 import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.convert.TimeConversions;
+import io.coppice.expression.function.Formulas;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.Divisor;
 import io.coppice.expression.scalar.NumberLimits;
@@ -37,17 +38,18 @@ public final class TimeArithmetic {
       return difference(call, minus);
     }
     boolean swapped = !a.isDateOrInstant();
+    if (a.isInterval() && b.isInterval()) {
+      return a.equals(b)
+          ? intervals(call, minus)
+          : Formulas.of(call, 2, minus ? "tuple(a, -b)" : "tuple(a, b)");
+    }
     if (swapped && minus) {
       throw call.illegalTypes();
     }
     DataType time = swapped ? b : a;
     DataType other = swapped ? a : b;
     if (!time.isDateOrInstant()) {
-      boolean sameInterval = a.isInterval() && a.equals(b);
-      if (!sameInterval) {
-        throw call.illegalTypes();
-      }
-      return intervals(call, minus);
+      throw call.illegalTypes();
     }
     Unit unit;
     if (other instanceof IntervalType interval) {

@@ -1,0 +1,194 @@
+package io.coppice.query.mutation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.ClusterDdl;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.TestReplica;
+import io.coppice.replicated.exchange.SimPartTransport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The number of rows that {@link Session#update} and JDBC report. */
+@Timeout(120)
+class ChangedRowsTest {
+  private static final String PATCHES =
+      "MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column ="
+          + " 1";
+  private static final String REPLICATED = "ReplicatedMergeTree('/t', '{replica}') ORDER BY k";
+
+  private final SimKeeper keeper = new SimKeeper(TimeSource.system());
+  private final SimPartTransport transport =
+      new SimPartTransport(TimeSource.system(), new Random(1));
+
+  private TestReplica a;
+  private TestReplica b;
+  private Session session;
+
+  @BeforeEach
+  void open(@TempDir Path directory) {
+    a = new TestReplica("a", EngineConfig.at(directory.resolve("a")), keeper.connect(), transport);
+    b = new TestReplica("b", EngineConfig.at(directory.resolve("b")), keeper.connect(), transport);
+    session = new Session(a.engine);
+  }
+
+  @AfterEach
+  void close() {
+    a.close();
+    b.close();
+  }
+
+  /** Creates the table, and returns the engine of a second client. */
+  private Engine create(String engine) throws IOException {
+    String create =
+        "CREATE TABLE t (k Int32, v Int32, p Int32 DEFAULT k % 2) ENGINE = "
+            + engine.replace(" ORDER BY", " PARTITION BY p ORDER BY");
+    a.run(create);
+    if (!engine.equals(REPLICATED)) {
+      return a.engine;
+    }
+    b.run(create);
+    return b.engine;
+  }
+
+  private static <T> List<T> together(List<Callable<T>> tasks) throws Exception {
+    ExecutorService threads = Executors.newFixedThreadPool(tasks.size());
+    try {
+      List<T> results = new ArrayList<>();
+      for (Future<T> result : threads.invokeAll(tasks)) {
+        results.add(result.get());
+      }
+      return results;
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree ORDER BY k", PATCHES, REPLICATED})
+  void aChangeCountsTheRowsThatItsConditionFinds(String engine) throws IOException {
+    Session other = new Session(create(engine));
+    assertThat(other.update("INSERT INTO t (k, v) SELECT number, 0 FROM numbers(10)"))
+        .isEqualTo(10);
+    assertThat(session.update("UPDATE t SET v = v + 1 WHERE k < ?", 4)).isEqualTo(4);
+    assertThat(session.update("UPDATE t SET v = v IN PARTITION 1 WHERE v = 1")).isEqualTo(2);
+    assertThat(other.update("DELETE FROM t WHERE v = 1 AND k > 0")).isEqualTo(3);
+    assertThat(session.update("DELETE FROM t WHERE v = 1 AND k > 0")).isZero();
+    assertThat(session.update("ALTER TABLE t UPDATE v = 7 WHERE k IN (SELECT 9)")).isEqualTo(1);
+    other.update("ALTER TABLE t DELETE WHERE k = 8 SETTINGS mutations_sync = 0");
+    assertThat(session.update("ALTER TABLE t DELETE WHERE k >= 7")).isEqualTo(2);
+    assertThat(session.update("DELETE FROM t WHERE 0")).isZero();
+    assertThat(session.update("UPDATE t SET v = 2 WHERE _part != ''")).isEqualTo(4);
+    assertThat(
+            session.update(
+                "DELETE FROM t WHERE 1 SETTINGS lightweight_delete_mode = 'lightweight_update'"))
+        .isEqualTo(4);
+    assertThat(a.tsv("SELECT count() FROM t")).isEqualTo("0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree ORDER BY k", PATCHES, REPLICATED})
+  void ofClientsThatChangeOneVersionOfARowExactlyOneCountsIt(String engine) throws Exception {
+    List<Engine> engines = List.of(a.engine, create(engine));
+    a.run("INSERT INTO t (k, v) SELECT number, 0 FROM numbers(5)");
+    for (int key = 0; key < 5; key++) {
+      List<Callable<Long>> clients = new ArrayList<>();
+      for (int i = 0; i < 4; i++) {
+        Session client = new Session(engines.get(i % 2));
+        String change =
+            (i == key ? "DELETE FROM t" : "UPDATE t SET v = 1") + " WHERE v = 0 AND k = " + key;
+        clients.add(() -> client.update(change));
+      }
+      assertThat(together(clients)).containsExactlyInAnyOrder(0L, 0L, 0L, 1L);
+    }
+  }
+
+  @Test
+  void deletesBesideInsertsCountEachRowOnce() throws Exception {
+    create("MergeTree ORDER BY k");
+    List<Callable<Long>> clients = new ArrayList<>();
+    for (String sql :
+        List.of(
+            "INSERT INTO t (k, v) VALUES (1, 0), (2, 0)",
+            "DELETE FROM t WHERE v = 0",
+            "DELETE FROM t WHERE k > 0")) {
+      Session client = new Session(a.engine);
+      clients.add(
+          () -> {
+            long rows = 0;
+            for (int i = 0; i < 20; i++) {
+              rows += client.update(sql);
+            }
+            return rows;
+          });
+    }
+    List<Long> rows = together(clients);
+    assertThat(rows.get(1) + rows.get(2) + session.update("DELETE FROM t WHERE 1"))
+        .isEqualTo(rows.get(0))
+        .isEqualTo(40);
+  }
+
+  @Test
+  void aCountTellsNothingOfRowsThatTheUserMayNotRead() throws IOException {
+    create("MergeTree ORDER BY k");
+    a.run(
+        "INSERT INTO t (k, v) SELECT number, 0 FROM numbers(6)",
+        "CREATE USER u IDENTIFIED BY 'x'",
+        "GRANT ALTER DELETE ON t TO u");
+    Session user = Session.of(a.engine, "u", "x");
+    assertThatThrownBy(() -> user.update("DELETE FROM t WHERE k = 0"))
+        .hasMessageContaining("SELECT");
+    a.run("GRANT SELECT ON t TO u");
+    assertThat(user.update("DELETE FROM t WHERE k < 3")).isEqualTo(3);
+    a.run("CREATE ROW POLICY p ON t USING k = 3 TO u");
+    assertThatThrownBy(() -> user.update("DELETE FROM t WHERE 1"))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ACCESS_DENIED));
+    assertThat(session.update("DELETE FROM t WHERE 1")).isEqualTo(3);
+  }
+
+  /** Each replica running it would add 1 again. */
+  @Test
+  void anUpdateThroughTheLogOfADatabaseTakesEffectOnceInAShard(@TempDir Path third)
+      throws IOException {
+    try (TestReplica c =
+        new TestReplica("c", EngineConfig.at(third), keeper.connect(), transport)) {
+      for (TestReplica one : List.of(a, b, c)) {
+        ClusterDdl.start(one.engine, DdlConfig.of("host" + List.of(a, b, c).indexOf(one), 9000));
+      }
+      String database = "CREATE DATABASE r ENGINE = Replicated('/r', '%d', '{replica}')";
+      a.run(database.formatted(1));
+      b.run(database.formatted(1));
+      a.tsv("CREATE TABLE r.t (k Int32, v Int32) ENGINE = ReplicatedMergeTree ORDER BY k");
+      a.run("INSERT INTO r.t VALUES (1, 0)");
+      assertThat(session.update("UPDATE r.t SET v = v + 1 WHERE 1")).isEqualTo(1);
+      c.run(database.formatted(2), "SYSTEM SYNC DATABASE REPLICA r");
+      assertThat(a.tsv("UPDATE r.t SET v = v + 1 WHERE 1 SETTINGS mutations_sync = 2").lines())
+          .hasSize(3);
+      assertThat(b.tsv("SELECT v FROM r.t")).isEqualTo("2");
+      assertThat(a.tsv("SELECT count() FROM system.mutations WHERE database = 'r'")).isEqualTo("2");
+    }
+  }
+}
