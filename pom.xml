@@ -47,6 +47,8 @@
 
   <properties>
     <flyway.version>13.13.0</flyway.version>
+    <hibernate.version>7.4.17.Final</hibernate.version>
+    <micrometer.version>1.16.9</micrometer.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>

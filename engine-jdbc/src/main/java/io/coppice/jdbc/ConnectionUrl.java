@@ -21,6 +21,7 @@ import java.util.Properties;
  * @param settings of the session
  * @param keep whether a named temporary database outlives its last connection
  * @param login the user and the password, which may be empty
+ * @param standardTypeNames whether listings of columns have the type names of standard SQL
  */
 record ConnectionUrl(
     String location,
@@ -28,8 +29,12 @@ record ConnectionUrl(
     Optional<String> database,
     Map<String, String> settings,
     boolean keep,
-    UserLogin login) {
+    UserLogin login,
+    boolean standardTypeNames) {
   static final String PREFIX = "jdbc:coppice:";
+
+  /** The same for jOOQ, which chooses its dialect by the word between two colons. */
+  static final String PREFIX_AS_CLICKHOUSE = "jdbc:coppice-as:clickhouse:";
 
   private static final String CACHE_SIZE = "columns_cache_size";
   static final List<String> ENGINE_OPTIONS =
@@ -42,7 +47,8 @@ record ConnectionUrl(
       properties.stringPropertyNames().forEach(n -> options.put(n, properties.getProperty(n)));
       properties.forEach((name, value) -> options.put(name.toString(), value.toString()));
     }
-    String[] halves = url.substring(PREFIX.length()).split("\\?", 2);
+    String prefix = url.startsWith(PREFIX) ? PREFIX : PREFIX_AS_CLICKHOUSE;
+    String[] halves = url.substring(prefix.length()).split("\\?", 2);
     for (String pair : halves.length == 2 ? halves[1].split("&") : new String[0]) {
       String[] option = pair.split("=", 2);
       Check.argument(
@@ -58,6 +64,7 @@ record ConnectionUrl(
           options.put(QueryKeys.SESSION_TIMEZONE.name(), ZoneId.systemDefault().getId()) == null,
           "give either jvm_timezone or session_timezone");
     }
+    boolean standardTypeNames = takeFlag(options, "standard_type_names");
     boolean keep = takeFlag(options, "keep");
     Check.argument(!keep || halves[0].startsWith("temp:"), "the option keep is for temp:NAME");
     Map<String, String> engine = new LinkedHashMap<>(options);
@@ -65,9 +72,10 @@ record ConnectionUrl(
     options.keySet().removeAll(ENGINE_OPTIONS);
     Check.argument(
         !halves[0].startsWith("//") || halves[0].startsWith("///"),
-        "%s names a host, but this driver opens a directory; reach a server with ClickHouse's driver",
+        "%s names a host, but this driver opens a directory; reach a server with ClickHouse's"
+            + " driver",
         halves[0].replaceFirst("//.*@", "//"));
-    return new ConnectionUrl(halves[0], engine, database, options, keep, login);
+    return new ConnectionUrl(halves[0], engine, database, options, keep, login, standardTypeNames);
   }
 
   private static boolean takeFlag(Map<String, String> options, String name) {

@@ -51,6 +51,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   private final Set<CoppiceStatement> statements = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final Properties clientInfo = new Properties();
+  private volatile boolean standardTypeNames;
   private volatile boolean readOnly;
   private volatile boolean autoCommit = true;
   private volatile int isolation = TRANSACTION_NONE;
@@ -62,6 +63,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     this.engine = engine;
     this.release = release;
     this.session = session;
+    session.countChanges();
   }
 
   /** Counts the connection among its user's sessions; it is closed if there are too many. */
@@ -75,6 +77,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   }
 
   void configure(ConnectionUrl options) throws SQLException {
+    standardTypeNames = options.standardTypeNames();
     if (options.database().isPresent()) {
       setSchema(options.database().get());
     }
@@ -84,6 +87,10 @@ final class CoppiceConnection extends Unwrappable implements Connection {
           options.settings().forEach((n, text) -> settings.put(n, Session.settingValue(n, text)));
           return settings.isEmpty() ? null : session.execute(new SetSettings(settings));
         });
+  }
+
+  boolean standardTypeNames() {
+    return standardTypeNames;
   }
 
   String url() {
@@ -240,7 +247,8 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     if (endTransaction()) {
       // Not the state 0A000, for which pools discard the connection.
       throw new SQLNonTransientException(
-          "nothing was rolled back, and the changes since the last commit stay: Coppice has no transactions; each statement is committed when it returns",
+          "nothing was rolled back, and the changes since the last commit stay: Coppice has no"
+              + " transactions; each statement is committed when it returns",
           "25000",
           ErrorCode.NOT_IMPLEMENTED.number());
     }

@@ -217,7 +217,7 @@ final class CoppiceDatabaseMetaData extends Capabilities {
         connection.session().permissions(), List.of(table.database(), table.name(), column));
   }
 
-  private static List<Object> column(ListedTable table, int index) {
+  private List<Object> column(ListedTable table, int index) {
     ColumnDefinition column = table.columns().get(index);
     SqlType type = SqlType.of(column.type());
     boolean computed =
@@ -229,7 +229,7 @@ final class CoppiceDatabaseMetaData extends Capabilities {
         table.name(),
         column.name(),
         type.code(),
-        column.type().text(),
+        connection.standardTypeNames() ? type.standardName() : column.type().text(),
         type.precision(),
         null,
         type.scale(),

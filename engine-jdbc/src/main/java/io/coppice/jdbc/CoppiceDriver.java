@@ -73,13 +73,15 @@ public final class CoppiceDriver implements Driver {
     if (url == null) {
       throw Errors.usage("the URL is null");
     }
-    return url.startsWith(ConnectionUrl.PREFIX);
+    return url.startsWith(ConnectionUrl.PREFIX)
+        || url.startsWith(ConnectionUrl.PREFIX_AS_CLICKHOUSE);
   }
 
   @Override
   public DriverPropertyInfo[] getPropertyInfo(String url, Properties given) {
     return Stream.concat(
-            Stream.of("database", "jvm_timezone", "keep"), ConnectionUrl.ENGINE_OPTIONS.stream())
+            Stream.of("database", "jvm_timezone", "keep", "standard_type_names"),
+            ConnectionUrl.ENGINE_OPTIONS.stream())
         .map(name -> new DriverPropertyInfo(name, given == null ? null : given.getProperty(name)))
         .toArray(DriverPropertyInfo[]::new);
   }

@@ -6,6 +6,7 @@ import io.coppice.parts.row.ColumnValues;
 import java.math.BigInteger;
 import java.sql.Array;
 import java.sql.Date;
+import java.sql.JDBCType;
 import java.sql.Timestamp;
 import java.sql.Types;
 import java.time.ZoneOffset;
@@ -73,6 +74,13 @@ record SqlType(DataType type, int code, int precision, int scale) {
       case DATE, DATE32 -> 10;
       default -> 0;
     };
+  }
+
+  /** Its name in standard SQL, or ClickHouse's if it has none. */
+  String standardName() {
+    return code == Types.OTHER || code == Types.ARRAY
+        ? type.bare().text()
+        : JDBCType.valueOf(code).getName();
   }
 
   boolean nullable() {

@@ -30,7 +30,7 @@ public final class CoppiceDatabaseType extends BaseDatabaseType {
 
   @Override
   public boolean handlesJDBCUrl(String url) {
-    return url.startsWith("jdbc:coppice:");
+    return url.startsWith("jdbc:coppice:") || url.startsWith("jdbc:coppice-as:");
   }
 
   @Override
