@@ -1,6 +1,7 @@
 package io.coppice.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.Cluster.Replica;
@@ -31,8 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("peer")
 class DistributedInsertPeerTest {
   private static final String COLUMNS =
-      "(k UInt64, s String, t DateTime, n Nullable(Int32), a Array(UInt16), l LowCardinality(String),"
-          + " e Enum8('x' = 1, 'y' = 2), m Decimal(9, 2), `odd name` FixedString(2))";
+      "(k UInt64, s String, t DateTime, n Nullable(Int32), a Array(UInt16), l"
+          + " LowCardinality(String), e Enum8('x' = 1, 'y' = 2), m Decimal(9, 2), `odd name`"
+          + " FixedString(2))";
   private static final String ROWS =
       "SELECT number, toString(number * 7), toDateTime(1500000000 + number),"
           + " if(number %% 3 = 0, NULL, toInt32(number)), [toUInt16(number %% 9)],"
@@ -122,6 +124,54 @@ class DistributedInsertPeerTest {
               modern.text(
                   "SELECT countIf(k < 10), countIf(k = 11), countIf(k = 13), sum(n) FROM t"))
           .isEqualTo("5\t1\t4\t25\n");
+    }
+  }
+
+  private interface Statements {
+    void run(String sql) throws IOException;
+  }
+
+  @Test
+  void refusedFilesFollowAChangeOfTheTableOnEachEngineAndAreNeverStoredTwice() throws IOException {
+    try (ClickHousePeer classic = ClickHousePeer.up(directory.resolve("classic"));
+        ChdbServerPeer modern = ChdbServerPeer.start(directory.resolve("modern"), "");
+        Engine front =
+            Engine.open(
+                EngineConfig.at(directory.resolve("front"))
+                    .withClusters(
+                        Cluster.of(
+                            "c",
+                            at(classic.tcpPort(1)),
+                            at(modern.tcpPort()),
+                            at(NativeSql.port(shard)))))) {
+      List<Statements> shards = List.of(classic::run, modern::run, ours::sql);
+      for (Statements one : shards) {
+        one.run("CREATE TABLE r (k UInt8, v UInt8) ENGINE = MergeTree ORDER BY k");
+        one.run(
+            "CREATE MATERIALIZED VIEW ratios ENGINE = MergeTree ORDER BY q AS SELECT intDiv(6,"
+                + " length(toString(v)) - 2) AS q FROM default.r");
+      }
+      run(
+          front,
+          "CREATE TABLE d (k UInt8, v String) ENGINE = Distributed(c, default, r, k)",
+          "SYSTEM STOP DISTRIBUTED SENDS");
+      // The shard's type refuses the first, and its view the second.
+      for (String value : List.of("text", "10")) {
+        run(front, "INSERT INTO d SELECT number, '%s' FROM numbers(3)".formatted(value));
+        assertThatThrownBy(() -> run(front, "SYSTEM FLUSH DISTRIBUTED d"))
+            .hasMessageContaining("broken/");
+      }
+      run(front, "SYSTEM FLUSH DISTRIBUTED d");
+      for (Statements one : shards) {
+        one.run("DROP TABLE ratios");
+        one.run("ALTER TABLE r MODIFY COLUMN v String");
+      }
+      run(front, "SYSTEM FLUSH DISTRIBUTED d");
+      String stored = "SELECT countIf(v = 'text'), countIf(v = '10') <= 1 FROM r";
+      assertThat(List.of(classic.text(stored), modern.text(stored).strip())).containsOnly("1\t1");
+      assertThat(ours.sql("SELECT v FROM r ORDER BY v")).isEqualTo("10\ntext\n");
+      assertThat(new Session(front).query(String.class, "SELECT v FROM brokenRows(d)"))
+          .containsExactly("10", "10");
     }
   }
 

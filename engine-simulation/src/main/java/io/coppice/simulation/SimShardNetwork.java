@@ -1,11 +1,14 @@
 package io.coppice.simulation;
 
+import static org.assertj.core.api.Assertions.fail;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnector;
 import io.coppice.engine.Engine;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.nativeformat.NativeReader;
 import io.coppice.parts.nativeformat.NativeWriter;
 import java.io.ByteArrayInputStream;
@@ -124,6 +127,17 @@ public final class SimShardNetwork {
     @Override
     public boolean coppice() {
       return true;
+    }
+
+    @Override
+    public String definitions(TableName table) {
+      travel();
+      return onShard(
+          engine -> {
+            try (ShardConnection local = engine.distribution().connect(to)) {
+              return local.definitions(table);
+            }
+          });
     }
 
     @Override

@@ -40,6 +40,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.Statement;
@@ -609,7 +610,17 @@ public final class Engine implements AutoCloseable {
       boolean ifEmpty,
       boolean keep,
       Map<String, Literal> settings) {
-    tables.drop(names, ifExists, ifEmpty, keep, settings);
+    tables.drop(names, ifExists, ifEmpty, keep, false, settings);
+  }
+
+  /**
+   * Drops the tables of a statement. With SYNC, a Distributed table loses the rows that it cannot
+   * send.
+   */
+  @Internal
+  public void dropTables(
+      Drop drop, List<TableName> names, boolean keep, Map<String, Literal> settings) {
+    tables.drop(names, drop.ifExists(), drop.ifEmpty(), keep, drop.sync(), settings);
   }
 
   /**

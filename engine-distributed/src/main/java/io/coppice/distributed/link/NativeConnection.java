@@ -3,11 +3,14 @@ package io.coppice.distributed.link;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.setting.InsertKeys;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.text.Identifiers;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.NativeClient;
 import io.coppice.protocol.QueryPacket;
 import io.coppice.protocol.RemoteInsert;
+import io.coppice.protocol.RemoteResult;
 import io.coppice.protocol.WireSettings;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -58,6 +61,30 @@ final class NativeConnection implements ShardConnection {
   @Override
   public boolean coppice() {
     return client.server().isCoppice();
+  }
+
+  @Override
+  public String definitions(TableName table) {
+    String query =
+        "SELECT toString(sum(cityHash64(create_table_query))) FROM system.tables WHERE engine = 'MaterializedView' OR database = %s AND name = %s"
+            .formatted(
+                table.database().map(Identifiers::quoteString).orElse("currentDatabase()"),
+                Identifiers.quoteString(table.table()));
+    StringBuilder text = new StringBuilder();
+    try (RemoteResult result = client.query(QueryPacket.of(query))) {
+      for (Optional<VectorSchemaRoot> next = result.next();
+          next.isPresent();
+          next = result.next()) {
+        try (VectorSchemaRoot block = next.get()) {
+          if (block.getRowCount() > 0) {
+            text.append(block.getVector(0).getObject(0));
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw failure(e);
+    }
+    return text.toString();
   }
 
   @Override

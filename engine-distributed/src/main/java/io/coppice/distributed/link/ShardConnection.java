@@ -1,5 +1,6 @@
 package io.coppice.distributed.link;
 
+import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -41,6 +42,15 @@ public interface ShardConnection extends AutoCloseable {
 
   /** Whether the replica is Coppice, which deduplicates each block by {@link BlockIds}. */
   boolean coppice();
+
+  /**
+   * A text that changes with the definitions of a table on the replica and of the replica's
+   * materialized views. It is asked in place of an INSERT. It is empty if the connection cannot
+   * tell.
+   */
+  default String definitions(TableName table) {
+    return "";
+  }
 
   /** Starts the INSERT, and returns the columns that its blocks must have. */
   List<Column> begin(Request request);

@@ -1,5 +1,6 @@
 package io.coppice.distributed.send;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster.Replica;
@@ -7,6 +8,7 @@ import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnector;
 import io.coppice.distributed.spool.SpoolFile;
 import io.coppice.distributed.spool.SpoolReader;
+import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,6 +86,26 @@ public final class Delivery {
       }
     }
     throw combined(failures);
+  }
+
+  /**
+   * What {@link ShardConnection#definitions} gives on the first replica that answers; empty if none
+   * does.
+   */
+  Optional<String> definitions(TableName table) {
+    for (Replica replica : route.candidates()) {
+      requireNotAborted();
+      try (ShardConnection connection = connector.connect(replica)) {
+        open = Optional.of(connection);
+        requireNotAborted();
+        return Optional.of(connection.definitions(table));
+      } catch (EngineException e) {
+        Cancellation.current().check(); // otherwise the next replica may know
+      } finally {
+        open = Optional.empty();
+      }
+    }
+    return Optional.empty();
   }
 
   private void write(

@@ -50,6 +50,28 @@ public final class SendErrors {
     return REFUSED_ROWS.contains(error.code());
   }
 
+  /**
+   * Whether the shard has refused the rows and has stored none. ClickHouse stores them before a
+   * view fails, so each retry could add them again.
+   */
+  static boolean leavesNoRows(EngineException error) {
+    return refusesRows(error)
+        && error.code() != ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH
+        && !error.getMessage().contains("while pushing to view");
+  }
+
+  /** Whether the shard's table no longer has the columns of a file. */
+  static boolean lacksColumn(EngineException error) {
+    return error.code() == ErrorCode.NO_SUCH_COLUMN_IN_TABLE
+        || error.code() == ErrorCode.THERE_IS_NO_COLUMN
+        || error.code() == ErrorCode.INCOMPATIBLE_COLUMNS;
+  }
+
+  /** The text of a file's reason. */
+  static String reason(EngineException error) {
+    return "Code: %d (%s). %s".formatted(error.code().number(), error.code(), error.getMessage());
+  }
+
   /** Whether a file may be damaged in a way that its checksums do not show. */
   static boolean suggestsDamage(EngineException error) {
     return error.code().kind() == ErrorCode.Kind.CORRUPTION

@@ -8,6 +8,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.SpoolDirectory;
+import io.coppice.distributed.spool.SpoolReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -28,6 +29,7 @@ final class Sender {
   private final Route route;
   private final Delivery delivery;
   private final SpoolDrain drain;
+  private final RefusedFiles refused;
   private final Supplier<SpoolSettings> settings;
   private final SpoolServices services;
   private final Duty duty;
@@ -52,6 +54,10 @@ final class Sender {
   /** Set from a failure until the next success. */
   @GuardedBy("this")
   private OptionalLong retryNanos = OptionalLong.empty();
+
+  /** When the refused files are looked at next, if there are any. */
+  @GuardedBy("this")
+  private OptionalLong lookNanos = OptionalLong.empty();
 
   @GuardedBy("this")
   private long errorCount;
@@ -78,6 +84,7 @@ final class Sender {
     this.changed = changed;
     delivery = new Delivery(services.connector(), route, services.allocator());
     drain = new SpoolDrain(directory, delivery, settings, services.allocator(), this::note);
+    refused = new RefusedFiles(directory, delivery, services);
     duty = new Duty(services.scheduler(), services.time(), SpoolServices.BACKGROUND, this::run);
   }
 
@@ -94,6 +101,51 @@ final class Sender {
   }
 
   private void run() {
+    sendWaiting();
+    sendRefused();
+  }
+
+  /** Sends one refused file, so that waiting files get their turn between two. */
+  private void sendRefused() {
+    boolean looks;
+    synchronized (this) {
+      if (!directory.hasRefusedFiles() || !settings.get().retrying()) {
+        lookNanos = OptionalLong.empty();
+        return;
+      } else if (busy || claims > 0 || stopped || closed) {
+        return;
+      }
+      Duration period = settings.get().backoff().after(31);
+      looks = !refused.anyDue() && lookNanos.isPresent() && nowNanos() - lookNanos.getAsLong() >= 0;
+      if (looks || lookNanos.isEmpty()) {
+        lookNanos = OptionalLong.of(nowNanos() + period.toNanos());
+      }
+      if (!looks && !refused.anyDue()) {
+        duty.wakeIn(Duration.ofNanos(lookNanos.getAsLong() - nowNanos()));
+        return;
+      }
+      busy = true;
+    }
+    try (Cancellation.Binding bound = cancellation.bind()) {
+      if (looks) {
+        refused.choose();
+      }
+      if (refused.anyDue()) {
+        refused.sendNext(Map.of());
+      }
+    } catch (EngineException e) {
+      note(e);
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "{0}: a retry of a broken file failed: {1}",
+          path(),
+          e.getMessage());
+    } finally {
+      release();
+    }
+  }
+
+  private void sendWaiting() {
     long waitNanos;
     long highest;
     synchronized (this) {
@@ -166,7 +218,7 @@ final class Sender {
       busy = false;
     }
     changed.raise();
-    if (directory.last() >= 0) {
+    if (directory.last() >= 0 || directory.hasRefusedFiles()) {
       duty.wake();
     }
   }
@@ -212,6 +264,7 @@ final class Sender {
     claim();
     try {
       directory.scan();
+      flushRefused(overrides);
       long brokenBefore = directory.broken().files();
       long highest = directory.last();
       while (step(highest, overrides)) {
@@ -225,6 +278,37 @@ final class Sender {
             "%d file(s) could not be delivered and were moved to broken/; the last because of: %s",
             broken,
             status().lastError().orElseThrow().getMessage());
+      }
+    } finally {
+      release();
+    }
+  }
+
+  /** A flush does not fail for the files that were broken before it. */
+  private void flushRefused(Map<String, String> overrides) {
+    if (directory.hasRefusedFiles() && settings.get().retrying()) {
+      try {
+        refused.choose();
+        while (refused.anyDue()) {
+          requireOpen();
+          refused.sendNext(overrides);
+        }
+      } catch (EngineException e) {
+        Cancellation.current().check();
+        note(e);
+      }
+    }
+  }
+
+  /** Deletes the broken files whose rows can be read. */
+  void dropBrokenRows() throws IOException {
+    claim();
+    try (SpoolReader reader = new SpoolReader(services.allocator())) {
+      directory.scan();
+      for (SpoolDirectory.Entry entry : directory.brokenFiles()) {
+        if (BrokenFile.open(reader, directory, entry.number()).isPresent()) {
+          directory.removeBroken(entry.number());
+        }
       }
     } finally {
       release();

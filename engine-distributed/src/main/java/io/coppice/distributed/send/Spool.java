@@ -10,6 +10,7 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.SpoolDirectory;
+import io.coppice.distributed.spool.SpoolReader;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.time.Duration;
@@ -412,6 +413,40 @@ public final class Spool {
     if (!failures.isEmpty()) {
       failures.subList(1, failures.size()).forEach(failures.get(0)::addSuppressed);
       throw failures.get(0);
+    }
+  }
+
+  /** The broken files whose rows can be read, by their directories and numbers. */
+  public List<BrokenFile> brokenFiles() throws IOException {
+    List<BrokenFile> files = new ArrayList<>();
+    try (SpoolReader reader = new SpoolReader(services.allocator())) {
+      for (Sender sender : senders()) {
+        for (SpoolDirectory.Entry entry : sender.directory().brokenFiles()) {
+          Cancellation.current().check();
+          BrokenFile.open(reader, sender.directory(), entry.number()).ifPresent(files::add);
+        }
+      }
+    }
+    return files;
+  }
+
+  /**
+   * Deletes the {@link #brokenFiles}.
+   *
+   * @throws EngineException BAD_ARGUMENTS unless sends are stopped, because files could break that
+   *     nobody has read
+   */
+  public void dropBrokenRows() throws IOException {
+    synchronized (this) {
+      if (!stopped) {
+        throw new EngineException(
+            ErrorCode.BAD_ARGUMENTS,
+            "its sends are not stopped; run SYSTEM STOP DISTRIBUTED SENDS before you read and drop"
+                + " broken rows");
+      }
+    }
+    for (Sender sender : senders()) {
+      sender.dropBrokenRows();
     }
   }
 

@@ -196,7 +196,7 @@ public final class SpoolDrain {
       if (!SendErrors.isDamage(e)) {
         throw e;
       }
-      setAside(number, e);
+      setAside(number, e, false);
     }
     return Optional.empty();
   }
@@ -286,7 +286,7 @@ public final class SpoolDrain {
       singles = Math.min(singles, 1); // the shard is in trouble: spare it many small parts later
       throw error;
     }
-    setAside(numbers.get(0), verdict.get());
+    setAside(numbers.get(0), verdict.get(), SendErrors.refusesRows(error));
     repeated = List.of();
     singles = Math.max(0, singles - 1);
   }
@@ -326,11 +326,13 @@ public final class SpoolDrain {
     }
   }
 
-  private void setAside(long number, EngineException cause) throws IOException {
+  /**
+   * @param refused whether the file is whole, and the error is about its rows
+   */
+  private void setAside(long number, EngineException cause, boolean refused) throws IOException {
     EngineException error = SendErrors.typed(cause);
     directory.moveToBroken(
-        number,
-        "Code: %d (%s). %s".formatted(error.code().number(), error.code(), error.getMessage()));
+        number, SendErrors.reason(error), refused && SendErrors.leavesNoRows(error));
     LOG.log(
         System.Logger.Level.ERROR,
         "{0} was moved to broken/: {1}",

@@ -24,6 +24,7 @@ import java.util.Optional;
  * @param bytesToThrow {@code bytes_to_throw_insert}; 0 for no limit
  * @param mostDelay {@code max_delay_to_insert}
  * @param flushOnDetach {@code flush_on_detach}
+ * @param retrying {@code retry_broken_files}
  */
 public record SpoolSettings(
     boolean syncFiles,
@@ -34,7 +35,8 @@ public record SpoolSettings(
     long bytesToDelay,
     long bytesToThrow,
     Duration mostDelay,
-    boolean flushOnDetach) {
+    boolean flushOnDetach,
+    boolean retrying) {
   /** The default of {@code bytes_to_throw_insert}. */
   public static final long DEFAULT_BYTES_TO_THROW = 10L << 30;
 
@@ -56,7 +58,32 @@ public record SpoolSettings(
           "flush_on_detach",
           "fsync_after_insert",
           "fsync_directories",
-          "max_delay_to_insert");
+          "max_delay_to_insert",
+          "retry_broken_files");
+
+  /** Settings under which refused files are tried again. */
+  public SpoolSettings(
+      boolean syncFiles,
+      boolean syncDirectories,
+      boolean batching,
+      boolean splitting,
+      Backoff backoff,
+      long bytesToDelay,
+      long bytesToThrow,
+      Duration mostDelay,
+      boolean flushOnDetach) {
+    this(
+        syncFiles,
+        syncDirectories,
+        batching,
+        splitting,
+        backoff,
+        bytesToDelay,
+        bytesToThrow,
+        mostDelay,
+        flushOnDetach,
+        true);
+  }
 
   /**
    * Reads the SETTINGS of a table.
@@ -102,7 +129,8 @@ public record SpoolSettings(
         toDelay,
         toThrow,
         Duration.ofSeconds(Math.min(delaySeconds, MAX_MILLIS / 1000)),
-        flag(values, "flush_on_detach", true));
+        flag(values, "flush_on_detach", true),
+        flag(values, "retry_broken_files", true));
   }
 
   /** Whether a Distributed table has a setting of this name. */

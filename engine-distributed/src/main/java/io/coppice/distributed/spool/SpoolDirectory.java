@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -27,7 +28,8 @@ import java.util.stream.Collectors;
  *   tmp/N.bin           a file that is being written; never sent from here by the background
  *   current_batch.txt   the numbers of the batch that is being sent, one per line
  *   broken/N.bin        a file that cannot be delivered
- *   broken/N.reason     why, as text; ClickHouse does not write it
+ *   broken/N.reason     why, as text; ClickHouse does not write it. If its last line is
+ *                       "retry: version 1", the shard refused the file, which is tried again
  * </pre>
  *
  * <p>The list of waiting files in memory is a cache: {@link #scan} adds what the directory has, and
@@ -43,6 +45,7 @@ public final class SpoolDirectory {
   public static final String BROKEN = "broken";
 
   private static final String BATCH = "current_batch.txt";
+  private static final String RETRY_LINE = "\nretry: version 1";
   private static final String SUFFIX = ".bin";
   private static final String NUMBER = "0|[1-9][0-9]{0,17}";
   private static final Pattern FILE = Pattern.compile("(" + NUMBER + ")\\.bin");
@@ -62,6 +65,10 @@ public final class SpoolDirectory {
 
   @GuardedBy("this")
   private Totals broken = new Totals(0, 0);
+
+  /** The files in {@code broken/} that are tried again. */
+  @GuardedBy("this")
+  private final TreeSet<Long> refused = new TreeSet<>();
 
   /** A file, by its number. */
   public record Entry(long number, long sizeBytes) {}
@@ -98,7 +105,17 @@ public final class SpoolDirectory {
       highest = Math.max(highest, entry.number());
     }
     List<Entry> aside = brokenFiles();
+    List<Long> marked = new ArrayList<>();
+    for (Entry entry : aside) {
+      if (text(reasonPath(entry.number()))
+          .filter(text -> text.strip().endsWith(RETRY_LINE))
+          .isPresent()) {
+        marked.add(entry.number());
+      }
+    }
     synchronized (this) {
+      refused.clear();
+      refused.addAll(marked);
       broken = new Totals(aside.size(), aside.stream().mapToLong(Entry::sizeBytes).sum());
     }
     for (Entry entry : aside) {
@@ -251,6 +268,13 @@ public final class SpoolDirectory {
 
   /** Moves a file to {@code broken/}, with the reason beside it. */
   public void moveToBroken(long number, String reason) throws IOException {
+    moveToBroken(number, reason, false);
+  }
+
+  /**
+   * @param again whether the file is among the {@link #refusedFiles} from now on
+   */
+  public void moveToBroken(long number, String reason, boolean again) throws IOException {
     disk.createDirectories(BROKEN);
     sync("");
     long free = number;
@@ -259,7 +283,7 @@ public final class SpoolDirectory {
     }
     long sizeBytes = disk.sizeBytes(fileName(number));
     try {
-      write(reasonPath(free), (reason + "\n").getBytes(StandardCharsets.UTF_8));
+      write(reasonPath(free), reasonText(reason, again));
     } catch (IOException e) {
       // A full disk must not keep the queue from moving on, which frees space.
       LOG.log(
@@ -270,6 +294,9 @@ public final class SpoolDirectory {
     forget(number);
     synchronized (this) {
       broken = new Totals(broken.files() + 1, broken.sizeBytes() + sizeBytes);
+      if (again) {
+        refused.add(free);
+      }
     }
     sync(BROKEN);
     sync("");
@@ -277,7 +304,50 @@ public final class SpoolDirectory {
 
   /** Why a file is in {@code broken/}, if that was recorded. */
   public Optional<String> reason(long number) throws IOException {
-    return text(reasonPath(number)).map(String::strip);
+    return text(reasonPath(number)).map(String::strip).map(text -> text.replace(RETRY_LINE, ""));
+  }
+
+  private static byte[] reasonText(String reason, boolean again) {
+    return (reason.replace(RETRY_LINE, "") + (again ? RETRY_LINE : "") + "\n")
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * The numbers of the files in {@code broken/} that the shard has refused and that are tried
+   * again, in order.
+   */
+  public synchronized List<Long> refusedFiles() {
+    return List.copyOf(refused);
+  }
+
+  /** Whether there are {@link #refusedFiles}. */
+  public synchronized boolean hasRefusedFiles() {
+    return !refused.isEmpty();
+  }
+
+  /** Gives a broken file another reason, and takes it out of the {@link #refusedFiles}. */
+  public void giveUp(long number, String reason) throws IOException {
+    synchronized (this) {
+      refused.remove(number);
+    }
+    write(reasonPath(number), reasonText(reason, false));
+    sync(BROKEN);
+  }
+
+  /** Deletes a file in {@code broken/}, which may be gone already. */
+  public void removeBroken(long number) throws IOException {
+    boolean there = disk.exists(brokenPath(number));
+    long sizeBytes = there ? disk.sizeBytes(brokenPath(number)) : 0;
+    deleteIfExists(brokenPath(number));
+    synchronized (this) {
+      refused.remove(number);
+      broken =
+          new Totals(Math.max(0, broken.files() - 1), Math.max(0, broken.sizeBytes() - sizeBytes));
+    }
+    if (there) {
+      sync(BROKEN); // first, because a file without its reason would not be tried again
+      deleteIfExists(reasonPath(number));
+    }
   }
 
   /** Moves a file from {@code broken/} back into the queue, and returns its number there. */
@@ -302,6 +372,7 @@ public final class SpoolDirectory {
     sync("");
     synchronized (this) {
       broken = new Totals(0, 0);
+      refused.clear();
     }
   }
 

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
+import io.coppice.language.statement.TableName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -39,6 +40,8 @@ final class FakeShard {
   Function<List<Long>, Optional<ErrorCode>> judge = inserted -> Optional.empty();
   List<ShardConnection.Column> columns = List.of(new ShardConnection.Column("k", "Int64"));
   ErrorCode refusalOfLarge = ErrorCode.TOO_MANY_ROWS_OR_BYTES;
+  String definitions = "";
+  String refusalText = "";
   boolean down;
   int repliesToLose;
   int connections;
@@ -68,6 +71,11 @@ final class FakeShard {
     }
 
     @Override
+    public String definitions(TableName table) {
+      return definitions;
+    }
+
+    @Override
     public List<Column> begin(Request given) {
       request = given;
       requests.add(given);
@@ -94,7 +102,7 @@ final class FakeShard {
       attempts.add(all);
       Optional<ErrorCode> refusal = Optional.ofNullable(refusals.poll()).or(() -> judge.apply(all));
       if (refusal.isPresent()) {
-        throw new EngineException(refusal.get(), "refused with " + refusal.get());
+        throw new EngineException(refusal.get(), "refused with " + refusal.get() + refusalText);
       }
       String blockIds = request.settings().get(BlockIds.SETTING);
       String token = request.settings().get(RemoteSettings.TOKEN);

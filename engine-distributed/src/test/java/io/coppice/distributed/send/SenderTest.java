@@ -116,6 +116,91 @@ class SenderTest {
     assertThat(files(QUEUE + "tmp")).isEmpty();
   }
 
+  /** Leaves the file with the row 2 in broken/, and has the shard refuse that row. */
+  private void refuseOneFile(String settings) throws IOException {
+    a.judge = rows -> Optional.of(ErrorCode.VIOLATED_CONSTRAINT).filter(any -> rows.contains(2L));
+    start(ONE, settings);
+    front.insert(2);
+    front.runDue();
+    assertThat(front.queue().broken().files()).isOne();
+    a.attempts.clear();
+  }
+
+  @Test
+  void aRefusedFileIsSentAgainWhenTheShardsTableChangesAndHoldsUpNoOther() throws IOException {
+    refuseOneFile("");
+    front.scheduler.run(Duration.ofMinutes(5));
+    front.insert(3);
+    front.runDue();
+    assertThat(a.attempts).containsExactly(List.of(2L), List.of(3L));
+    a.judge = rows -> Optional.empty();
+    a.definitions = "without the constraint";
+    front.scheduler.run(Duration.ofSeconds(31));
+    assertThat(a.rows).containsExactly(3L, 2L);
+    assertThat(files(QUEUE + "broken")).isEmpty();
+    assertThat(front.queue().broken()).isEqualTo(new SpoolDirectory.Totals(0, 0));
+    int connections = a.connections;
+    front.scheduler.run(Duration.ofDays(1));
+    assertThat(a.connections).isEqualTo(connections);
+  }
+
+  @Test
+  void withoutAChangeTheWaitsGrowToADayAndARestartGoesOn() throws IOException {
+    refuseOneFile("");
+    front.scheduler.run(Duration.ofDays(1));
+    assertThat(a.attempts).hasSizeBetween(7, 9);
+    a.attempts.clear();
+    front.scheduler.run(Duration.ofDays(3));
+    assertThat(a.attempts).hasSize(3);
+    a.judge = rows -> Optional.empty();
+    start();
+    front.spool.setStopped(true);
+    front.scheduler.run(Duration.ofHours(1));
+    assertThat(a.rows).isEmpty();
+    front.spool.setStopped(false);
+    front.scheduler.run(Duration.ofSeconds(31));
+    assertThat(a.rows).containsExactly(2L);
+  }
+
+  @Test
+  void aRetryWhoseReplyIsLostCountsOnce() throws IOException {
+    a = shard("a", Kind.COPPICE_REPLICATED);
+    refuseOneFile("");
+    a.judge = rows -> Optional.empty();
+    a.repliesToLose = 2;
+    front.scheduler.run(Duration.ofMinutes(2));
+    assertThat(a.attempts).hasSize(3);
+    assertThat(a.rows).containsExactly(2L);
+    assertThat(files(QUEUE + "broken")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "turned off",
+        "stored before a view failed",
+        "of an earlier release",
+        "damaged since"
+      })
+  void someBrokenFilesAreLeftToTheOperator(String which) throws IOException {
+    a.refusalText = which.startsWith("stored") ? ": while pushing to view default.v" : "";
+    String settings = which.startsWith("turned") ? "retry_broken_files = 0" : "";
+    refuseOneFile(settings);
+    if (which.startsWith("of an earlier")) {
+      change(
+          QUEUE + "broken/1.reason",
+          text -> "Code: 469 (VIOLATED_CONSTRAINT). no\n".getBytes(UTF_8));
+    } else if (which.startsWith("damaged")) {
+      change(QUEUE + "broken/1.bin", bytes -> Arrays.copyOf(bytes, bytes.length - 1));
+    }
+    a.judge = rows -> Optional.empty();
+    start(ONE, settings);
+    front.scheduler.run(Duration.ofDays(2));
+    front.flush();
+    assertThat(a.attempts).isEmpty();
+    assertThat(files(QUEUE + "broken")).containsExactlyInAnyOrder("1.bin", "1.reason");
+  }
+
   @Test
   void settingsSplitBatchesOnlyIfTheyCanChangeTheResult() throws IOException {
     start();

@@ -52,6 +52,7 @@ public record SystemCommand(String command, Optional<TableName> table) implement
     STOP_DISTRIBUTED_SENDS(Argument.NAME),
     START_DISTRIBUTED_SENDS(Argument.NAME),
     FLUSH_DISTRIBUTED(Argument.NAME),
+    DROP_BROKEN_ROWS(Argument.NAME),
     STOP_SHARD_INSERTS(Argument.NAME),
     START_SHARD_INSERTS(Argument.NAME),
     WAIT_DDL(Argument.NAME),

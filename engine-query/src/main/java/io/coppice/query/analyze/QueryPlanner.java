@@ -412,6 +412,9 @@ public final class QueryPlanner {
       return SharedTableFunction.of(
           context, withValues(function.call()), function.alias(), analysis);
     }
+    if (function.call().name().equals(BrokenRowsFunction.NAME)) {
+      return BrokenRowsFunction.of(context, function.call(), function.alias());
+    }
     if (function.call().name().equals(MergeFunction.NAME)) {
       return MergeFunction.of(context, withValues(function.call()), function.alias(), analysis);
     }

@@ -26,6 +26,8 @@ public final class TableFunctionRules {
       rule(kind.function(), access -> access.require(kind.name()));
     }
     rule(String.join(" ", ShardFunctions.NAMES), access -> access.require("REMOTE"));
+    // Its rows have met neither the policies nor the grants of the shards.
+    rule(BrokenRowsFunction.NAME, access -> access.requireReadsAll(BrokenRowsFunction.NAME));
     rule(SharedTableFunction.NAME, access -> access.requireReadsAll(SharedTableFunction.NAME));
     rule(
         SharedTableFunction.OF_LOCATION,

@@ -70,6 +70,7 @@ public final class TableFunctions {
                   "null",
                   "generateRandom",
                   "merge",
+                  BrokenRowsFunction.NAME,
                   SharedTableFunction.NAME,
                   SharedTableFunction.OF_LOCATION,
                   "view"),

@@ -157,9 +157,8 @@ final class CatalogStatements {
       names.forEach(name -> new ViewStatements(context).requireKind(drop.kind(), name));
       engine.objects().requireUnused(names);
       engine.dropTables(
+          drop,
           names,
-          drop.ifExists(),
-          drop.ifEmpty(),
           !drop.sync()
               && !ChangeKeys.DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY.in(
                   context.settings()),

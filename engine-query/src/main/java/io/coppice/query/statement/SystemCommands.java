@@ -10,6 +10,7 @@ import io.coppice.engine.Reconfiguration;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.ViewRefresh;
+import io.coppice.engine.distributed.DistributedStorage;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.SystemCommand;
@@ -84,7 +85,8 @@ final class SystemCommands {
       case STOP_DISTRIBUTED_SENDS, START_DISTRIBUTED_SENDS ->
           command("SYSTEM DISTRIBUTED SENDS", c -> c.stopDistributedSends(stop));
       case FLUSH_DISTRIBUTED ->
-          command("SYSTEM FLUSH DISTRIBUTED", SystemCommands::flushDistributed);
+          command("SYSTEM FLUSH DISTRIBUTED", c -> c.distributed().flush(c.context.settings()));
+      case DROP_BROKEN_ROWS -> command("TRUNCATE", c -> c.distributed().dropBrokenRows());
       case STOP_SHARD_INSERTS, START_SHARD_INSERTS ->
           command(
               "SYSTEM",
@@ -287,13 +289,13 @@ final class SystemCommands {
     }
   }
 
-  private void flushDistributed() {
-    if (!(name().map(engine::storage).orElse(null) instanceof DistributedTable distributed)) {
+  private DistributedStorage distributed() {
+    if (!(name().map(engine::storage).orElse(null) instanceof DistributedStorage distributed)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "%s: expected the name of a Distributed table",
           statement.text());
     }
-    distributed.flush(context.settings());
+    return distributed;
   }
 }

@@ -165,6 +165,7 @@ final class StaticTables {
     List<SystemRow> rows = new ArrayList<>();
     for (String name :
         List.of(
+            "brokenRows",
             "dictionary",
             "file",
             "format",

@@ -83,6 +83,11 @@ final class SpoolRun {
   }
 
   void play() {
+    insertAmongFaults();
+    check();
+  }
+
+  private void insertAmongFaults() {
     world.setWeather(new Weather(0.5, 0.02, random.nextDouble(0.02), 0));
     world.shards().setFaultRate(random.nextDouble(0.5));
     List<SimWorld.Task<Boolean>> clients =
@@ -92,6 +97,10 @@ final class SpoolRun {
       mishap();
     }
     clients.forEach(SimWorld.Task::join);
+    recover();
+  }
+
+  private void recover() {
     world.setWeather(Weather.CALM);
     world.shards().setFaultRate(0);
     for (SimReplica machine : machines) {
@@ -100,7 +109,45 @@ final class SpoolRun {
         machine.start();
       }
     }
+  }
+
+  /**
+   * The shards refuse some rows until a constraint is dropped, and the retries meet faults too.
+   *
+   * @return how many files were broken before that
+   */
+  long playRefusals() {
+    List<SimReplica> shards = List.of(machines.get(1), machines.get(3));
+    initiators.forEach(
+        one ->
+            one.sql("ALTER TABLE d MODIFY SETTING background_insert_split_batch_on_failure = 1"));
+    shards.forEach(shard -> shard.sql("ALTER TABLE t ADD CONSTRAINT picky CHECK k % 5 != 0"));
+    world.settle();
+    insertAmongFaults();
+    world.runUntil(Duration.ofMinutes(30), () -> total("data_files") == 0);
+    world.run(Duration.ofMinutes(random.nextInt(1, 40))); // for some retries that fail
+    long broken = total("broken_data_files");
+    world.settle();
+    world.shards().setFaultRate(random.nextDouble(0.3));
+    shards.forEach(shard -> shard.sql("ALTER TABLE t DROP CONSTRAINT picky"));
+    for (int left = random.nextInt(3) * 10; left > 0; left--) {
+      pause();
+      mishap();
+    }
+    recover();
+    world.run(Duration.ofMinutes(2));
+    assertThat(world.runUntil(Duration.ofMinutes(3), () -> refusedRows() == 0))
+        .as("refused files are delivered")
+        .isTrue();
     check();
+    return broken;
+  }
+
+  private long refusedRows() {
+    return initiators.stream()
+        .mapToLong(
+            one -> Long.parseLong(one.sql("SELECT toInt64(count()) FROM brokenRows(d)").get(0)))
+        .sum();
   }
 
   /** A backlog that is long enough for a large batch drains while the network fails. */

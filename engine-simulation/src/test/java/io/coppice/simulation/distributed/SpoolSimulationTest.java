@@ -10,6 +10,7 @@ import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnection.Request;
 import io.coppice.distributed.link.ShardConnector;
 import io.coppice.fixtures.Sweep;
+import io.coppice.language.statement.TableName;
 import io.coppice.simulation.SimShardNetwork.Fault;
 import io.coppice.simulation.SimWorld;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ class SpoolSimulationTest {
 
   private final Map<Fault, Long> faults = new EnumMap<>(Fault.class);
   private long acknowledged;
+  private long refusedFiles;
 
   private void run(LongStream seeds, UnaryOperator<ShardConnector> flaw) {
     for (var next = seeds.iterator(); next.hasNext(); ) {
@@ -89,6 +91,36 @@ class SpoolSimulationTest {
                               }
                             }))
         .hasMessageContaining("lost rows");
+  }
+
+  @Test
+  void refusedFilesArriveOnceWhenTheShardsTakeThem() {
+    Seeds.until(SEEDS, () -> refusedFiles > 0)
+        .forEach(seed -> refusals(seed, UnaryOperator.identity()));
+    assertThat(refusedFiles).isPositive();
+  }
+
+  @Test
+  void aSenderThatMissesTheChangeOfATableIsCaught() {
+    UnaryOperator<ShardConnector> blind =
+        sound ->
+            replica ->
+                new Flawed(sound.connect(replica)) {
+                  @Override
+                  public String definitions(TableName table) {
+                    return "";
+                  }
+                };
+    assertThatThrownBy(() -> LongStream.range(0, 20).forEach(seed -> refusals(seed, blind)))
+        .hasMessageContaining("refused files are delivered");
+  }
+
+  private void refusals(long seed, UnaryOperator<ShardConnector> flaw) {
+    try (SimWorld world = new SimWorld(seed)) {
+      refusedFiles += new SpoolRun(world, flaw).playRefusals();
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError("-Dcoppice.seed=" + seed + ": " + e.getMessage(), e);
+    }
   }
 
   @Test
@@ -174,6 +206,11 @@ class SpoolSimulationTest {
     @Override
     public boolean coppice() {
       return sound.coppice();
+    }
+
+    @Override
+    public String definitions(TableName table) {
+      return sound.definitions(table);
     }
 
     @Override

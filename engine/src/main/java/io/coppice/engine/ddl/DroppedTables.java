@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.distributed.DistributedStorage;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.PartlessStorage;
@@ -22,6 +23,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class DroppedTables {
   /** ClickHouse's default. */
   private static final Duration KEPT = Duration.ofMinutes(8);
+
+  private static final System.Logger LOG = System.getLogger(DroppedTables.class.getName());
 
   private final TableRegistry registry;
   private final StorageContext context;
@@ -62,6 +65,36 @@ final class DroppedTables {
     kept.add(0, new Kept(entries, millis() + KEPT.toMillis()));
   }
 
+  /**
+   * Closes a Distributed table that the catalog has dropped, if its spool has files. It still sends
+   * what it can, and is kept if some are left.
+   */
+  boolean keepIfUnsent(TableEntry entry) {
+    if (entry.name().table().startsWith(".inner")
+        || !(open.get(entry.name()) instanceof DistributedStorage table)
+        || !table.endInsertsWithUnsentRows()) {
+      return false;
+    }
+    open.detach(open.remove(entry.name()), "was dropped");
+    context
+        .catalog()
+        .afterwards(
+            () -> {
+              boolean unsent = table.rowCount() > 0;
+              kept.add(0, new Kept(List.of(entry), millis() + (unsent ? KEPT.toMillis() : 0)));
+              if (unsent) {
+                LOG.log(
+                    System.Logger.Level.WARNING,
+                    "table {0} was dropped with {1}; UNDROP TABLE brings them back within 8"
+                        + " minutes",
+                    entry.name().text(),
+                    table.contents());
+              }
+              deleteDue();
+            });
+    return true;
+  }
+
   private long millis() {
     return context.resources().config().time().wallMillis();
   }
@@ -88,7 +121,8 @@ final class DroppedTables {
                           () ->
                               EngineException.of(
                                   ErrorCode.UNKNOWN_TABLE,
-                                  "can't undrop %s: its data is not kept. DROP keeps it for 8 minutes with %s = 0 and without SYNC",
+                                  "can't undrop %s: its data is not kept. DROP keeps it for 8"
+                                      + " minutes with %s = 0 and without SYNC",
                                   name.text(),
                                   ChangeKeys
                                       .DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY));

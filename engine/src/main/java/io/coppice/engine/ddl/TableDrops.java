@@ -22,7 +22,16 @@ public record TableDrops(
     OpenTables open,
     DetachingTables detaching) {
 
-  void drop(String what, List<TableName> names, boolean ifExists, boolean ifEmpty, boolean keep) {
+  /**
+   * @param keepUnsent whether Distributed tables are kept for UNDROP if they have rows to send
+   */
+  void drop(
+      String what,
+      List<TableName> names,
+      boolean ifExists,
+      boolean ifEmpty,
+      boolean keep,
+      boolean keepUnsent) {
     names.forEach(name -> registry.findAnywhere(name).ifPresent(ManagedStorage::checkDrop));
     lock.change(
         what,
@@ -40,12 +49,13 @@ public record TableDrops(
             }
           }
           if (!dropped.isEmpty()) {
-            drop(List.copyOf(dropped), keep ? names : List.of());
+            drop(List.copyOf(dropped), keep ? names : List.of(), keepUnsent);
           }
         });
   }
 
-  private void drop(List<TableEntry> all, List<TableName> toKeep) throws IOException {
+  private void drop(List<TableEntry> all, List<TableName> toKeep, boolean keepUnsent)
+      throws IOException {
     List<List<TableEntry>> kept =
         all.stream()
             .filter(
@@ -60,7 +70,9 @@ public record TableDrops(
         all.stream()
             .filter(entry -> kept.stream().noneMatch(some -> some.contains(entry)))
             .toList()) {
-      open.forget(one);
+      if (!keepUnsent || !registry.dropped().keepIfUnsent(one)) {
+        open.forget(one);
+      }
     }
   }
 

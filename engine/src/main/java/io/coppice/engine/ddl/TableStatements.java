@@ -9,6 +9,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.resources.DiskSpace;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
@@ -97,6 +98,7 @@ public record TableStatements(
       boolean ifExists,
       boolean ifEmpty,
       boolean keep,
+      boolean sync,
       Map<String, Literal> settings) {
     List<TableName> full = names.stream().map(Tables::inDefault).distinct().toList();
     String what =
@@ -119,7 +121,16 @@ public record TableStatements(
                   .free(
                       full,
                       true,
-                      () -> registry.drops().drop(what, full, ifExists, ifEmpty, keep)));
+                      () ->
+                          registry
+                              .drops()
+                              .drop(
+                                  what,
+                                  full,
+                                  ifExists,
+                                  ifEmpty,
+                                  keep,
+                                  !sync && !RunningEntry.isOfDatabase())));
     }
   }
 

@@ -49,13 +49,6 @@ record DistributedDefinition(
    */
   static DistributedDefinition of(CreateTable create, boolean durable) {
     List<Expression> arguments = arguments(create);
-    if (arguments.size() == 5 && !name(arguments.get(4), "policy").equals("default")) {
-      throw EngineException.of(
-          ErrorCode.UNKNOWN_POLICY,
-          "table %s: there is no storage policy %s, only 'default'",
-          create.table(),
-          arguments.get(4).text());
-    }
     String database = name(arguments.get(1), "database");
     String table = name(arguments.get(2), "table");
     if (table.isEmpty()) {
@@ -109,6 +102,15 @@ record DistributedDefinition(
       arguments.set(i, new Literal.StringLiteral(name(arguments.get(i), NAMES.get(i))));
     }
     return new Definition(ENGINE, arguments);
+  }
+
+  /** The storage policy of the spool, unless that lies in the data directory. */
+  Optional<String> policy() {
+    return arguments(create).stream()
+        .skip(4)
+        .map(one -> name(one, "policy"))
+        .filter(one -> !one.equals("default"))
+        .findFirst();
   }
 
   /** Refuses a sharding key that does not compile or is no integer. */

@@ -44,7 +44,8 @@ public final class DistributedFactory implements StorageFactory {
     if (whole.columns().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "table %s: taking the columns from a shard is not supported; list them, or write AS table",
+          "table %s: taking the columns from a shard is not supported; list them, or write AS"
+              + " table",
           name.text());
     }
     CreateTable complete =
@@ -59,6 +60,11 @@ public final class DistributedFactory implements StorageFactory {
           TableDefinition.of(
               PartlessDefinitions.asMergeTree(complete).with(settings), Profile.MODERN));
       definition.checkKey();
+      if (!allowing.containsKey(MergeTreeFactory.RESTORED)) {
+        definition
+            .policy()
+            .ifPresent(policy -> SpoolDisks.check(context.resources().disks(), policy));
+      }
       // A database that is being restored is no cluster yet.
       if (!allowing.containsKey(MergeTreeFactory.RESTORED)
           || !name.database().equals(Optional.of(definition.cluster()))) {
@@ -80,7 +86,8 @@ public final class DistributedFactory implements StorageFactory {
         || create.columns().stream().anyMatch(column -> column.ttl().isPresent())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: engine %s has no ORDER BY, PRIMARY KEY, PARTITION BY, SAMPLE BY, TTL, index or projection; they belong to a MergeTree table",
+          "table %s: engine %s has no ORDER BY, PRIMARY KEY, PARTITION BY, SAMPLE BY, TTL, index or"
+              + " projection; they belong to a MergeTree table",
           create.table(),
           create.engineName());
     }

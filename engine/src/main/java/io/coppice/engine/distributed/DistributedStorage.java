@@ -1,16 +1,17 @@
 package io.coppice.engine.distributed;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.insert.DistributedInsert;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.insert.InsertTarget;
+import io.coppice.distributed.send.BrokenFile;
 import io.coppice.distributed.send.QueueStatus;
 import io.coppice.distributed.send.SendErrors;
 import io.coppice.distributed.send.Spool;
-import io.coppice.distributed.spool.SpoolDirectory;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Distribution;
 import io.coppice.engine.Durability;
@@ -22,6 +23,7 @@ import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.table.ColumnRenames;
 import io.coppice.engine.view.ManagedStorage;
@@ -45,6 +47,7 @@ import io.coppice.parts.table.TableSettings.Profile;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +71,10 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   private final StorageContext context;
   private final EngineConfig config;
   private final Distribution distribution;
-  private final Spool spool;
+  private final SpoolDisks disks;
+
+  /** One for each of the disks. */
+  private final List<Spool> spools = new ArrayList<>();
 
   // Written under the catalog lock.
   private volatile TableEntry entry;
@@ -86,13 +92,22 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     this.definition = DistributedDefinition.of(entry.create(), durable());
     distribution.claimSpool(entry.uuid());
     try {
-      spool =
-          Spool.open(
+      disks =
+          SpoolDisks.open(
+              context.resources().disks(),
+              entry,
+              definition.policy(),
               directory,
-              this::cluster,
-              () -> definition.settings(),
-              distribution.services(),
-              !config.readOnly());
+              config.readOnly());
+      for (TableDisks.Member member : disks.all()) {
+        spools.add(
+            Spool.open(
+                member.directory(),
+                this::cluster,
+                () -> definition.settings(),
+                distribution.services(),
+                !config.readOnly()));
+      }
     } catch (IOException | RuntimeException e) {
       distribution.releaseSpool(entry.uuid());
       throw SendErrors.typed(e);
@@ -249,7 +264,9 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
         name(),
         () -> retirement.map(Retirement::why),
         options,
-        last -> new DistributedInsert(spool, target, last, surroundings, allocator));
+        last ->
+            new DistributedInsert(
+                spools.get(disks.choose()), target, last, surroundings, allocator));
   }
 
   private void requireWritable(String what) {
@@ -272,7 +289,8 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
       overrides
           .keySet()
           .removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.CHANGES_VALUES));
-      spool.flush(overrides);
+      Closing.all(
+          spools.stream().<AutoCloseable>map(spool -> () -> spool.flush(overrides)).toList());
     } catch (IOException | EngineException e) {
       throw SendErrors.typed(e).within("can't flush " + name().text());
     }
@@ -280,7 +298,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
 
   /** Sends the waiting files, if there are any. */
   public void sendWaiting() {
-    if (spool.pending().files() > 0) {
+    if (spools.stream().anyMatch(spool -> spool.pending().files() > 0)) {
       flush(Map.of());
     }
   }
@@ -306,13 +324,34 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   @Override
   public void stopSends(boolean stop) {
     if (!config.readOnly()) {
-      spool.setStopped(stop);
+      spools.forEach(spool -> spool.setStopped(stop));
     }
   }
 
   @Override
   public List<QueueStatus> queues() {
-    return spool.status();
+    return spools.stream().flatMap(spool -> spool.status().stream()).toList();
+  }
+
+  /** The broken files whose rows can be read. */
+  public List<BrokenFile> brokenFiles() throws IOException {
+    List<BrokenFile> files = new ArrayList<>();
+    for (Spool spool : spools) {
+      files.addAll(spool.brokenFiles());
+    }
+    return files;
+  }
+
+  /** Deletes the {@link #brokenFiles}. */
+  public void dropBrokenRows() {
+    requireWritable("drop the broken rows of");
+    try {
+      for (Spool spool : spools) {
+        spool.dropBrokenRows();
+      }
+    } catch (IOException | EngineException e) {
+      throw SendErrors.typed(e).within("can't drop the broken rows of " + name().text());
+    }
   }
 
   @Override
@@ -336,12 +375,15 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
               CreateTable altered = definition.altered(alter, durable()).create();
               become(context.alters().store(entry, altered, Map.of(), renames));
             });
+    awaitStart(); // a setting may have turned retries on
   }
 
   @Override
   public void truncate(Map<String, Literal> settings) throws IOException {
     requireWritable("truncate");
-    spool.truncate();
+    for (Spool spool : spools) {
+      spool.truncate();
+    }
   }
 
   /** The rows of waiting files are not counted; each file, broken ones too, has at least one. */
@@ -373,7 +415,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   @Override
   public void awaitStart() {
     if (!config.readOnly()) {
-      spool.start();
+      spools.forEach(Spool::start);
     }
   }
 
@@ -391,12 +433,14 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   @Override
   public void retire(String why, Runnable whenUnused) {
     retirement = Optional.of(new Retirement(why, config.time().monotonicNanos(), whenUnused));
-    spool.refuseInserts();
-    if (drains()) {
-      spool.beginDraining();
-    } else {
-      spool.close();
-    }
+    spools.forEach(Spool::refuseInserts);
+    spools.forEach(drains() ? Spool::beginDraining : Spool::close);
+  }
+
+  /** Ends the inserts of a table that was dropped, and tells whether its spool has files. */
+  public boolean endInsertsWithUnsentRows() {
+    spools.forEach(Spool::refuseInserts);
+    return rowCount() > 0;
   }
 
   private boolean drains() {
@@ -408,20 +452,23 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     Retirement retired = retirement.orElseThrow();
     try {
       if (drains()) {
-        spool.awaitDrained(left(distribution.closing() ? DRAIN_ON_CLOSE : DRAIN_ON_DETACH));
+        spools.forEach(
+            spool ->
+                spool.awaitDrained(
+                    left(distribution.closing() ? DRAIN_ON_CLOSE : DRAIN_ON_DETACH)));
       }
     } finally {
-      spool.close();
-      spool.awaitClosed(distribution.closing() ? left(DRAIN_ON_CLOSE.plus(GRACE)) : GRACE);
-      SpoolDirectory.Totals unsent = spool.pending();
-      if (dropped && unsent.files() > 0) {
+      spools.forEach(Spool::close);
+      spools.forEach(
+          spool ->
+              spool.awaitClosed(distribution.closing() ? left(DRAIN_ON_CLOSE.plus(GRACE)) : GRACE));
+      if (dropped && rowCount() > 0) {
         LOG.log(
             System.Logger.Level.WARNING,
-            "table {0} {1} with {2} unsent files of {3} bytes, which are deleted",
+            "table {0} {1} with {2} unsent files, which are deleted",
             name().text(),
             retired.why(),
-            unsent.files(),
-            unsent.sizeBytes());
+            rowCount());
       }
       distribution.releaseSpool(uuid());
       retired.whenUnused().run();

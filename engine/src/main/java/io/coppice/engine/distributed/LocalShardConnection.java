@@ -13,12 +13,15 @@ import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
@@ -46,6 +49,20 @@ public final class LocalShardConnection implements ShardConnection {
   @Override
   public boolean coppice() {
     return true;
+  }
+
+  @Override
+  public String definitions(TableName table) {
+    TableName full = table.in(database);
+    return tables.open().stream()
+            .map(ManagedStorage::create)
+            .filter(
+                one ->
+                    one.name().equals(full)
+                        || one.view().filter(CreateTable.Source.View::materialized).isPresent())
+            .mapToLong(one -> one.text().hashCode())
+            .sum()
+        + "";
   }
 
   @Override

@@ -1,0 +1,209 @@
+package io.coppice.query.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.storage.DiskConfig;
+import io.coppice.engine.storage.StorageConfig;
+import io.coppice.engine.storage.StoragePolicy;
+import io.coppice.engine.storage.Volume;
+import io.coppice.language.statement.TableName;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The rows of a Distributed table that its shard has not taken. The shard is the same engine. */
+class UnsentRowsTest {
+  private static final String BROKEN =
+      "SELECT sum(broken_data_files) FROM system.distribution_queue";
+
+  private final SimDisk data = new SimDisk(1);
+  private final SimDisk first = new SimDisk(2);
+  private final SimDisk second = new SimDisk(3);
+  private Engine engine;
+  private Session session;
+
+  @BeforeEach
+  void start() throws IOException {
+    open(true);
+    sql("CREATE TABLE t (k Int64, s String, CONSTRAINT small CHECK k < 10) ORDER BY k");
+  }
+
+  private void open(boolean withDisks) {
+    StorageConfig storage =
+        StorageConfig.NONE
+            .withDisk(DiskConfig.of("first", first))
+            .withDisk(DiskConfig.of("second", second))
+            .withPolicy(StoragePolicy.of("spools", Volume.of("both", "first", "second")));
+    engine =
+        Engine.open(
+            EngineConfig.on(data)
+                .withStorage(withDisks ? storage : StorageConfig.NONE)
+                .withClusters(Cluster.of("c", Cluster.Shard.of(Cluster.Replica.thisEngine()))));
+    session = new Session(engine);
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private String sql(String... statements) throws IOException {
+    String text = "";
+    for (String sql : statements) {
+      text = Texts.tsv(session, engine.allocator(), sql);
+    }
+    return text.replace('\t', ' ');
+  }
+
+  private void refuses(ErrorCode code, String sql) {
+    assertThatThrownBy(() -> sql(sql), "%s", sql)
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
+  }
+
+  private void create(String policy) throws IOException {
+    sql(
+        "CREATE TABLE d (k Int64, s String) ENGINE = Distributed(c, default, t, k, '%s')"
+            .formatted(policy),
+        "SYSTEM STOP DISTRIBUTED SENDS d");
+  }
+
+  private void spool(String values) throws IOException {
+    sql("INSERT INTO d SETTINGS prefer_localhost_replica = 0 VALUES " + values);
+  }
+
+  private void breakFile(String values) throws IOException {
+    spool(values);
+    refuses(ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES, "SYSTEM FLUSH DISTRIBUTED d");
+  }
+
+  private String store() {
+    return Layout.store(engine.storage(TableName.of("d")).uuid());
+  }
+
+  @Test
+  void anOperatorReadsRepairsAndDropsThemButNoDamagedFile() throws IOException {
+    create("default");
+    breakFile("(1, 'a'), (20, 'b')");
+    breakFile("(30, 'c')");
+    AtomicFile.write(data, store() + "/shard1_replica1/broken/99.bin", new byte[] {1, 2});
+    sql("ALTER TABLE d ADD COLUMN later Int8 DEFAULT 7", "ALTER TABLE t ADD COLUMN later Int8");
+    assertThat(sql("SELECT * FROM brokenRows(d)")).isEqualTo("1 a 7\n20 b 7\n30 c 7");
+    assertThat(
+            sql(
+                "SELECT k FROM brokenRows('default.d') WHERE _path LIKE '%/broken/2.bin' AND _error"
+                    + " LIKE '%small%' AND _error NOT LIKE '%retry%'"))
+        .isEqualTo("30");
+    sql("SYSTEM START DISTRIBUTED SENDS d");
+    refuses(ErrorCode.BAD_ARGUMENTS, "SYSTEM DROP BROKEN ROWS d");
+    sql(
+        "SYSTEM STOP DISTRIBUTED SENDS d",
+        "INSERT INTO d SELECT least(k, 9), s, later FROM brokenRows(d)",
+        "SYSTEM DROP BROKEN ROWS d");
+    sql("ALTER TABLE t DROP CONSTRAINT small", "SYSTEM FLUSH DISTRIBUTED d");
+    assertThat(sql("SELECT k, s FROM t ORDER BY s")).isEqualTo("1 a\n9 b\n9 c");
+    assertThat(sql(BROKEN)).isEqualTo("1");
+    refuses(ErrorCode.BAD_ARGUMENTS, "SELECT * FROM brokenRows(t)");
+  }
+
+  @Test
+  void aFlushDeliversThemOnceTheTableOrAViewHasChanged() throws IOException {
+    create("default");
+    sql("CREATE MATERIALIZED VIEW v ORDER BY q AS SELECT intDiv(6, k) AS q FROM t");
+    breakFile("(20, 'b')");
+    breakFile("(0, 'z')");
+    assertThat(sql("SYSTEM FLUSH DISTRIBUTED d", BROKEN)).isEqualTo("2");
+    assertThat(
+            sql(
+                "ALTER TABLE t DROP CONSTRAINT small",
+                "SYSTEM FLUSH DISTRIBUTED d",
+                "SELECT k FROM t"))
+        .isEqualTo("20");
+    assertThat(sql("DROP VIEW v", "SYSTEM FLUSH DISTRIBUTED d", "SELECT k FROM t ORDER BY k"))
+        .isEqualTo("0\n20");
+    assertThat(sql(BROKEN)).isEqualTo("0");
+  }
+
+  @Test
+  void onlyAUserWhoMayReadAllSeesThemAndOnlyOneWhoMayTruncateDropsThem() throws IOException {
+    create("default");
+    breakFile("(20, 'b')");
+    sql("CREATE USER ann", "GRANT SELECT, INSERT, CREATE VIEW ON default.* TO ann");
+    session = Session.of(engine, "ann", "");
+    refuses(ErrorCode.ACCESS_DENIED, "SELECT * FROM brokenRows(d)");
+    refuses(ErrorCode.ACCESS_DENIED, "CREATE VIEW mine AS SELECT * FROM brokenRows(d)");
+    refuses(ErrorCode.ACCESS_DENIED, "SYSTEM DROP BROKEN ROWS d");
+  }
+
+  @Test
+  void aDropKeepsThemForUndropUnlessItIsSyncOrAllAreSent() throws IOException {
+    create("default");
+    breakFile("(20, 'b')");
+    spool("(1, 'a')");
+    String store = store();
+    sql("DROP TABLE d");
+    assertThat(sql("SELECT k FROM t")).isEqualTo("1");
+    assertThat(sql("UNDROP TABLE d", "SELECT k FROM brokenRows(d)")).isEqualTo("20");
+    sql("DROP TABLE d SYNC");
+    refuses(ErrorCode.UNKNOWN_TABLE, "UNDROP TABLE d");
+    assertThat(data.exists(store)).isFalse();
+
+    create("default");
+    spool("(2, 'a')");
+    store = store();
+    sql("DROP TABLE d");
+    refuses(ErrorCode.UNKNOWN_TABLE, "UNDROP TABLE d");
+    assertThat(data.exists(store)).isFalse();
+    assertThat(sql("SELECT sum(k) FROM t")).isEqualTo("3");
+  }
+
+  @Test
+  void theyLieOnTheDisksOfAPolicyWhichMustStay() throws IOException {
+    refuses(
+        ErrorCode.UNKNOWN_POLICY,
+        "CREATE TABLE d AS t ENGINE = Distributed(c, default, t, k, 'none')");
+    create("spools");
+    String store = store();
+    breakFile("(20, 'b')");
+    first.withCapacity(0);
+    breakFile("(30, 'c')");
+    first.withCapacity(Long.MAX_VALUE);
+    for (Disk disk : List.of(first, second)) {
+      assertThat(disk.list(store + "/shard1_replica1/broken", name -> name.endsWith(".bin")))
+          .hasSize(1);
+    }
+    assertThat(data.exists(store + "/shard1_replica1")).isFalse();
+
+    engine.close();
+    open(false);
+    assertThatThrownBy(() -> sql("SELECT * FROM brokenRows(d)")).hasMessageContaining("spools");
+    engine.close();
+    open(true);
+    assertThat(sql("DROP TABLE d", "UNDROP TABLE d", "SELECT sum(k) FROM brokenRows(d)"))
+        .isEqualTo("50");
+    assertThat(
+            sql(
+                "ALTER TABLE t DROP CONSTRAINT small",
+                "SYSTEM FLUSH DISTRIBUTED d",
+                "SELECT sum(k) FROM t"))
+        .isEqualTo("50");
+    sql("DROP TABLE d");
+    for (Disk disk : List.of(data, first, second)) {
+      assertThat(disk.exists(store)).isFalse();
+    }
+  }
+}
