@@ -272,6 +272,8 @@ public final class SpoolDirectory {
   }
 
   /**
+   * Moves a file to {@code broken/}.
+   *
    * @param again whether the file is among the {@link #refusedFiles} from now on
    */
   public void moveToBroken(long number, String reason, boolean again) throws IOException {
