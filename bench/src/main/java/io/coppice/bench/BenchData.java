@@ -23,7 +23,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** TPC-H-like lineitem rows for the benchmarks: a Native file, and parts built of it. Stateless. */
-final class BenchData {
+public final class BenchData {
   static final Money MONEY = Money.FLOAT;
 
   private BenchData() {}
@@ -31,7 +31,7 @@ final class BenchData {
   /**
    * Where data is kept between runs: {@code -Dcoppice.bench.dir}, else a directory of the build.
    */
-  static Path directory() {
+  public static Path directory() {
     return Path.of(System.getProperty("coppice.bench.dir", "target/bench-data")).toAbsolutePath();
   }
 
@@ -44,7 +44,7 @@ final class BenchData {
   }
 
   /** The rows at a scale as a Native file in blocks of 65,409 rows; made when it is not there. */
-  static Path nativeFile(double scale, BufferAllocator allocator) throws IOException {
+  public static Path nativeFile(double scale, BufferAllocator allocator) throws IOException {
     Path file = directory().resolve("lineitem-" + scale + ".native");
     if (Files.exists(file)) {
       return file;
@@ -108,7 +108,7 @@ final class BenchData {
     return parts;
   }
 
-  static void deleteRecursively(Path path) throws IOException {
+  public static void deleteRecursively(Path path) throws IOException {
     if (Files.exists(path)) {
       new LocalDisk(path.getParent()).deleteRecursively(path.getFileName().toString());
     }

@@ -5,11 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Reads the options of a benchmark that each have a name and a value. Stateless. */
-final class BenchOptions {
+public final class BenchOptions {
   private BenchOptions() {}
 
   /** The defaults, with the values that the arguments give instead. */
-  static Map<String, String> of(String[] arguments, Map<String, String> defaults) {
+  public static Map<String, String> of(String[] arguments, Map<String, String> defaults) {
     Map<String, String> options = new HashMap<>(defaults);
     for (int i = 0; i < arguments.length; i += 2) {
       Check.argument(

@@ -2,6 +2,7 @@ package io.coppice.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.bench.embedding.ParquetScans;
 import io.coppice.engine.Durability;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

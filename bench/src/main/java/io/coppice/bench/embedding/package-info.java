@@ -1,5 +1,6 @@
 /**
- * Benchmarks of Coppice inside a Java program: its first answer, and the program's own functions.
+ * Benchmarks of Coppice inside a Java program: its first answer, the program's own functions, and
+ * queries of files.
  *
  * <p>Internal package.
  */

@@ -1,5 +1,7 @@
-package io.coppice.bench;
+package io.coppice.bench.embedding;
 
+import io.coppice.bench.BenchData;
+import io.coppice.bench.BenchOptions;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -99,7 +101,7 @@ public final class ParquetScans {
     double answer;
   }
 
-  ParquetScans(String... arguments) {
+  public ParquetScans(String... arguments) {
     this.options =
         BenchOptions.of(
             arguments, Map.of("--scale", "1", "--rounds", "5", "--warm-up", "3", "--only", ""));
@@ -109,7 +111,7 @@ public final class ParquetScans {
     new ParquetScans(arguments).run(System.out);
   }
 
-  void run(PrintStream out) throws IOException, SQLException {
+  public void run(PrintStream out) throws IOException, SQLException {
     Path directory = BenchData.directory().resolve("parquet-" + options.get("--scale"));
     Path data = BenchData.directory().resolve("parquet-engine");
     Pattern only = Pattern.compile(options.get("--only"));
