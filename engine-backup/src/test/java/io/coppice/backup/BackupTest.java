@@ -12,6 +12,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.fixtures.Golden;
 import io.coppice.language.statement.BackupLocation;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -197,7 +198,9 @@ class BackupTest {
     assertThat(open("lg_incr").faults(""))
         .singleElement()
         .asString()
-        .contains("lg_full/data/d/lg/k.bin + ", "lg_incr/data/d/lg/k.bin");
+        .contains(
+            "lg_full/data/d/lg/k.bin + ".replace('/', File.separatorChar),
+            "lg_incr/data/d/lg/k.bin".replace('/', File.separatorChar));
   }
 
   @Test

@@ -299,4 +299,24 @@ class LauncherTest {
       return all.filter(file -> file.getFileName().toString().contains(inName)).toList();
     }
   }
+
+  @Test
+  void itDoesWithoutTheToolsThatMacOsLacks() throws Exception {
+    Path bin = Files.createDirectories(directory.resolve("bin"));
+    for (String tool : List.of("bash", "dirname", "find", "locale", "mkdir", "mv", "rm", "touch")) {
+      Path found = Path.of("/usr/bin", tool);
+      Files.createSymbolicLink(
+          bin.resolve(tool), Files.exists(found) ? found : Path.of("/bin", tool));
+    }
+    Files.writeString(
+        bin.resolve("readlink"), "#!/bin/sh\n[ $# = 1 ] && exec /usr/bin/readlink \"$1\"\n");
+    Files.setPosixFilePermissions(
+        bin.resolve("readlink"), PosixFilePermissions.fromString("rwxr-xr-x"));
+    Files.createSymbolicLink(bin.resolve("first"), bin.relativize(launcher));
+    Path link = Files.createSymbolicLink(directory.resolve("second"), Path.of("bin/first"));
+    Map<String, String> environment = Map.of("PATH", bin.toString(), "BASH_COMPAT", "3.2");
+    assertThat(run(link, directory, environment, "server", "a b"))
+        .isEqualTo(new Ran(0, hex("server", "a b"), ""));
+    assertThat(run(link, directory, environment)).isEqualTo(new Ran(0, "", ""));
+  }
 }

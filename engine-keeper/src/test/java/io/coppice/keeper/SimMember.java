@@ -62,6 +62,7 @@ final class SimMember {
     if (disk.crashed()) {
       disk = disk.reboot();
     }
+    disk.closeFiles();
     Random random = world.random;
     ReplicaConfig config =
         new ReplicaConfig(

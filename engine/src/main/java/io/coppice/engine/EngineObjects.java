@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.ddl.FunctionRewrites;
 import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.resources.EngineResources;
@@ -47,7 +48,7 @@ import java.util.regex.Pattern;
  */
 @Internal
 public final class EngineObjects {
-  public static final String DIRECTORY = "user_defined";
+  public static final String DIRECTORY = Layout.FUNCTIONS;
   private static final String PREFIX = "function_";
   private static final int LIMIT_BYTES = 64 << 20;
   private static final Pattern LOOKUP = Pattern.compile("(dict|join)(Get|Has|IsIn)");

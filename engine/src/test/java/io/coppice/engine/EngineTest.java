@@ -19,6 +19,8 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 public class EngineTest {
@@ -83,7 +85,8 @@ public class EngineTest {
               )
               ENGINE = MergeTree
               ORDER BY a
-              SETTINGS index_granularity = 8192""");
+              SETTINGS index_granularity = 8192\
+              """);
     }
   }
 
@@ -186,6 +189,7 @@ public class EngineTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void whatIsNotServedIsListedWithItsReason() throws IOException {
     String uuid;
     try (Engine engine = Engine.open(directory)) {
@@ -234,7 +238,8 @@ public class EngineTest {
       assertThatThrownBy(
               () ->
                   engine.createTable(
-                      "CREATE TABLE x (a Int64) ENGINE = MergeTree ORDER BY a SETTINGS nonsense = 1"))
+                      "CREATE TABLE x (a Int64) ENGINE = MergeTree ORDER BY a SETTINGS nonsense ="
+                          + " 1"))
           .isInstanceOfSatisfying(
               EngineException.class,
               e -> assertThat(e.code()).isEqualTo(ErrorCode.UNKNOWN_SETTING));

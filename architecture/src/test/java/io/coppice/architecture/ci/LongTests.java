@@ -22,9 +22,10 @@ import java.util.stream.Collectors;
 
 /**
  * Chooses and runs the long tests. The arguments are {@code round SECONDS}, {@code full
- * PROGRESS_FILE COMMIT} or {@code explore MINUTES}. The tests get the system properties {@code
- * coppice.*}. The property {@code test} selects classes by simple names with commas and asterisks,
- * {@code forkCount} is the number of JVMs, and {@code list} prints the choice without running it.
+ * PROGRESS_FILE COMMIT}, {@code explore MINUTES} or {@code platform NAME}. The tests get the system
+ * properties {@code coppice.*}. The property {@code test} selects classes by simple names with
+ * commas and asterisks, {@code forkCount} is the number of JVMs, and {@code list} prints the choice
+ * without running it.
  */
 final class LongTests {
   private static final Duration NO_TIMEOUT = Duration.ofDays(365);
@@ -58,7 +59,9 @@ final class LongTests {
                           Path.of(arguments[1]), Runtime.version().feature(), arguments[2]));
           case "explore" ->
               new LongTests().explore(Duration.ofMinutes(Long.parseLong(arguments[1])));
-          default -> throw new IllegalArgumentException("expected round, full or explore");
+          case "platform" -> new LongTests().platform(Platform.named(arguments[1]));
+          default ->
+              throw new IllegalArgumentException("expected round, full, explore or platform");
         };
     System.exit(passed ? 0 : 1);
   }
@@ -216,6 +219,21 @@ final class LongTests {
           return batch;
         },
         () -> System.nanoTime() - endNanos > 0);
+    return run.report();
+  }
+
+  /** Runs the quick tests of the classes that are listed for a platform. */
+  private boolean platform(Platform platform) throws InterruptedException, ExecutionException {
+    String table = Checkout.text(checkout.root().resolve(".ci/platform-tests.tsv"));
+    List<String> properties = properties("quick", Seeds.seed());
+    Deque<List<Job>> waiting = new ArrayDeque<>();
+    for (TestClass test : selected()) {
+      if (platform.runs(table, test.simpleName())) {
+        waiting.add(List.of(new Job(test, TestClass.QUICK_TESTS, properties)));
+      }
+    }
+    TestRun run = new TestRun(checkout, EXPLORE_TIMEOUT, job -> {}, platform);
+    run.run(jvms, () -> waiting.isEmpty() ? List.of() : waiting.remove(), () -> false);
     return run.report();
   }
 

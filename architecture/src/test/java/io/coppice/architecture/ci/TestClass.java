@@ -28,6 +28,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 record TestClass(Path module, String name, Set<String> tags, boolean seeded) {
   private static final List<String> LONG_TAGS = List.of("slow", "sweep", "peer");
   static final String ALL_TESTS = "!hunt";
+  static final String QUICK_TESTS = "!slow & !peer & !hunt";
   static final String KEPT_TESTS = "kept & !hunt";
 
   /** The modules that {@code mvn verify} leaves out. All their tests count as long. */

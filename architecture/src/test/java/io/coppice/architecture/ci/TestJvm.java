@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -30,6 +31,9 @@ final class TestJvm implements AutoCloseable {
   /** The outcome of one class. A JVM that ends early counts as one failed test. */
   record Result(int passed, int failed, int skipped, double seconds, String output) {}
 
+  static final List<String> THIS_JAVA =
+      List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+
   private final List<String> options;
   private final Path log;
   private final Path answer;
@@ -37,11 +41,15 @@ final class TestJvm implements AutoCloseable {
   private long logOffset;
 
   TestJvm(List<String> options, Path root) throws IOException {
+    this(THIS_JAVA, options, root);
+  }
+
+  /** Starts the JVM with a command that takes the arguments of {@code java}. */
+  TestJvm(List<String> java, List<String> options, Path root) throws IOException {
     this.options = options;
     log = Files.createTempFile("coppice-tests", ".log");
     answer = Path.of(log + ".answer");
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    List<String> command = new ArrayList<>(java);
     command.addAll(options);
     command.addAll(List.of(TestJvm.class.getName(), answer.toString()));
     ProcessBuilder builder = new ProcessBuilder(command).directory(root.toFile());
@@ -115,7 +123,7 @@ final class TestJvm implements AutoCloseable {
     try {
       for (String line = requests.readLine(); line != null; line = requests.readLine()) {
         String[] request = line.split("\t", -1);
-        System.setProperty("java.class.path", request[2]);
+        System.setProperty("java.class.path", request[2].replace(':', File.pathSeparatorChar));
         Counts counts = new Counts(request[0]);
         LauncherFactory.create()
             .execute(

@@ -38,6 +38,7 @@ final class TestRun {
   }
 
   private final Checkout checkout;
+  private final Platform platform;
   private final Duration timeout;
   private final Consumer<Job> onPass;
   private final List<Path> sharedModules;
@@ -45,6 +46,11 @@ final class TestRun {
 
   /** A class that takes longer than {@code timeout} fails. {@code onPass} hears of each pass. */
   TestRun(Checkout checkout, Duration timeout, Consumer<Job> onPass) {
+    this(checkout, timeout, onPass, Platform.NATIVE);
+  }
+
+  TestRun(Checkout checkout, Duration timeout, Consumer<Job> onPass, Platform platform) {
+    this.platform = platform;
     this.onPass = onPass;
     this.checkout = checkout;
     this.timeout = timeout;
@@ -97,7 +103,10 @@ final class TestRun {
             jvm.close();
             jvm = null;
           }
-          jvm = jvm == null ? new TestJvm(options, checkout.root()) : jvm;
+          jvm =
+              jvm == null
+                  ? new TestJvm(platform.java(checkout.root()), options, checkout.root())
+                  : jvm;
           System.out.println("Running " + job.test().name());
           String classPath =
               String.join(File.pathSeparator, checkout.classPath(job.test().module()));
@@ -126,7 +135,9 @@ final class TestRun {
             .distinct()
             .toList();
     List<String> options = new ArrayList<>();
-    options.add("@" + (hasOwnJvm(module) ? module : architecture).resolve("target/ci/jvm-options"));
+    options.addAll(
+        platform.options(
+            (hasOwnJvm(module) ? module : architecture).resolve("target/ci/jvm-options")));
     options.add("-Dcoppice.root=" + checkout.root());
     options.addAll(job.properties());
     options.addAll(List.of("-cp", String.join(File.pathSeparator, classPath)));

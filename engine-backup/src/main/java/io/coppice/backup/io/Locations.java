@@ -88,7 +88,9 @@ public record Locations(
               + " UTF-8 without control characters",
           location);
     }
-    return path.replaceFirst("(?<=.)/+$", "");
+    String slashed =
+        location.engine().equals("File") ? path.replace(File.separatorChar, '/') : path;
+    return slashed.replaceFirst("(?<=.)/+$", "");
   }
 
   private Place place(BackupLocation location, boolean durable) throws IOException {

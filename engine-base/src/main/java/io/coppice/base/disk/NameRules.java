@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Which file names a disk accepts, and which it takes for the same. */
+/** Which file names a disk accepts, and which it takes for the same. Later rules are stricter. */
 public enum NameRules {
   /** Any name, with case told apart, as on Linux. */
   CASE_SENSITIVE,

@@ -4,6 +4,7 @@ import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.EditableFile;
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.disk.WritableFile;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -364,9 +365,39 @@ final class MetadataFiles {
       delete(DiskPath.parent(from), List.of(DiskPath.name(from)), released);
       return;
     }
+    if (disk.nameRules() == NameRules.WINDOWS && !keys.isEmpty()) {
+      replaceClosed(from, to, released);
+      return;
+    }
     List<Unlinked> unlinked = new ArrayList<>();
     unlink(to, () -> disk.replace(from, to), unlinked);
     settle(DiskPath.parent(to), unlinked, released);
+  }
+
+  /** Windows replaces no open file, so the old file's count is lowered through a second name. */
+  private void replaceClosed(String from, String to, Consumer<List<String>> released)
+      throws IOException {
+    String directory = DiskPath.parent(to);
+    String aside = to + ".replaced" + AtomicFile.TEMPORARY_SUFFIX;
+    List<String> asideName = List.of(DiskPath.name(aside));
+    if (disk.exists(aside)) {
+      delete(directory, asideName, released);
+    }
+    link(to, aside);
+    try {
+      Object lock = lock(aside).orElseThrow();
+      synchronized (lock) {
+        disk.replace(from, to);
+      }
+      disk.syncDirectory(directory);
+      synchronized (lock) {
+        try (EditableFile text = disk.edit(aside)) {
+          lower(text, aside);
+        }
+      }
+    } finally {
+      delete(directory, asideName, released);
+    }
   }
 
   private void unlink(String path, Step step, List<Unlinked> unlinked) throws IOException {

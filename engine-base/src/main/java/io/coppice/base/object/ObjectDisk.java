@@ -3,6 +3,7 @@ package io.coppice.base.object;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.disk.Prefetch;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.SecondNames;
@@ -145,6 +146,11 @@ public final class ObjectDisk implements Disk {
   public ObjectDisk through(ObjectStore other) {
     shared.clients().add(other);
     return new ObjectDisk(shared, other, owner, directory);
+  }
+
+  @Override
+  public NameRules nameRules() {
+    return shared.root().nameRules();
   }
 
   @Override

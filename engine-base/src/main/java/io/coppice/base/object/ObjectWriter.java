@@ -130,6 +130,7 @@ final class ObjectWriter implements WritableFile {
           text.sync();
         }
       } else {
+        text.close(); // Windows replaces no open file
         disk.rewrite(path, file);
       }
     } finally {

@@ -227,10 +227,15 @@ public abstract class DiskContract {
     write("old", "old");
     write("new", "new");
     try (ReadableFile reading = disk().open("old")) {
-      disk().replace("new", "old");
+      if (disk().nameRules() != NameRules.WINDOWS) {
+        disk().replace("new", "old");
+      }
       ByteBuffer target = ByteBuffer.allocate(3);
       assertThat(reading.read(0, target)).isEqualTo(3);
       assertThat(new String(target.array(), StandardCharsets.UTF_8)).isEqualTo("old");
+    }
+    if (disk().nameRules() == NameRules.WINDOWS) {
+      disk().replace("new", "old"); // only once it is closed
     }
     assertThat(content("old")).isEqualTo("new");
     assertThat(disk().exists("new")).isFalse();

@@ -8,8 +8,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalDiskTest extends DiskContract {
@@ -21,6 +25,7 @@ class LocalDiskTest extends DiskContract {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void deletingATreeDoesNotFollowSymbolicLinks(@TempDir Path outside) throws IOException {
     Files.writeString(outside.resolve("precious"), "x");
     Files.createDirectories(directory.resolve("d"));
@@ -35,10 +40,12 @@ class LocalDiskTest extends DiskContract {
   @Test
   void saysWhereItIs() {
     assertThat(disk().describe("a/b")).isEqualTo(directory.resolve("a/b").toString());
-    assertThat(new LocalDisk(directory.resolve("absent"))).hasToString(directory + "/absent");
+    assertThat(new LocalDisk(directory.resolve("absent")))
+        .hasToString(directory.resolve("absent").toString());
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void aPipeOrDeviceIsNotOpened() throws Exception {
     Path pipe = directory.resolve("pipe");
     int made = new ProcessBuilder("mkfifo", pipe.toString()).inheritIO().start().waitFor();
@@ -78,6 +85,7 @@ class LocalDiskTest extends DiskContract {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void aLinkToNothingIsDeletedAndNeverOverwritten() throws IOException {
     LocalDisk disk = new LocalDisk(directory);
     Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("nothing"));
@@ -88,5 +96,58 @@ class LocalDiskTest extends DiskContract {
     assertThat(link).isSymbolicLink();
     disk.deleteRecursively("link");
     assertThat(Files.isSymbolicLink(link)).isFalse();
+  }
+
+  @Test
+  void findsOutWhetherCaseIsIgnored() throws IOException {
+    Files.createFile(directory.resolve("name"));
+    boolean ignored = Files.exists(directory.resolve("NAME"));
+    assertThat(disk().nameRules().ignoresCase()).isEqualTo(ignored);
+    assertThat(new LocalDisk(directory.resolve("not/there")).nameRules().ignoresCase())
+        .isEqualTo(ignored);
+    if (!ignored) {
+      // To the probe, a hard link looks like a file system that ignores case.
+      Files.createLink(directory.resolve("NAME"), directory.resolve("name"));
+      assertThat(disk().within("below").nameRules()).isEqualTo(NameRules.CASE_INSENSITIVE);
+    }
+  }
+
+  @Test
+  void listsLeaveOutTheFilesOfDesktops() throws IOException {
+    Path part = Files.createDirectory(directory.resolve("part"));
+    for (String name :
+        List.of(".DS_Store", "._t.sql", "Thumbs.db", "desktop.ini", ".backup", "t.sql")) {
+      Files.createFile(part.resolve(name));
+    }
+    assertThat(disk().list("part"))
+        .extracting(Disk.Entry::name)
+        .containsExactly(".backup", "t.sql");
+    disk().deleteRecursively("part");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aLockedFileCanBeReadAndAReadOnlyFileDeleted() throws IOException {
+    Path file = Files.writeString(directory.resolve("lock"), "owner");
+    try (UninterruptibleFile locked = UninterruptibleFile.open(file, StandardOpenOption.WRITE)) {
+      assertThat(locked.tryLock()).isNotNull();
+      assertThat(file).hasContent("owner");
+    }
+    assertThat(file.toFile().setReadOnly()).isTrue();
+    disk().delete("lock");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void pathsMayBeLongerThan260Characters() throws IOException {
+    String deep = String.join("/", Collections.nCopies(4, "d".repeat(100)));
+    Disk disk = disk();
+    disk.createDirectories(deep + "/tmp");
+    AtomicFile.write(disk, deep + "/tmp/f", new byte[] {7});
+    disk.link(deep + "/tmp/f", deep + "/tmp/g");
+    disk.rename(deep + "/tmp", deep + "/part");
+    assertThat(disk.readAll(deep + "/part/g", 1)).containsExactly(7);
+    disk.deleteRecursively("d".repeat(100));
+    assertThat(directory).isEmptyDirectory();
   }
 }

@@ -54,7 +54,7 @@ class ObjectDiskCrashTest {
         if (!file.objects().isEmpty()) {
           assertThat(file.referenceCount() + 1)
               .as("the count of %s after %s", path, step)
-              .isGreaterThanOrEqualTo(metadata.linkCount(path).orElseThrow());
+              .isGreaterThanOrEqualTo(metadata.linkCount(path).orElse(1)); // Windows does not say
         }
         if (path.startsWith("one/") || path.equals("two/a")) {
           assertThat(file.sizeBytes()).as("%s after %s", path, step).isPositive();

@@ -1,5 +1,6 @@
 package io.coppice.cli.shell;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +34,12 @@ public final class Locales {
    * @param arguments how many the process was given
    */
   public static boolean lost(int arguments) {
+    String given = windowsArguments();
+    if (given != null) {
+      String encoding = System.getProperty("sun.jnu.encoding", "UTF-8");
+      return Charset.isSupported(encoding)
+          && !Charset.forName(encoding).newEncoder().canEncode(given);
+    }
     if (!ascii()) {
       return false;
     }
@@ -43,6 +50,11 @@ public final class Locales {
       return false; // no Linux
     }
     return anyLetterIn(command, arguments);
+  }
+
+  /** The launcher for Windows repeats the arguments in a variable, which keeps all letters. */
+  private static String windowsArguments() {
+    return File.separatorChar == '\\' ? System.getenv("COPPICE_ARGUMENTS") : null;
   }
 
   /** Whether one of the last strings of a command line, each ended by a zero, is not ASCII. */
@@ -64,7 +76,9 @@ public final class Locales {
         Locale.ROOT,
         "the arguments have characters that this locale (%s) cannot encode: %s",
         System.getProperty("sun.jnu.encoding"),
-        ADVICE);
+        windowsArguments() == null
+            ? ADVICE
+            : "give the statements in a file or on the standard input");
   }
 
   /** A hint for the error about a missing path, if the locale may be the cause. */

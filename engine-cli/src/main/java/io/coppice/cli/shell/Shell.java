@@ -48,17 +48,20 @@ public final class Shell {
     this.terminal = terminal;
   }
 
+  @SuppressWarnings("SystemConsoleNull") // the launcher chooses the console that is null in a pipe
   public static Shell ofProcess() {
     OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16);
     PrintStream err =
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
+    // The launcher for Windows cannot tell what is a terminal. A console is both input and output.
+    boolean console = Boolean.getBoolean("coppice.terminal.detect") && System.console() != null;
     return new Shell(
         System.in,
         out,
         err,
-        Boolean.getBoolean("coppice.terminal"),
-        Boolean.getBoolean("coppice.terminal.out"),
-        Boolean.getBoolean("coppice.terminal.in"));
+        console || Boolean.getBoolean("coppice.terminal"),
+        console || Boolean.getBoolean("coppice.terminal.out"),
+        console || Boolean.getBoolean("coppice.terminal.in"));
   }
 
   public void debug(boolean on) {

@@ -40,6 +40,7 @@ final class Lz4 {
   }
 
   private static LZ4Factory loadNative() {
+    UnpackedLibraries.sweep("liblz4-java-");
     try {
       LZ4Factory fastest = LZ4Factory.fastestInstance();
       return fastest == LZ4Factory.nativeInstance() ? fastest : null;

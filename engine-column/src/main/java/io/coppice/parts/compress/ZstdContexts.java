@@ -48,6 +48,7 @@ final class ZstdContexts implements AutoCloseable {
 
   /** A program may bring a version of the library that lacks one of these methods. */
   private static boolean loadNative() {
+    UnpackedLibraries.sweep("libzstd-jni-");
     try (ZstdCompressCtx context = new ZstdCompressCtx()) {
       context.reset();
       context.setLevel(Zstd.defaultCompressionLevel());

@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.name.FileNames;
 import java.util.List;
+import java.util.Set;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -27,6 +28,19 @@ public final class MinMaxFile {
   /** The name of the file of {@code column}. */
   public static String name(String column) {
     return "minmax_" + FileNames.escape(column) + ".idx";
+  }
+
+  /**
+   * The name that the file of a column has among a part's files. ClickHouse hashes the column's
+   * name if that is long, or if the disk ignores case.
+   */
+  public static String nameAmong(Set<String> files, String column) {
+    String plain = name(column);
+    if (files.contains(plain)) {
+      return plain;
+    }
+    String hashed = "minmax_" + FileNames.hashed(FileNames.escape(column)) + ".idx";
+    return files.contains(hashed) ? hashed : plain;
   }
 
   /**

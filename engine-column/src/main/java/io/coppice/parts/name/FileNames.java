@@ -1,5 +1,6 @@
 package io.coppice.parts.name;
 
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
@@ -105,6 +106,31 @@ public final class FileNames {
    */
   public static String ofStream(String stream, int lengthLimit) {
     return stream.length() > lengthLimit ? hashed(stream) : stream;
+  }
+
+  /**
+   * As {@link #ofStream(String, int)}, on a disk that may ignore case. There a name is also hashed
+   * if it has a capital letter, or if Windows would refuse it. Readers accept both forms anywhere.
+   *
+   * @param lengthLimit {@code Integer.MAX_VALUE} if the table hashes no name
+   */
+  public static String ofStream(String stream, int lengthLimit, NameRules rules) {
+    return rules.ignoresCase() && lengthLimit < Integer.MAX_VALUE && !isPortable(stream)
+        ? hashed(stream)
+        : ofStream(stream, lengthLimit);
+  }
+
+  /** Escapes have capitals too, but no name has them in small letters. */
+  private static boolean isPortable(String stream) {
+    for (int i = 0; i < stream.length(); i++) {
+      char c = stream.charAt(i);
+      if (c == '%') {
+        i += 2;
+      } else if (c >= 'A' && c <= 'Z' || c > 127) {
+        return false;
+      }
+    }
+    return NameRules.WINDOWS.objection(stream + ".bin").isEmpty();
   }
 
   /** The hash that stands for a name that is too long. */

@@ -1,6 +1,7 @@
 package io.coppice.distributed.insert;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -326,7 +327,9 @@ public final class DistributedInsert implements AutoCloseable {
           || (options.preferLocal() && replicas.stream().anyMatch(Cluster.Replica::local))) {
         now.add(compact);
       } else {
-        later.add(options.compactNames() ? compact : Destination.ofAddresses(replicas));
+        // Addresses have colons, which Windows refuses in the name of a directory.
+        boolean byNumber = options.compactNames() || spool.disk().nameRules() == NameRules.WINDOWS;
+        later.add(byNumber ? compact : Destination.ofAddresses(replicas));
       }
     }
   }

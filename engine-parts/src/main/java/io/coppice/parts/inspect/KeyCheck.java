@@ -155,7 +155,8 @@ final class KeyCheck implements AutoCloseable {
       notes.add(
           "the "
               + what
-              + " was not compared with the rows: earlier releases counted its intervals otherwise");
+              + " was not compared with the rows: earlier releases counted its intervals"
+              + " otherwise");
       return List.of();
     }
     ExpressionCompiler compiler = ExpressionCompiler.of(types).withZone(zone.getId()).forKeys();
@@ -208,7 +209,7 @@ final class KeyCheck implements AutoCloseable {
     }
     boolean partitionKnown = partition.size() == table.partitionKey().size();
     for (Map.Entry<String, DataType> column : part.columns().entrySet()) {
-      String minMax = MinMaxFile.name(column.getKey());
+      String minMax = MinMaxFile.nameAmong(part.files().keySet(), column.getKey());
       if (part.files().containsKey(minMax) && ArrowMapping.readable(column.getValue())) {
         attempt(minMax, () -> readRange(column.getKey(), minMax, column.getValue()));
       }

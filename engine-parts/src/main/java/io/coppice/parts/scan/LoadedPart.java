@@ -38,6 +38,7 @@ import io.coppice.parts.scan.SharedContents.Content;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -217,6 +218,7 @@ public final class LoadedPart {
                     ChecksumsFile.NAME,
                     decompressor))
             : Optional.empty();
+    requireUsableNames();
     this.projections = PartProjections.of(disk, entries, checksums);
     checkSizes();
     Content columnsFile = read(ColumnsFile.NAME, ColumnsFile.LIMIT_BYTES, shared, listed);
@@ -519,6 +521,20 @@ public final class LoadedPart {
   void checkHash(String file, Hash128 found) {
     checkHash(file, checksums.orElseThrow().files().get(file), found);
     hashesChecked.add(file);
+  }
+
+  /** A part whose files do not fit this disk is not damaged, and must not be set aside as that. */
+  private void requireUsableNames() throws FileSystemException {
+    Optional<String> objection =
+        checksums.flatMap(listed -> disk.nameRules().objection(listed.files().keySet()));
+    if (objection.isPresent()) {
+      throw new FileSystemException(
+          disk.describe(""),
+          null,
+          objection.get()
+              + ". On the system that wrote the part, set the table's max_file_name_length to 0 and"
+              + " run OPTIMIZE TABLE FINAL; then copy it again");
+    }
   }
 
   /**

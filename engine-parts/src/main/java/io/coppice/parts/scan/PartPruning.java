@@ -570,9 +570,10 @@ final class PartPruning implements Pruning {
     boolean done = false;
     try {
       for (int i = 0; i < minMaxSpace.size(); i++) {
-        String file = MinMaxFile.name(minMaxSpace.expressions().get(i).text());
+        String file =
+            MinMaxFile.nameAmong(part.files().keySet(), minMaxSpace.expressions().get(i).text());
         if (minMaxSpace.expressions().get(i) instanceof Identifier column) {
-          file = MinMaxFile.name(column.name());
+          file = MinMaxFile.nameAmong(part.files().keySet(), column.name());
         }
         if (part.files().containsKey(file)) {
           MinMaxFile.read(

@@ -214,7 +214,7 @@ public record PartSummaries(List<FieldVector> vectors, int parts) {
     private boolean extreme(
         LoadedPart part, String column, DataType type, boolean greatest, FieldVector to, int row)
         throws IOException {
-      String file = MinMaxFile.name(column);
+      String file = MinMaxFile.nameAmong(part.files().keySet(), column);
       if (!part.files().containsKey(file) || !type.equals(part.columns().get(column))) {
         return false;
       }

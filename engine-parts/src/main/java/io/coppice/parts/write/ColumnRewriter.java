@@ -198,9 +198,12 @@ public final class ColumnRewriter implements AutoCloseable {
         wide.sizesAreThere(stream);
         if (linked.add(stream)) {
           String stem = unchanged.stem(stream);
-          unchanged.link(stem + ".bin", stem + ".bin");
-          String marks = stem + part.markFormat().extension();
-          unchanged.link(marks, marks);
+          // A part from Linux may have a name that differs only in case from that of a new column.
+          String after =
+              files.disk().nameRules().ignoresCase() ? files.stem(stream, table.settings()) : stem;
+          String marks = part.markFormat().extension();
+          unchanged.link(stem + ".bin", after + ".bin");
+          unchanged.link(stem + marks, after + marks);
         }
       }
     }

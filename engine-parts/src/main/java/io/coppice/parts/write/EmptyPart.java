@@ -18,7 +18,6 @@ import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.format.PartitionFile;
 import io.coppice.parts.format.PrimaryIndexFile;
 import io.coppice.parts.format.SerializationFile;
-import io.coppice.parts.name.FileNames;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.skip.SkipIndex;
 import io.coppice.parts.table.ColumnDefinition;
@@ -123,7 +122,7 @@ public final class EmptyPart {
       Set<String> streams = new LinkedHashSet<>();
       columns(table, false, infos).forEach(c -> streams.addAll(c.named().streams()));
       for (String stream : streams) {
-        String stem = FileNames.ofStream(stream, settings.fileNameLimit());
+        String stem = files.stem(stream, settings);
         files.writeNoFrames(stem + ".bin");
         marks(files, stem + marks.extension(), settings);
       }
@@ -135,8 +134,10 @@ public final class EmptyPart {
               .map(
                   one ->
                       List.of(
-                          one.fileStem(settings.escapeIndexFileNames(), settings.fileNameLimit())))
-              .orElseGet(() -> TextIndexOutput.stems(index.name(), settings));
+                          files.stem(
+                              one.fileStem(settings.escapeIndexFileNames(), Integer.MAX_VALUE),
+                              settings)))
+              .orElseGet(() -> TextIndexOutput.stems(index.name(), files, settings));
       for (String stem : stems) {
         if (index.text().isPresent() && stem.equals(stems.get(2))) {
           files.write(stem + ".idx", new byte[0]); // postings are not in frames

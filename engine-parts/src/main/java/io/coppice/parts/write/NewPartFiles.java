@@ -7,6 +7,8 @@ import io.coppice.base.hash.Hash128;
 import io.coppice.parts.compress.CodecChain;
 import io.coppice.parts.compress.Compressor;
 import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.parts.name.FileNames;
+import io.coppice.parts.table.TableSettings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -112,6 +114,11 @@ final class NewPartFiles implements Closeable {
 
   Disk disk() {
     return disk;
+  }
+
+  /** What the files of a stream are called on this disk, without extension. */
+  String stem(String stream, TableSettings settings) {
+    return FileNames.ofStream(stream, settings.fileNameLimit(), disk.nameRules());
   }
 
   boolean sync() {

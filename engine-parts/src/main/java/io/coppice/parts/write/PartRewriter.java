@@ -383,7 +383,7 @@ public final class PartRewriter implements AutoCloseable {
           wide.sizesAreThere(stream);
           if (linked.add(stream)) {
             String before = unchanged.stem(column.oldStreams().get(i));
-            String after = FileNames.ofStream(stream, settings.fileNameLimit());
+            String after = files.stem(stream, settings);
             unchanged.link(before + ".bin", after + ".bin");
             unchanged.link(marks(before), marks(after));
           }

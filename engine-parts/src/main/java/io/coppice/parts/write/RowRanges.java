@@ -76,7 +76,9 @@ public final class RowRanges {
   /** Adds the rows of a part by its files. */
   public void add(LoadedPart part) throws IOException {
     for (String name : columns.keySet()) {
-      add(name, part.readAll(MinMaxFile.name(name), MinMaxFile.LIMIT_BYTES));
+      add(
+          name,
+          part.readAll(MinMaxFile.nameAmong(part.files().keySet(), name), MinMaxFile.LIMIT_BYTES));
     }
   }
 
@@ -87,7 +89,9 @@ public final class RowRanges {
             .anyMatch(
                 one ->
                     !(one.getValue() instanceof TypedExpression.ColumnReference)
-                        && !part.files().containsKey(MinMaxFile.name(one.getKey())));
+                        && !part.files()
+                            .containsKey(
+                                MinMaxFile.nameAmong(part.files().keySet(), one.getKey())));
   }
 
   private void add(String name, byte[] range) {

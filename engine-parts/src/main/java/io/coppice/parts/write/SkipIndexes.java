@@ -465,10 +465,8 @@ final class SkipIndexes {
                     settings.marksCodec(), markContent, settings.marksBlockSize())
                 : markContent;
         boolean inside = small && markBytes.length <= settings.packedSkipIndexMaxBytes();
-        String stem =
-            index.fileStem(
-                settings.escapeIndexFileNames(),
-                inside ? Integer.MAX_VALUE : settings.fileNameLimit());
+        String plain = index.fileStem(settings.escapeIndexFileNames(), Integer.MAX_VALUE);
+        String stem = inside ? plain : files.stem(plain, settings);
         String data = stem + index.extension();
         if (inside) {
           packed.add(new PackedFile.Entry(data, target.contentBytes, frames));

@@ -40,7 +40,7 @@ final class TextIndexFilesWriter implements TextIndexTarget {
     this.settings = settings;
     this.format = format;
     this.layout = index.layout(settings);
-    this.stems = TextIndexOutput.stems(index.name(), settings);
+    this.stems = TextIndexOutput.stems(index.name(), files, settings);
     this.frameBytes = (int) Math.min(1 << 30, settings.maxCompressBlockSize());
     try {
       frames =

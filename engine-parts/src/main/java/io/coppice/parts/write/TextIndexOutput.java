@@ -49,17 +49,17 @@ final class TextIndexOutput implements SkipIndexes.OpenIndex {
             index.layout(settings),
             Math.max(MIN_MEMORY_BYTES, MEMORY_BYTES / indexCount),
             files.disk(),
-            stems(index.name(), settings).get(0) + ".tmp");
+            stems(index.name(), files, settings).get(0) + ".tmp");
   }
 
   /** The names of the header, the dictionary and the postings, without their extensions. */
-  static List<String> stems(String index, TableSettings settings) {
+  static List<String> stems(String index, NewPartFiles files, TableSettings settings) {
     return TextIndexWriter.SUFFIXES.stream()
         .map(
             suffix ->
-                FileNames.ofStream(
+                files.stem(
                     FileNames.stemOfIndex(index, settings.escapeIndexFileNames()) + suffix,
-                    settings.fileNameLimit()))
+                    settings))
         .toList();
   }
 

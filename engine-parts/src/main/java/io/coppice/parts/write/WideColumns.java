@@ -4,7 +4,6 @@ import io.coppice.parts.column.Encoding;
 import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.compress.Compressor;
 import io.coppice.parts.compress.DirectBytes;
-import io.coppice.parts.name.FileNames;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableSettings;
@@ -153,7 +152,7 @@ final class WideColumns {
           sinks.put(stream.name(), new NoSink());
           continue;
         }
-        String name = FileNames.ofStream(stream.name(), settings.fileNameLimit());
+        String name = files.stem(stream.name(), settings);
         CompressedSink.FrameFile file =
             new CompressedSink.FrameFile(files.disk(), name + ".bin", compressor, frame);
         CompressedSink sink =
@@ -213,7 +212,7 @@ final class WideColumns {
     void discard() throws IOException {
       close();
       for (Stream stream : streams) {
-        String file = FileNames.ofStream(stream.name, settings.fileNameLimit()) + ".bin";
+        String file = stream.name + ".bin";
         if (files.disk().exists(file)) {
           files.disk().delete(file);
         }

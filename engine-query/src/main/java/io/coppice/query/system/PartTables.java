@@ -330,7 +330,7 @@ final class PartTables {
       boolean date = column.type() == PlainType.DATE;
       boolean fine = column.type().isDateTime64();
       boolean time = fine || column.type().isDateTime();
-      String file = MinMaxFile.name(named.getKey());
+      String file = MinMaxFile.nameAmong(part.files().keySet(), named.getKey());
       if ((!date && !time) || !part.files().containsKey(file)) {
         continue;
       }

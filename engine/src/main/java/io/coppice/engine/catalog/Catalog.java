@@ -70,6 +70,7 @@ public final class Catalog {
   private final Disk disk;
   private final OtherDisks others;
   private final Journal journal;
+  private final DefinitionNames definitionNames;
   private final Links links;
   private final Supplier<UUID> uuids;
   private final boolean readOnly;
@@ -96,6 +97,7 @@ public final class Catalog {
     this.disk = disk;
     this.journal = new Journal(disk, others);
     this.others = new OtherDisks(disk, others);
+    this.definitionNames = new DefinitionNames(disk);
     this.links = links;
     this.uuids = uuids;
     this.readOnly = readOnly;
@@ -137,6 +139,7 @@ public final class Catalog {
       Predicate<String> supported)
       throws IOException {
     Catalog catalog = new Catalog(disk, others, links, uuids, readOnly, supported);
+    catalog.definitionNames.requireWhole();
     if (!readOnly) {
       for (String directory : List.of(Layout.METADATA, Layout.DROPPED, Layout.STORE, Layout.DATA)) {
         disk.createDirectories(directory);
@@ -155,11 +158,15 @@ public final class Catalog {
     for (DatabaseEntry database : List.copyOf(catalog.databases.values())) {
       catalog.loadTables(database);
     }
+    if (!readOnly) {
+      catalog.definitionNames.noted(catalog.list(Layout.FUNCTIONS));
+      catalog.definitionNames.refreshMarker();
+    }
     return catalog;
   }
 
   private void loadDatabases() throws IOException {
-    for (Disk.Entry entry : list(Layout.METADATA)) {
+    for (Disk.Entry entry : definitionNames.noted(list(Layout.METADATA))) {
       if (entry.directory() || !entry.name().endsWith(Layout.SQL)) {
         continue;
       }
@@ -197,7 +204,7 @@ public final class Catalog {
 
   private void loadTables(DatabaseEntry database) throws IOException {
     String directory = Layout.store(database.uuid());
-    for (Disk.Entry entry : list(directory)) {
+    for (Disk.Entry entry : definitionNames.noted(list(directory))) {
       String path = directory + "/" + entry.name();
       if (entry.name().endsWith(AtomicFile.TEMPORARY_SUFFIX)) {
         if (!readOnly) {
@@ -412,21 +419,24 @@ public final class Catalog {
   /**
    * Refuses a name that something has which is not supported, and which would be lost.
    *
-   * @throws EngineException TABLE_ALREADY_EXISTS
+   * @throws EngineException TABLE_ALREADY_EXISTS; BAD_ARGUMENTS if the disk cannot hold it
    */
   public void requireNotUnserved(TableName name) {
+    definitionNames.requireStorable(
+        name.table(), tables.getOrDefault(name.database().orElse(""), Map.of()).keySet());
     Unserved there = unservedTables.get(name);
     if (there != null) {
       throw EngineException.of(
           ErrorCode.TABLE_ALREADY_EXISTS,
-          "%s already exists and is not supported here: %s; it is left as it is, drop it in ClickHouse"
-              + " or choose another name",
+          "%s already exists and is not supported here: %s; it is left as it is, drop it in"
+              + " ClickHouse or choose another name",
           name.text(),
           there.reason());
     }
   }
 
   private void requireNotUnserved(String database) {
+    definitionNames.requireStorable(database, databases.keySet());
     Unserved there = unservedDatabases.get(database);
     if (there != null) {
       throw EngineException.of(
@@ -442,6 +452,7 @@ public final class Catalog {
   /** Applies changes atomically, with the receipt of the ON CLUSTER statement that makes them. */
   private void apply(List<Journal.Change> changes) throws IOException {
     List<Journal.Change> all = new ArrayList<>(changes);
+    definitionNames.check(changes).ifPresent(all::add);
     Receipts.take().ifPresent(path -> all.add(Journal.Change.write(path, Receipts.TEXT)));
     journal.apply(all);
   }
@@ -602,7 +613,8 @@ public final class Catalog {
       if (table.getKey().database().equals(Optional.of(name))) {
         throw EngineException.of(
             ErrorCode.DATABASE_NOT_EMPTY,
-            "drop database %s: %s is not supported here, %s, and would be lost; drop it in ClickHouse",
+            "drop database %s: %s is not supported here, %s, and would be lost; drop it in"
+                + " ClickHouse",
             name,
             table.getValue().name(),
             table.getValue().reason());

@@ -9,6 +9,10 @@ public final class Layout {
   static final String DROPPED = "metadata_dropped";
   static final String STORE = "store";
   static final String DATA = "data";
+
+  /** Holds the definitions of SQL functions. */
+  public static final String FUNCTIONS = "user_defined";
+
   static final String SQL = ".sql";
 
   /** Beside a table's file: it stays detached after a restart. */

@@ -2,6 +2,7 @@ package io.coppice.engine.disks;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.disk.OpenDirectory;
 import io.coppice.base.disk.Prefetch;
 import io.coppice.base.disk.ReadableFile;
@@ -14,6 +15,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -393,6 +395,15 @@ final class JoinedDirectory implements Disk {
   @Override
   public Disk beside(String path) throws IOException {
     return shared.members.size() == 1 ? this : creatingOn(of(path));
+  }
+
+  /** The strictest rules of the members, because a part may move to any of them. */
+  @Override
+  public NameRules nameRules() {
+    return shared.members.stream()
+        .map(Disk::nameRules)
+        .max(Comparator.naturalOrder())
+        .orElseThrow();
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.coppice.engine.SmallEngines;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.TableDisks;
+import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.view.ManagedStorage;
@@ -67,6 +68,7 @@ public class MergeTreeFactory implements StorageFactory {
       settings.putAll(partSettings(complete));
       TableDefinition definition = TableDefinition.of(complete.with(settings), config.profile());
       CreateCheck.check(definition);
+      PartFileRules.check(definition, context.resources().disks().home().root().nameRules());
       // SQL refuses an unknown policy. Restores and programs get a table in the data directory.
       Disks disks = context.resources().disks();
       if (!restored && disks.hasPolicy(complete.settings())) {

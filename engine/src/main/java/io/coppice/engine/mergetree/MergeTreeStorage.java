@@ -27,6 +27,7 @@ import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.AlterSteps;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.DetachedHistory;
+import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableMutations;
@@ -301,6 +302,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     mutating.finishAffected(commands);
     requireConvertible(planned);
     TableDefinition after = table.definition(planned.create());
+    PartFileRules.check(after, table.directory().nameRules());
     List<Alter.Command> pinned =
         rows.stream()
             .map(new MutationSettings(after, settings, context.resources().config().time())::pinned)

@@ -24,6 +24,7 @@ import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.ChangedRows;
+import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableMutations;
@@ -619,6 +620,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                           atOnce, id, mutation.parsedCommands().orElse(List.of())));
               requireConvertible(alteration);
               requireColumnsLeft(alteration);
+              PartFileRules.check(
+                  table.definition(alteration.create()), table.directory().nameRules());
               return new Alters.Change(alteration.create(), alteration.mutation());
             },
             awaited);

@@ -5,6 +5,7 @@ import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.EditableFile;
+import io.coppice.base.disk.NameRules;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.SubDisk;
 import io.coppice.base.disk.WritableFile;
@@ -12,6 +13,7 @@ import io.coppice.base.hash.IntHash;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -19,12 +21,16 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -41,6 +47,10 @@ import java.util.function.Predicate;
  *       directory followed happened or not, each by its own coin;
  *   <li>what was synced is there.
  * </ul>
+ *
+ * <p>With {@link NameRules#WINDOWS} it also has the rules of Windows for open files and hard links.
+ * The system property {@code coppice.disk}, {@code windows} or {@code macos}, gives those rules to
+ * all disks that name none.
  *
  * <p>All coins come from the seed. Thread-safe.
  */
@@ -67,8 +77,38 @@ public final class SimDisk implements Disk {
   }
 
   private static final class DirectoryNode extends Node {
-    final TreeMap<String, Node> visible = new TreeMap<>();
-    final TreeMap<String, Node> durable = new TreeMap<>();
+    final TreeMap<String, Node> visible;
+    final TreeMap<String, Node> durable;
+
+    DirectoryNode(NameRules rules) {
+      Comparator<String> order = rules.ignoresCase() ? String.CASE_INSENSITIVE_ORDER : null;
+      visible = new TreeMap<>(order);
+      durable = new TreeMap<>(order);
+    }
+
+    boolean contains(DirectoryNode other) {
+      return this == other
+          || visible.values().stream()
+              .anyMatch(child -> child instanceof DirectoryNode below && below.contains(other));
+    }
+  }
+
+  /** An open file on Windows, with the name by which it is open. That follows its renames. */
+  private static final class Handle {
+    final FileNode file;
+    final Throwable opened = new Throwable();
+    DirectoryNode directory;
+    String name;
+
+    Handle(FileNode file, DirectoryNode directory, String name) {
+      this.file = file;
+      this.directory = directory;
+      this.name = name;
+    }
+
+    boolean isAt(DirectoryNode otherDirectory, String otherName) {
+      return directory == otherDirectory && name.equalsIgnoreCase(otherName);
+    }
   }
 
   /**
@@ -92,7 +132,13 @@ public final class SimDisk implements Disk {
 
   private static final long NEVER = Long.MAX_VALUE;
 
+  private static final int MAX_WINDOWS_LINKS = 1024;
+
   private final Object lock = new Object();
+  private final NameRules rules;
+
+  @GuardedBy("lock")
+  private final Set<Handle> handles = new LinkedHashSet<>();
 
   @GuardedBy("lock")
   private final Random coins;
@@ -122,13 +168,36 @@ public final class SimDisk implements Disk {
 
   /** An empty disk whose coins come from {@code seed}. */
   public SimDisk(long seed) {
-    // Random's first coins are nearly the same for all small seeds, so these are spread first.
-    this(new Random(IntHash.intHash64(seed)), new DirectoryNode());
+    this(seed, defaultRules());
   }
 
-  private SimDisk(Random coins, DirectoryNode root) {
+  /** The same, with the rules of some system. */
+  public SimDisk(long seed, NameRules rules) {
+    // Random's first coins are nearly the same for all small seeds, so these are spread first.
+    this(new Random(IntHash.intHash64(seed)), new DirectoryNode(rules), rules);
+  }
+
+  private SimDisk(Random coins, DirectoryNode root, NameRules rules) {
     this.coins = coins;
     this.root = root;
+    this.rules = rules;
+  }
+
+  private static NameRules defaultRules() {
+    String system = System.getProperty("coppice.disk", "linux");
+    return switch (system) {
+      case "linux" -> NameRules.CASE_SENSITIVE;
+      case "macos" -> NameRules.CASE_INSENSITIVE;
+      case "windows" -> NameRules.WINDOWS;
+      default ->
+          throw new IllegalArgumentException(
+              "coppice.disk is linux, macos or windows, not " + system);
+    };
+  }
+
+  @Override
+  public NameRules nameRules() {
+    return rules;
   }
 
   /** Cuts the power at operation {@code number}, which happens or not by a coin. */
@@ -181,6 +250,13 @@ public final class SimDisk implements Disk {
     }
   }
 
+  /** Forgets the open files, as when the process that has them ends. */
+  public void closeFiles() {
+    synchronized (lock) {
+      handles.clear();
+    }
+  }
+
   /** Cuts the power now. */
   public void crash() {
     synchronized (lock) {
@@ -202,7 +278,8 @@ public final class SimDisk implements Disk {
       SimDisk found =
           new SimDisk(
               new Random(IntHash.intHash64(coins.nextLong())),
-              (DirectoryNode) survivor(root, copies));
+              (DirectoryNode) survivor(root, copies),
+              rules);
       synchronized (found.lock) {
         found.capacityBytes = capacityBytes;
         found.totalBytes = totalBytes;
@@ -248,7 +325,7 @@ public final class SimDisk implements Disk {
       return known;
     }
     if (node instanceof DirectoryNode directory) {
-      DirectoryNode copy = new DirectoryNode();
+      DirectoryNode copy = new DirectoryNode(rules);
       copies.put(directory, copy);
       for (Map.Entry<String, Node> entry : directory.durable.entrySet()) {
         Node child = survivor(entry.getValue(), copies);
@@ -323,7 +400,8 @@ public final class SimDisk implements Disk {
   }
 
   @GuardedBy("lock")
-  private Node require(String path) throws NoSuchFileException {
+  private Node require(String path) throws IOException {
+    requireAllowed(path);
     Node node = find(path);
     if (node == null) {
       throw new NoSuchFileException(describe(path));
@@ -350,11 +428,45 @@ public final class SimDisk implements Disk {
   /** The directory of a name that is to be made there; the name must be free. */
   @GuardedBy("lock")
   private DirectoryNode directoryForNew(String path) throws IOException {
+    requireAllowed(path);
     DirectoryNode directory = requireDirectory(DiskPath.parent(path));
     if (directory.visible.containsKey(DiskPath.name(path))) {
       throw new FileAlreadyExistsException(describe(path));
     }
+    requireClosed(path, handle -> handle.isAt(directory, DiskPath.name(path)));
     return directory;
+  }
+
+  private void requireAllowed(String path) throws FileSystemException {
+    Optional<String> objection = rules.objection(path);
+    if (objection.isPresent()) {
+      throw new FileSystemException(describe(path), null, objection.get());
+    }
+  }
+
+  /** Refuses a change while a file is open. The cause shows who has opened it. */
+  @GuardedBy("lock")
+  private void requireClosed(String path, Predicate<Handle> inTheWay) throws AccessDeniedException {
+    for (Handle handle : handles) {
+      if (inTheWay.test(handle)) {
+        AccessDeniedException refusal =
+            new AccessDeniedException(describe(path), null, handle.name + " is open");
+        refusal.initCause(handle.opened);
+
+        throw refusal;
+      }
+    }
+  }
+
+  /** Notes that a file is open, where that matters. */
+  @GuardedBy("lock")
+  private Optional<Handle> opened(String path, FileNode file) throws IOException {
+    if (rules != NameRules.WINDOWS) {
+      return Optional.empty();
+    }
+    Handle handle = new Handle(file, requireDirectory(DiskPath.parent(path)), DiskPath.name(path));
+    handles.add(handle);
+    return Optional.of(handle);
   }
 
   @GuardedBy("lock")
@@ -399,7 +511,7 @@ public final class SimDisk implements Disk {
         change(null, null, directory, DiskPath.name(path), file);
       }
       answer(operation);
-      return new Writing(path, file);
+      return new Writing(path, file, opened(path, file));
     }
   }
 
@@ -408,7 +520,8 @@ public final class SimDisk implements Disk {
     DiskPath.checkBelow(path);
     synchronized (lock) {
       checkPower("open " + path);
-      return new Reading(path, requireFile(path));
+      FileNode file = requireFile(path);
+      return new Reading(path, file, opened(path, file));
     }
   }
 
@@ -461,6 +574,9 @@ public final class SimDisk implements Disk {
                       node instanceof FileNode file
                           ? new Entry(name, false, file.size)
                           : new Entry(name, true, 0)));
+      if (rules.ignoresCase()) {
+        entries.sort(Comparator.comparing(Entry::name));
+      }
       return entries;
     }
   }
@@ -470,6 +586,7 @@ public final class SimDisk implements Disk {
     DiskPath.check(directory);
     synchronized (lock) {
       checkPower("create directories " + directory);
+      requireAllowed(directory);
       DirectoryNode at = root;
       for (String name : DiskPath.names(directory)) {
         Node child = at.visible.get(name);
@@ -478,7 +595,7 @@ public final class SimDisk implements Disk {
         }
         if (child == null) {
           String operation = "create directory " + name + " of " + directory;
-          child = new DirectoryNode();
+          child = new DirectoryNode(rules);
           if (goesThrough(operation)) {
             change(null, null, at, name, child);
           }
@@ -501,6 +618,9 @@ public final class SimDisk implements Disk {
       if (to.startsWith(from + "/")) {
         throw new FileSystemException(describe(from), describe(to), "would move into itself");
       }
+      if (node instanceof DirectoryNode directory) {
+        requireClosed(from, handle -> directory.contains(handle.directory));
+      }
       move(operation, from, node, target, to);
     }
   }
@@ -517,6 +637,10 @@ public final class SimDisk implements Disk {
       if (target.visible.get(DiskPath.name(to)) instanceof DirectoryNode) {
         throw new FileSystemException(describe(from), describe(to), "only files replace files");
       }
+      requireAllowed(to);
+      Node replaced = target.visible.get(DiskPath.name(to));
+      requireClosed(
+          to, handle -> handle.file == replaced || handle.isAt(target, DiskPath.name(to)));
       move(operation, from, node, target, to);
     }
   }
@@ -525,12 +649,14 @@ public final class SimDisk implements Disk {
   private void move(String operation, String from, Node node, DirectoryNode target, String to)
       throws IOException {
     if (goesThrough(operation) && !from.equals(to)) {
-      change(
-          requireDirectory(DiskPath.parent(from)),
-          DiskPath.name(from),
-          target,
-          DiskPath.name(to),
-          node);
+      DirectoryNode source = requireDirectory(DiskPath.parent(from));
+      change(source, DiskPath.name(from), target, DiskPath.name(to), node);
+      for (Handle handle : handles) {
+        if (handle.isAt(source, DiskPath.name(from))) {
+          handle.directory = target;
+          handle.name = DiskPath.name(to);
+        }
+      }
     }
     answer(operation);
   }
@@ -544,6 +670,9 @@ public final class SimDisk implements Disk {
       checkPower(operation);
       FileNode file = requireFile(from);
       DirectoryNode target = directoryForNew(to);
+      if (rules == NameRules.WINDOWS && file.links >= MAX_WINDOWS_LINKS) {
+        throw new FileSystemException(describe(to), describe(from), "too many links");
+      }
       if (goesThrough(operation)) {
         change(null, null, target, DiskPath.name(to), file);
       }
@@ -556,7 +685,8 @@ public final class SimDisk implements Disk {
     DiskPath.checkBelow(path);
     synchronized (lock) {
       checkPower("links of " + path);
-      return OptionalInt.of(requireFile(path).links);
+      int links = requireFile(path).links;
+      return rules == NameRules.WINDOWS ? OptionalInt.empty() : OptionalInt.of(links);
     }
   }
 
@@ -565,7 +695,8 @@ public final class SimDisk implements Disk {
     DiskPath.checkBelow(path);
     synchronized (lock) {
       checkPower("edit " + path);
-      return new Editing(path, requireFile(path));
+      FileNode file = requireFile(path);
+      return new Editing(path, file, opened(path, file));
     }
   }
 
@@ -585,6 +716,7 @@ public final class SimDisk implements Disk {
   @GuardedBy("lock")
   private void remove(String path, Node node) throws IOException {
     String operation = "delete " + path;
+    requireClosed(path, handle -> handle.directory == node); // a deleted file that is still open
     if (goesThrough(operation)) {
       change(requireDirectory(DiskPath.parent(path)), DiskPath.name(path), null, null, node);
     }
@@ -655,9 +787,11 @@ public final class SimDisk implements Disk {
   private class Writing implements WritableFile {
     final String path;
     final FileNode file;
+    private final Optional<Handle> handle;
     private boolean closed;
 
-    Writing(String path, FileNode file) {
+    Writing(String path, FileNode file, Optional<Handle> handle) {
+      this.handle = handle;
       this.path = path;
       this.file = file;
     }
@@ -723,13 +857,14 @@ public final class SimDisk implements Disk {
     public void close() {
       synchronized (lock) {
         closed = true;
+        handle.ifPresent(handles::remove);
       }
     }
   }
 
   private final class Editing extends Writing implements EditableFile {
-    Editing(String path, FileNode file) {
-      super(path, file);
+    Editing(String path, FileNode file, Optional<Handle> handle) {
+      super(path, file, handle);
     }
 
     @Override
@@ -761,9 +896,11 @@ public final class SimDisk implements Disk {
   private final class Reading implements ReadableFile {
     private final String path;
     private final FileNode file;
+    private final Optional<Handle> handle;
     private boolean closed;
 
-    Reading(String path, FileNode file) {
+    Reading(String path, FileNode file, Optional<Handle> handle) {
+      this.handle = handle;
       this.path = path;
       this.file = file;
     }
@@ -801,6 +938,7 @@ public final class SimDisk implements Disk {
     public void close() {
       synchronized (lock) {
         closed = true;
+        handle.ifPresent(handles::remove);
       }
     }
   }
