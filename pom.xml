@@ -38,6 +38,7 @@
     <module>driver</module>
     <module>engine-calcite</module>
     <module>engine-server</module>
+    <module>engine-junit</module>
     <module>engine-cli</module>
     <module>examples</module>
     <module>bom</module>
@@ -263,6 +264,11 @@
       <dependency>
         <groupId>io.coppice</groupId>
         <artifactId>engine-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.coppice</groupId>
+        <artifactId>engine-junit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

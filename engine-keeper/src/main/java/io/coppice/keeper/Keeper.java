@@ -1,7 +1,9 @@
 package io.coppice.keeper;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import io.coppice.keeper.net.NetworkConfig;
@@ -37,13 +39,14 @@ public final class Keeper implements AutoCloseable {
   private final Node node;
   private boolean closed;
 
-  private Keeper(SettingsReader settings, ReplicaConfig.Tampering tampering) throws IOException {
+  private Keeper(SettingsReader settings, ReplicaConfig.Tampering tampering, TimeSource time)
+      throws IOException {
     ReplicaConfig replica = settings.replica(tampering);
     NetworkConfig network = settings.network();
     ClientLimits limits = settings.clients();
     claim = new DirectoryClaim(settings.path());
     try {
-      node = new Node(settings.path(), replica, network, limits, failure::complete);
+      node = new Node(settings.path(), replica, network, limits, time, failure::complete);
     } catch (IOException | RuntimeException | Error e) {
       claim.close();
       throw e;
@@ -67,12 +70,23 @@ public final class Keeper implements AutoCloseable {
     return start(settings, ReplicaConfig.Tampering.NONE);
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // stopped() reports the result
+  /** As {@link #start(KeeperSettings)}, with another clock for the times of znodes. */
+  @Internal
+  public static Keeper start(KeeperSettings settings, TimeSource time) {
+    return start(settings, ReplicaConfig.Tampering.NONE, time);
+  }
+
   static Keeper start(KeeperSettings settings, ReplicaConfig.Tampering tampering) {
+    return start(settings, tampering, TimeSource.system());
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // stopped() reports the result
+  private static Keeper start(
+      KeeperSettings settings, ReplicaConfig.Tampering tampering, TimeSource time) {
     SettingsReader reader = new SettingsReader(settings);
     Keeper keeper;
     try {
-      keeper = new Keeper(reader, tampering);
+      keeper = new Keeper(reader, tampering, time);
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.KEEPER_EXCEPTION, "cannot start the keeper in " + reader.path() + ": " + e, e);

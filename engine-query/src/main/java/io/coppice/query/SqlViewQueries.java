@@ -37,7 +37,6 @@ import io.coppice.query.settings.Settings;
 import io.coppice.query.system.AccessPaths;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,9 +92,7 @@ public final class SqlViewQueries implements ViewQueries {
               rows.flatMap(some -> some.source().database()).orElse(Catalog.DEFAULT_DATABASE),
               settings,
               Map.of(),
-              new Surroundings(
-                      engine.config().time(), Surroundings.system().random(), ZoneOffset.UTC)
-                  .atThisMoment(),
+              Surroundings.on(engine.config().time()).atThisMoment(),
               Settings.formats(Map.of()),
               new ReadProgress(cancellation, () -> {}).limitedBy(settings, false),
               running.allocator(),

@@ -1,9 +1,11 @@
 package io.coppice.server;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.keeper.Keeper;
+import io.coppice.query.Caller;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import io.coppice.query.WarmUp;
@@ -213,6 +215,12 @@ public final class CoppiceServer implements AutoCloseable {
   /** Its engine, which it closes. */
   public Engine engine() {
     return engine;
+  }
+
+  /** A new session with all rights, whose system tables show this server's clients. */
+  @Internal
+  public Session newSession() {
+    return new Session(engine).copyFor(new Caller(state, "default", false, "", () -> {}));
   }
 
   /** The keeper of {@code keeper_server}, which it closes. */

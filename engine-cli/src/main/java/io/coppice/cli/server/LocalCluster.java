@@ -5,7 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.cli.options.S3Options;
 import io.coppice.keeper.Keeper;
 import io.coppice.server.CoppiceServer;
-import io.coppice.server.ServerConfig;
+import io.coppice.server.loopback.LoopbackCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -23,8 +23,6 @@ import java.util.stream.Stream;
  */
 public final class LocalCluster implements AutoCloseable {
   static final String NAME = "local";
-
-  private static final String HOST = "127.0.0.1";
 
   private final Path directory;
   private final Keeper keeper;
@@ -49,36 +47,15 @@ public final class LocalCluster implements AutoCloseable {
     requireAllServers(directory, shards, replicas);
     List<Integer> tcpPorts = ports(tcpPort, shards * replicas);
     keeper = Keeper.start(directory.resolve("keeper"));
-    ServerConfig shared =
-        ServerConfig.NONE
-            .with("zookeeper/hosts", HOST + ":" + keeper.port())
-            .with("interserver_http_port", 0)
-            .with("distributed_ddl/host_name", HOST)
-            .with("backups/allowed_path", directory.resolve("backups"))
-            .with("macros/cluster", NAME);
-    for (int i = 0; i < tcpPorts.size(); i++) {
-      String shard = "remote_servers/" + NAME + "/shard/" + i / replicas;
-      String replica = shard + "/replica/" + i % replicas;
-      shared =
-          shared
-              .with(shard + "/internal_replication", true)
-              .with(replica + "/host", HOST)
-              .with(replica + "/port", tcpPorts.get(i));
-    }
+    LoopbackCluster layout =
+        new LoopbackCluster(NAME, directory, keeper.port(), replicas, tcpPorts);
     boolean started = false;
     try {
       for (int i = 0; i < tcpPorts.size(); i++) {
-        int shard = i / replicas + 1;
-        int replica = i % replicas + 1;
-        Path own = serverDirectory(directory, shard, replica);
         servers.add(
             new CoppiceServer(
-                s3.addedTo(shared, own.getFileName() + "/")
-                    .with("path", own)
-                    .with("http_port", httpPort == 0 ? 0 : httpPort + i)
-                    .with("tcp_port", tcpPorts.get(i))
-                    .with("macros/shard", shard)
-                    .with("macros/replica", "r" + replica)));
+                s3.addedTo(layout.config(i), layout.serverDirectory(i).getFileName() + "/")
+                    .with("http_port", httpPort == 0 ? 0 : httpPort + i)));
       }
       started = true;
     } finally {
@@ -86,10 +63,6 @@ public final class LocalCluster implements AutoCloseable {
         close();
       }
     }
-  }
-
-  private static Path serverDirectory(Path directory, int shard, int replica) {
-    return directory.resolve("shard" + shard + "-replica" + replica);
   }
 
   /** A server whose first start has failed leaves a directory without tables. */
@@ -107,8 +80,8 @@ public final class LocalCluster implements AutoCloseable {
       throws IOException {
     for (Path beyond :
         List.of(
-            serverDirectory(directory, shards + 1, 1),
-            serverDirectory(directory, 1, replicas + 1))) {
+            LoopbackCluster.serverDirectory(directory, shards + 1, 1),
+            LoopbackCluster.serverDirectory(directory, 1, replicas + 1))) {
       if (hasTables(beyond)) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,

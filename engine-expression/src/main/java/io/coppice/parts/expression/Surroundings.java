@@ -61,6 +61,12 @@ public record Surroundings(
     return SYSTEM;
   }
 
+  /** As {@link #system}, with the clock of an engine. */
+  @Internal
+  public static Surroundings on(TimeSource time) {
+    return new Surroundings(time, SYSTEM.random, SYSTEM.zone);
+  }
+
   /** These in another zone. */
   public Surroundings in(ZoneId other) {
     return new Surroundings(time, random, other, settings, objects);

@@ -55,6 +55,7 @@ public final class Node {
   private final ExecutorService background =
       Executors.newSingleThreadExecutor(task -> daemon(task, "coppice-keeper-snapshots"));
   private final Host host = new LoopHost();
+  private final TimeSource time;
   private final Clients clients;
   private final Monitoring monitoring;
   private Replica replica;
@@ -76,6 +77,19 @@ public final class Node {
       ClientLimits limits,
       Consumer<EngineException> onFailure)
       throws IOException {
+    this(directory, config, network, limits, TimeSource.system(), onFailure);
+  }
+
+  /** The same with another clock for the times of znodes. */
+  public Node(
+      Path directory,
+      ReplicaConfig config,
+      NetworkConfig network,
+      ClientLimits limits,
+      TimeSource time,
+      Consumer<EngineException> onFailure)
+      throws IOException {
+    this.time = time;
     clients = new Clients(host, limits, onFailure);
     monitoring = new Monitoring(clients);
     try {
@@ -281,7 +295,7 @@ public final class Node {
 
     @Override
     public TimeSource time() {
-      return TimeSource.system();
+      return time;
     }
 
     @Override

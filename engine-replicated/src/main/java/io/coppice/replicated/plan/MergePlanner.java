@@ -88,22 +88,23 @@ public final class MergePlanner {
     return !replica.stopped().contains(Activity.PULLING_REPLICATION_LOG);
   }
 
-  private void plan() throws IOException {
+  /** Plans what is due, on the calling thread. Returns whether it has found something. */
+  public boolean plan() throws IOException {
     if (replica.parts().active().isEmpty()
         || replica.stopped().contains(Activity.MERGES)
         || !pulling()
         || !replica.settings().flag(ReplicaSettings.CAN_LEAD)) {
-      return;
+      return false;
     }
     planning.wakeIn(LOOK_AGAIN);
     ReplicaMergePredicate hoped = ReplicaMergePredicate.hoped(tenure);
     if (merge(hoped).isEmpty() && others(hoped).isEmpty()) {
-      return;
+      return false;
     }
     Leader leader = Leader.of(tenure);
     if (!leader.name().equals(replica.name())) {
       reason = "replica " + leader.name() + " plans them";
-      return;
+      return false;
     }
     ReplicaMergePredicate predicate = ReplicaMergePredicate.read(tenure);
     List<Action> others = others(predicate);
@@ -117,6 +118,7 @@ public final class MergePlanner {
       tenure.log().pull();
       planning.wake();
     }
+    return !actions.isEmpty();
   }
 
   private long room(Setting limit, Class<? extends Action> kind) {

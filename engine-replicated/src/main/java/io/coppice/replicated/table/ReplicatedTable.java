@@ -1,5 +1,6 @@
 package io.coppice.replicated.table;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
@@ -243,6 +244,12 @@ public final class ReplicatedTable {
         ? queued + " merges are in system.replication_queue"
         : "no merge is planned: "
             + restarter.now().map(now -> now.planner().reason()).orElseGet(restarter::reason);
+  }
+
+  /** Puts the merges that are due into the log at once. Returns whether there were any. */
+  @Internal
+  public boolean planMerges() {
+    return restarter.during(tenure -> restarter.latest().orElseThrow().planner().plan());
   }
 
   /**
@@ -516,7 +523,8 @@ public final class ReplicatedTable {
             if (quorums.required(part) == 0 && here.holding(part).isEmpty()) {
               throw replica.error(
                   ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
-                  "it does not have part %s yet, which may have had its quorum; ask another replica, or SYSTEM SYNC REPLICA",
+                  "it does not have part %s yet, which may have had its quorum; ask another"
+                      + " replica, or SYSTEM SYNC REPLICA",
                   part);
             }
           }
@@ -538,7 +546,8 @@ public final class ReplicatedTable {
     if (replica.shared().isPresent()) {
       throw replica.error(
           ErrorCode.NOT_IMPLEMENTED,
-          "a shared table fetches no parts of other tables; use ATTACH PARTITION FROM or INSERT SELECT");
+          "a shared table fetches no parts of other tables; use ATTACH PARTITION FROM or INSERT"
+              + " SELECT");
     }
     if (Replica.partNames(replica.parts().detached()).stream().anyMatch(meant)) {
       throw replica.error(

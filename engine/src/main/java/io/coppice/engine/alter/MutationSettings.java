@@ -18,7 +18,6 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.TableDefinition;
-import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -44,8 +43,7 @@ public final class MutationSettings {
     this.table = table;
     table.columns().forEach(column -> types.put(column.name(), column.type()));
     Scan.virtualColumns(table).forEach(types::putIfAbsent);
-    Surroundings defaults =
-        new Surroundings(time, Surroundings.system().random(), ZoneOffset.UTC).atThisMoment();
+    Surroundings defaults = Surroundings.on(time).atThisMoment();
     session = defaults.under(settings);
     ofSettings = new SettingEffects(types, session, defaults.in(session.zone()));
     ofZone = new SettingEffects(types, defaults.in(session.zone()), defaults);

@@ -4,6 +4,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
+import io.coppice.base.time.TimeSource;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.send.RemoteSettings;
@@ -48,6 +49,7 @@ public final class BlockwiseInsert implements StorageInsert {
   private final InsertSettings settings;
   private final InsertOptions options;
   private final BlockIds ids;
+  private final TimeSource time;
   private final BufferAllocator allocator;
   private final List<VectorSchemaRoot> block = new ArrayList<>();
   private final List<AsyncInsertBatch.Entry> blocks = new ArrayList<>();
@@ -62,12 +64,14 @@ public final class BlockwiseInsert implements StorageInsert {
       InsertSettings settings,
       InsertOptions options,
       BlockIds ids,
+      TimeSource time,
       BufferAllocator allocator) {
     this.route = route;
     this.table = route.table();
     this.settings = settings;
     this.options = options;
     this.ids = ids;
+    this.time = time;
     this.allocator = allocator;
   }
 
@@ -109,7 +113,8 @@ public final class BlockwiseInsert implements StorageInsert {
       }
       mergeTree.inserts().admit(settings);
     }
-    return new BlockwiseInsert(route, settings, options, ids, resources.allocator());
+    return new BlockwiseInsert(
+        route, settings, options, ids, resources.config().time(), resources.allocator());
   }
 
   @Override
@@ -217,7 +222,7 @@ public final class BlockwiseInsert implements StorageInsert {
                 .with(RemoteSettings.DEDUPLICATE_MODE, new Literal.StringLiteral("enable"))
                 .with(RemoteSettings.TOKEN, new Literal.StringLiteral(entry.token().orElse("")));
         StorageInsert insert =
-            route.begin(settings, own, Surroundings.system().atThisMoment(), allocator);
+            route.begin(settings, own, Surroundings.on(time).atThisMoment(), allocator);
         inserts.add(insert);
         for (VectorSchemaRoot batch : entry.batches()) {
           insert.add(batch, false);

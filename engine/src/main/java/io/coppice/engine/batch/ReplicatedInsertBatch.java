@@ -46,7 +46,7 @@ final class ReplicatedInsertBatch {
   private final ReplicaSchema shape;
 
   /** One moment for all attempts, so that rows with {@code now()} stay in their partitions. */
-  private final Surroundings surroundings = Surroundings.system().atThisMoment();
+  private final Surroundings surroundings;
 
   private final List<Member> members = new ArrayList<>();
 
@@ -75,6 +75,7 @@ final class ReplicatedInsertBatch {
       AsyncInsertBatch.Key key, ReplicatedStorage replica, TableState.Present begun) {
     this.key = key;
     this.table = replica.state();
+    this.surroundings = Surroundings.on(table.resources().config().time()).atThisMoment();
     this.replica = replica;
     this.shape = begun.shape();
   }
@@ -186,7 +187,8 @@ final class ReplicatedInsertBatch {
     if (!expected.containsAll(partitions) || partitions.size() < written.size()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s: the batched rows are too many for one block, or their partition is not deterministic; insert them one insert at a time",
+          "table %s: the batched rows are too many for one block, or their partition is not"
+              + " deterministic; insert them one insert at a time",
           table.name().text());
     }
     written.removeIf(part -> !settled.contains(part.name().partition()));

@@ -179,7 +179,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   public StorageInsert insert(Map<String, Literal> settings) {
     return insert(
         InsertOptions.of(settings),
-        Surroundings.system().atThisMoment(),
+        Surroundings.on(context.resources().config().time()).atThisMoment(),
         context.resources().allocator());
   }
 
@@ -219,7 +219,8 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
       TableVersion version, InsertSettings settings, InsertOptions options) {
     Map<String, Literal> all = new HashMap<>(ShardSettings.named(settings));
     all.putAll(options.settings());
-    Surroundings surroundings = settings.with(Surroundings.system().atThisMoment());
+    Surroundings surroundings =
+        settings.with(Surroundings.on(context.resources().config().time()).atThisMoment());
     BufferAllocator allocator = context.resources().allocator();
     return new ForwardingInsert(
         spooled(

@@ -90,7 +90,11 @@ public final class LocalShardConnection implements ShardConnection {
     }
     BufferAllocator allocator = distribution.services().allocator();
     return table
-        .begin(settings, options, Surroundings.system().atThisMoment(), allocator)
+        .begin(
+            settings,
+            options,
+            Surroundings.on(distribution.services().time()).atThisMoment(),
+            allocator)
         .withoutDeduplication();
   }
 

@@ -107,7 +107,7 @@ public final class InsertPipeline {
         temporary,
         commit.apply(temporary),
         target.builder(
-            in -> builder(present.definition(), in, window, settings, Surroundings.system()),
+            in -> builder(present.definition(), in, window, settings, Surroundings.on(time)),
             temporary),
         release,
         statistics,

@@ -148,7 +148,7 @@ public final class PartAdaptation {
             table.hooks().forWriting(definition),
             new MutationOptions(false, false, false, true),
             directory,
-            Surroundings.system(),
+            Surroundings.on(table.resources().config().time()),
             table.allocator())) {
       while (task.advance()) {
         Cancellation.current().check();
@@ -240,7 +240,9 @@ public final class PartAdaptation {
       if (column.type().equals(type) && !change.columns().containsKey(column.name())) {
         throw EngineException.of(
             ErrorCode.INCOMPATIBLE_COLUMNS,
-            "it has a column %s that the table lacks, and lacks %s of the same type. If the column was renamed, rename it back until the part is attached; if not, ADD COLUMN %s until then",
+            "it has a column %s that the table lacks, and lacks %s of the same type. If the column"
+                + " was renamed, rename it back until the part is attached; if not, ADD COLUMN %s"
+                + " until then",
             name,
             column.name(),
             name);

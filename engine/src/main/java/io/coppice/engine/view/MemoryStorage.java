@@ -14,6 +14,7 @@ import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.table.ColumnRenames;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
@@ -135,7 +136,11 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
     private final List<VectorSchemaRoot> taken = new ArrayList<>();
 
     MemoryInsert(TableDefinition begun, InsertSettings settings) {
-      super(begun, settings, context.resources().allocator());
+      super(
+          begun,
+          settings,
+          Surroundings.on(context.resources().config().time()).atThisMoment(),
+          context.resources().allocator());
       this.begun = begun;
     }
 

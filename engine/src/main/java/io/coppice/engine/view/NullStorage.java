@@ -6,6 +6,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.expression.Literal;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.Workers;
 import java.util.Map;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -20,7 +21,11 @@ public final class NullStorage extends PartlessStorage {
   public FeedingInsert insertAlone(
       TableVersion version, InsertSettings settings, InsertOptions options) {
     requireWritable();
-    return new PartlessInsert(version.definition(), settings, context.resources().allocator()) {
+    return new PartlessInsert(
+        version.definition(),
+        settings,
+        Surroundings.on(context.resources().config().time()).atThisMoment(),
+        context.resources().allocator()) {
       @Override
       public void take(VectorSchemaRoot block) {}
 

@@ -27,10 +27,6 @@ public abstract class PartlessInsert extends FeedingInsert {
   private boolean identified;
   private long sizeBytes;
 
-  PartlessInsert(TableDefinition table, InsertSettings settings, BufferAllocator allocator) {
-    this(table, settings, Surroundings.system().atThisMoment(), allocator);
-  }
-
   public PartlessInsert(
       TableDefinition table,
       InsertSettings settings,

@@ -26,7 +26,6 @@ import io.coppice.parts.write.PassedRows;
 import io.coppice.parts.write.Workers;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -189,10 +188,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     List<PassedRows> buffers = new ArrayList<>();
     for (int i = 0; i < path.size() - 1; i++) {
       if (path.get(i).storage() instanceof BufferStorage) {
-        Surroundings now =
-            new Surroundings(
-                    resources.config().time(), Surroundings.system().random(), ZoneOffset.UTC)
-                .atThisMoment();
+        Surroundings now = Surroundings.on(resources.config().time()).atThisMoment();
         PassedRows.of(
                 path.get(i).definition(),
                 path.get(i + 1).definition(),
