@@ -1,5 +1,6 @@
 package io.coppice.base.disk;
 
+import io.coppice.base.time.TimeSource;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -10,8 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** The steps of a {@link LocalDisk} that differ on Windows. Stateless. */
 final class WindowsFiles {
@@ -22,6 +22,9 @@ final class WindowsFiles {
   private static final long TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
   private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(1).toNanos();
   private static final long MAX_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+
+  private static final TimeSource TIME = TimeSource.system();
+  private static final AtomicLong SYNCS = new AtomicLong();
 
   private WindowsFiles() {}
 
@@ -43,7 +46,7 @@ final class WindowsFiles {
       step.run();
       return;
     }
-    long deadline = System.nanoTime() + TIMEOUT_NANOS;
+    long deadline = TIME.monotonicNanos() + TIMEOUT_NANOS;
     boolean interrupted = false;
     try {
       for (long pause = FIRST_PAUSE_NANOS; ; pause = Math.min(2 * pause, MAX_PAUSE_NANOS)) {
@@ -54,12 +57,12 @@ final class WindowsFiles {
           if (!mayBeInUse(e)) {
             throw e;
           }
-          if (System.nanoTime() - deadline > 0) {
+          if (TIME.monotonicNanos() - deadline > 0) {
             throw inUse(e);
           }
         }
         interrupted |= Thread.interrupted();
-        LockSupport.parkNanos(pause);
+        TIME.pause(Duration.ofNanos(pause));
       }
     } finally {
       if (interrupted) {
@@ -119,7 +122,7 @@ final class WindowsFiles {
    * creates and flushes a file, which flushes the log up to that creation.
    */
   static void syncDirectory(Path directory) throws IOException {
-    String name = SYNC_PREFIX + Long.toHexString(ThreadLocalRandom.current().nextLong());
+    String name = SYNC_PREFIX + TIME.monotonicNanos() + "-" + SYNCS.incrementAndGet();
     try (UninterruptibleFile file =
         UninterruptibleFile.open(
             directory.resolve(name),

@@ -10,7 +10,6 @@ import java.net.ServerSocket;
 import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
@@ -27,7 +26,7 @@ public final class PortClaims implements AutoCloseable {
 
   /** A port is not given again soon, because clients may still try to reach its last server. */
   private static final AtomicInteger NEXT =
-      new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
+      new AtomicInteger((int) (ProcessHandle.current().pid() * 101 % COUNT));
 
   private final List<DatagramSocket> claims = new ArrayList<>();
 

@@ -1,5 +1,6 @@
 package io.coppice.parts.compress;
 
+import io.coppice.base.time.TimeSource;
 import java.io.File;
 import java.time.Duration;
 
@@ -16,7 +17,8 @@ final class UnpackedLibraries {
   /** On Windows, deletes the libraries whose names have a prefix. Those in use stay. */
   static void sweep(String prefix) {
     if (File.separatorChar == '\\') {
-      sweep(new File(System.getProperty("java.io.tmpdir")), prefix, System.currentTimeMillis());
+      sweep(
+          new File(System.getProperty("java.io.tmpdir")), prefix, TimeSource.system().wallMillis());
     }
   }
 
