@@ -1,7 +1,5 @@
 package io.coppice.simulation;
 
-import static org.assertj.core.api.Assertions.fail;
-
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
