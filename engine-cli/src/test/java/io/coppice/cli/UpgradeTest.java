@@ -57,6 +57,7 @@ class UpgradeTest {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Client> clients = new ArrayList<>();
   private volatile boolean inserting = true;
+  private final List<Integer> absentPorts = Stream.generate(FreePorts::next).limit(20).toList();
   private MinioPeer minio;
 
   @AfterEach
@@ -132,6 +133,7 @@ class UpgradeTest {
             shard:
               - {internal_replication: true, replica: [{host: 127.0.0.1, port: %d}, {host: 127.0.0.1, port: %d}]}
               - {internal_replication: true, replica: {host: 127.0.0.1, port: %d}}
+          wide: {shard: [%s]}
         """
             .formatted(
                 keeperPorts.get(0),
@@ -142,7 +144,12 @@ class UpgradeTest {
                 server.name,
                 servers.get(0).tcpPort,
                 servers.get(1).tcpPort,
-                servers.get(2).tcpPort);
+                servers.get(2).tcpPort,
+                // So many hosts that entries get summaries. Those without a server are never
+                // contacted.
+                Stream.concat(servers.stream().map(each -> each.tcpPort), absentPorts.stream())
+                    .map("{replica: {host: 127.0.0.1, port: %d}}"::formatted)
+                    .collect(Collectors.joining(", ")));
   }
 
   /**
@@ -266,7 +273,8 @@ class UpgradeTest {
       }
       assertThat(
               server.sql(
-                  "SELECT table, state, next_sequence FROM system.coppice_producers ORDER BY table"))
+                  "SELECT table, state, next_sequence FROM system.coppice_producers ORDER BY"
+                      + " table"))
           .isEqualTo("front\tknown\t%d\nstored\tknown\t%d".formatted(front, stored));
     }
   }
@@ -286,6 +294,7 @@ class UpgradeTest {
     a.sql("CREATE MATERIALIZED VIEW copying ON CLUSTER c TO copy AS SELECT client, k FROM t");
     a.sql("CREATE TABLE every ON CLUSTER c AS t ENGINE = Distributed(c, default, t, k)");
     a.sql("INSERT INTO t VALUES (9, 0, 0)");
+    a.sql("CREATE TABLE steps ON CLUSTER c ENGINE = MergeTree ORDER BY () AS SELECT 0 AS n");
     clients.add(new Client(0, "t", servers.subList(0, 2)));
     clients.add(new Client(1, "t", servers.subList(0, 2)));
     clients.add(new Client(2, "every", servers));
@@ -319,6 +328,11 @@ class UpgradeTest {
       servers
           .get(random.nextInt(servers.size()))
           .sql("ALTER TABLE t ON CLUSTER c UPDATE v = v + 1 WHERE client = 9");
+      servers
+          .get(random.nextInt(servers.size()))
+          .sql(
+              "ALTER TABLE steps ON CLUSTER wide UPDATE n = n + 1 WHERE 1 SETTINGS mutations_sync ="
+                  + " 1, distributed_ddl_output_mode = 'throw_only_active'");
     }
 
     inserting = false;
@@ -351,6 +365,8 @@ class UpgradeTest {
     }
     assertThat(a.sql("SELECT sum(lost_part_count) FROM clusterAllReplicas(c, system.replicas)"))
         .isEqualTo("0");
+    assertThat(a.sql("SELECT groupArray(n) FROM clusterAllReplicas(c, default.steps)"))
+        .isEqualTo("[%1$d,%1$d,%1$d]".formatted(steps));
     assertThat(keepers.values()).as("no digest has differed").allMatch(Process::isAlive);
   }
 }

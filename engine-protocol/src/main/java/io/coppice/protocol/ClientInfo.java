@@ -1,9 +1,11 @@
 package io.coppice.protocol;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
+import java.util.UUID;
 
 /**
  * Where a query comes from, in a Query packet and in the header of a spool file.
@@ -32,7 +34,8 @@ public record ClientInfo(
     String initialQueryId,
     String initialAddress,
     long startMicros,
-    int distributedDepth) {
+    int distributedDepth,
+    TraceContext trace) {
   /** The name under which Coppice introduces itself. */
   static final String PRODUCT = "Coppice";
 
@@ -52,6 +55,24 @@ public record ClientInfo(
     INITIAL,
     /** A server, on behalf of its client's query. */
     SECONDARY
+  }
+
+  /** That of a query that is not traced. */
+  public ClientInfo(
+      Kind kind,
+      String initialUser,
+      String initialQueryId,
+      String initialAddress,
+      long startMicros,
+      int distributedDepth) {
+    this(
+        kind,
+        initialUser,
+        initialQueryId,
+        initialAddress,
+        startMicros,
+        distributedDepth,
+        TraceContext.NONE);
   }
 
   /** That of a query that a server sends on behalf of another one. */
@@ -83,17 +104,17 @@ public record ClientInfo(
     skipNames(in, revision >= Revision.QUOTA_KEY ? 1 : 0);
     int depth = revision >= Revision.DISTRIBUTED_DEPTH ? in.count("forwardings", 1 << 20) : 0;
     skipNumbers(in, via == TCP && revision >= Revision.VERSION_PATCH ? 1 : 0);
-    if (revision >= Revision.OPEN_TELEMETRY && in.flag()) {
-      in.read(new byte[24], 0, 24);
-      in.name();
-      in.fixed(1);
-    }
+    TraceContext trace =
+        revision >= Revision.OPEN_TELEMETRY && in.flag()
+            ? new TraceContext(
+                new UUID(in.fixed(8), in.fixed(8)), in.fixed(8), in.name(), (int) in.fixed(1))
+            : TraceContext.NONE;
     skipNumbers(in, revision >= Revision.PARALLEL_REPLICAS ? 3 : 0);
     skipNumbers(in, revision >= Revision.SCRIPT_POSITION ? 2 : 0);
     if (revision >= Revision.JWT && in.flag()) {
       in.name();
     }
-    return new ClientInfo(Kind.values()[kind], user, queryId, address, startMicros, depth);
+    return new ClientInfo(Kind.values()[kind], user, queryId, address, startMicros, depth, trace);
   }
 
   /** Reads all fields of a Query packet. */
@@ -136,9 +157,16 @@ public record ClientInfo(
     if (revision >= Revision.DISTRIBUTED_DEPTH) {
       out.varUInt(distributedDepth);
     }
-    out.varUInt(Revision.PATCH)
-        .zeros(revision >= Revision.OPEN_TELEMETRY ? 1 : 0)
-        .zeros(revision >= Revision.PARALLEL_REPLICAS ? 3 : 0)
+    out.varUInt(Revision.PATCH);
+    if (revision >= Revision.OPEN_TELEMETRY) {
+      out.u8(trace.isTraced() ? 1 : 0);
+      if (trace.isTraced()) {
+        out.u64(trace.traceId().getMostSignificantBits())
+            .u64(trace.traceId().getLeastSignificantBits());
+        out.u64(trace.spanId()).string(trace.state()).u8(trace.flags());
+      }
+    }
+    out.zeros(revision >= Revision.PARALLEL_REPLICAS ? 3 : 0)
         .zeros(revision >= Revision.SCRIPT_POSITION ? 2 : 0)
         .zeros(revision >= Revision.JWT ? 1 : 0);
   }

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.query.system.ServerState;
 import java.util.Optional;
 
@@ -12,6 +13,7 @@ import java.util.Optional;
  *     statement
  * @param distributedDepth how many servers have passed the statement on; 0 for a client's own
  * @param initialUser the user in whose name another server says that it sends the statement
+ * @param trace goes with a statement that is queued for other hosts, and into their logs
  */
 public record Caller(
     ServerState server,
@@ -20,7 +22,28 @@ public record Caller(
     String queryId,
     Runnable progress,
     int distributedDepth,
-    Optional<String> initialUser) {
+    Optional<String> initialUser,
+    TraceContext trace) {
+  /** A client whose statement is not traced. */
+  public Caller(
+      ServerState server,
+      String user,
+      boolean readOnly,
+      String queryId,
+      Runnable progress,
+      int distributedDepth,
+      Optional<String> initialUser) {
+    this(
+        server,
+        user,
+        readOnly,
+        queryId,
+        progress,
+        distributedDepth,
+        initialUser,
+        TraceContext.NONE);
+  }
+
   /** A client that names no other user. */
   public Caller(
       ServerState server,

@@ -5,6 +5,7 @@ import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.protocol.ClientInfo;
@@ -14,6 +15,9 @@ import io.coppice.protocol.QueryPacket;
 import io.coppice.protocol.Timeouts;
 import io.coppice.query.Session;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,11 +69,13 @@ class ForwardedStatementsTest {
             "ALTER TABLE ev ON CLUSTER c DELETE WHERE id IN (SELECT id FROM gone)",
             "DELETE FROM ev ON CLUSTER c WHERE id IN gone",
             "DELETE FROM ev ON CLUSTER c WHERE id IN (SELECT id FROM merge('^gone$'))",
-            "DELETE FROM ev ON CLUSTER c WHERE id = if(currentUser() = 'ann' AND currentDatabase() = 'shop', 1, 2)",
+            "DELETE FROM ev ON CLUSTER c WHERE id = if(currentUser() = 'ann' AND currentDatabase()"
+                + " = 'shop', 1, 2)",
             "DELETE FROM ev ON CLUSTER c WHERE id = 1 AND (SELECT max(s) FROM t) = 'shop'")) {
       run(
           ann,
-          "CREATE OR REPLACE TABLE ev ENGINE = MergeTree ORDER BY id AS SELECT number + 1 AS id FROM numbers(3)",
+          "CREATE OR REPLACE TABLE ev ENGINE = MergeTree ORDER BY id AS SELECT number + 1 AS id"
+              + " FROM numbers(3)",
           mutation);
       assertThat(values(ann, "SELECT id FROM ev")).as(mutation).containsExactly("2", "3");
     }
@@ -82,7 +88,8 @@ class ForwardedStatementsTest {
     Session admin = cluster.admin("USE shop");
     run(
         admin,
-        "CREATE TABLE vault.copy ON CLUSTER c ENGINE = MergeTree ORDER BY s AS SELECT s, currentDatabase() FROM t",
+        "CREATE TABLE vault.copy ON CLUSTER c ENGINE = MergeTree ORDER BY s AS SELECT s,"
+            + " currentDatabase() FROM t",
         "CREATE TABLE vault.far ON CLUSTER c AS t ENGINE = Distributed(c, currentDatabase(), t)");
     assertThat(values(admin, "SELECT s || `currentDatabase()` FROM vault.copy"))
         .containsExactly("shopshop");
@@ -131,7 +138,8 @@ class ForwardedStatementsTest {
       assertThat(
               values(
                   admin,
-                  "SELECT s FROM cluster(c, default.t) SETTINGS additional_table_filters = {'t': '0'}"))
+                  "SELECT s FROM cluster(c, default.t) SETTINGS additional_table_filters = {'t':"
+                      + " '0'}"))
           .containsExactly("default");
     }
   }
@@ -139,8 +147,10 @@ class ForwardedStatementsTest {
   @Test
   void aViewOnAShardSeesTheUserWhoAsked() throws IOException {
     cluster.admin(
-        "CREATE TABLE vault.notes ENGINE = Memory AS SELECT arrayJoin(['ann', 'bob', 'link', 'default']) AS owner",
-        "CREATE VIEW shop.mine SQL SECURITY NONE AS SELECT owner FROM vault.notes WHERE owner = currentUser()",
+        "CREATE TABLE vault.notes ENGINE = Memory AS SELECT arrayJoin(['ann', 'bob', 'link',"
+            + " 'default']) AS owner",
+        "CREATE VIEW shop.mine SQL SECURITY NONE AS SELECT owner FROM vault.notes WHERE owner ="
+            + " currentUser()",
         "CREATE TABLE shop.all_mine AS shop.mine ENGINE = Distributed(c, shop, mine)",
         "CREATE TABLE shop.twice AS shop.mine ENGINE = Distributed(c, shop, all_mine)");
     for (int local = 0; local < 2; local++) {
@@ -169,8 +179,10 @@ class ForwardedStatementsTest {
     cluster.admin(
         "CREATE DATABASE logged ENGINE = Replicated('/databases/logged', 'one', 'one')",
         "GRANT ALL ON logged.* TO ann",
-        "CREATE TABLE vault.owners ENGINE = Memory AS SELECT arrayJoin(['ann', 'link', 'default']) AS owner",
-        "CREATE VIEW shop.me SQL SECURITY NONE AS SELECT owner FROM vault.owners WHERE owner = currentUser()",
+        "CREATE TABLE vault.owners ENGINE = Memory AS SELECT arrayJoin(['ann', 'link', 'default'])"
+            + " AS owner",
+        "CREATE VIEW shop.me SQL SECURITY NONE AS SELECT owner FROM vault.owners WHERE owner ="
+            + " currentUser()",
         "CREATE TABLE shop.far_me AS shop.me ENGINE = Distributed(c, shop, me)");
     Session ann = cluster.login("ann", "SET prefer_localhost_replica = 0, mutations_sync = 2");
     for (String table : List.of("shop.kept ON CLUSTER c", "logged.kept")) {
@@ -197,14 +209,17 @@ class ForwardedStatementsTest {
   void aMaterializedViewReadsInTheNameOfItsDefiner() {
     cluster.admin(
         "CREATE TABLE vault.users ENGINE = Memory AS SELECT arrayJoin(['ann', 'default']) AS owner",
-        "CREATE VIEW shop.myself SQL SECURITY NONE AS SELECT owner FROM vault.users WHERE owner = currentUser()");
+        "CREATE VIEW shop.myself SQL SECURITY NONE AS SELECT owner FROM vault.users WHERE owner ="
+            + " currentUser()");
     Session ann =
         cluster.login(
             "ann",
             "USE shop",
             "CREATE TABLE ticks (k UInt8) ENGINE = Null",
-            "CREATE MATERIALIZED VIEW fed ENGINE = MergeTree ORDER BY owner AS SELECT owner FROM ticks, myself",
-            "CREATE MATERIALIZED VIEW fresh REFRESH EVERY 1 YEAR ENGINE = MergeTree ORDER BY owner AS SELECT owner FROM myself",
+            "CREATE MATERIALIZED VIEW fed ENGINE = MergeTree ORDER BY owner AS SELECT owner FROM"
+                + " ticks, myself",
+            "CREATE MATERIALIZED VIEW fresh REFRESH EVERY 1 YEAR ENGINE = MergeTree ORDER BY owner"
+                + " AS SELECT owner FROM myself",
             "SYSTEM WAIT VIEW fresh");
     cluster.admin("INSERT INTO shop.ticks VALUES (1)");
     assertThat(values(ann, "SELECT owner FROM fed")).containsExactly("ann");
@@ -217,7 +232,8 @@ class ForwardedStatementsTest {
     Session ann = cluster.login("ann", "USE shop");
     String database = "if(queryID() = '', 'shop', 'vault')";
     cluster.admin(
-        "CREATE DICTIONARY shop.d (id UInt64, s String) PRIMARY KEY id SOURCE(CLICKHOUSE(TABLE 't')) LAYOUT(DIRECT())");
+        "CREATE DICTIONARY shop.d (id UInt64, s String) PRIMARY KEY id SOURCE(CLICKHOUSE(TABLE"
+            + " 't')) LAYOUT(DIRECT())");
     for (String query :
         List.of(
             "SELECT s FROM merge(DB, '^t$')",
@@ -255,7 +271,8 @@ class ForwardedStatementsTest {
   @Test
   void aPolicyThatQualifiesItsColumnsHoldsUnderAnyNameOfItsTable() {
     cluster.admin(
-        "CREATE TABLE shop.named ENGINE = MergeTree ORDER BY id AS SELECT number AS id FROM numbers(4)",
+        "CREATE TABLE shop.named ENGINE = MergeTree ORDER BY id AS SELECT number AS id FROM"
+            + " numbers(4)",
         "CREATE TABLE shop.far_named AS shop.named ENGINE = Distributed(c, shop, named)",
         "CREATE USER joe",
         "GRANT SELECT ON shop.* TO joe",
@@ -272,7 +289,8 @@ class ForwardedStatementsTest {
     assertThat(
             values(
                 admin,
-                "SELECT s FROM dist WHERE id IN (SELECT id FROM t SETTINGS additional_table_filters = {'t': 'id NOT IN gone'})"))
+                "SELECT s FROM dist WHERE id IN (SELECT id FROM t SETTINGS additional_table_filters"
+                    + " = {'t': 'id NOT IN gone'})"))
         .isEmpty();
   }
 
@@ -280,5 +298,56 @@ class ForwardedStatementsTest {
     assertThatThrownBy(() -> run(session, sql))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
+  }
+
+  @Test
+  void anEntryHasTheTraceThatEitherProtocolNames() throws Exception {
+    String parent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+    String lines = "tracing: 0af76519-16cd-43dd-8448-eb211c80319c\n13235353014750950193\na=b\n1\n";
+    try (BufferAllocator allocator = new RootAllocator();
+        NativeClient ann =
+            NativeClient.connect(
+                new Endpoint("127.0.0.1", cluster.port, "", "ann", "", Optional.empty()),
+                Timeouts.of(Duration.ofMinutes(1)),
+                allocator)) {
+      ClientInfo traced =
+          new ClientInfo(
+              ClientInfo.Kind.INITIAL,
+              "",
+              "",
+              "0.0.0.0:0",
+              0,
+              0,
+              TraceContext.parse(parent, "a=b"));
+      NativeSql.text(
+          ann.query(
+              QueryPacket.of("DROP TABLE IF EXISTS shop.by_tcp ON CLUSTER c").withClient(traced)),
+          allocator);
+    }
+    for (String header : List.of(parent, "malformed")) {
+      HttpRequest request =
+          HttpRequest.newBuilder(cluster.url().resolve("/?user=ann"))
+              .header("traceparent", header)
+              .header("tracestate", "a=b")
+              .POST(
+                  HttpRequest.BodyPublishers.ofString(
+                      "DROP TABLE IF EXISTS shop.by_"
+                          + (header.equals(parent) ? "http" : "none")
+                          + " ON CLUSTER c"))
+              .build();
+      assertThat(
+              HttpClient.newHttpClient()
+                  .send(request, HttpResponse.BodyHandlers.ofString())
+                  .statusCode())
+          .isEqualTo(200);
+    }
+    assertThat(
+            values(
+                cluster.admin(),
+                "SELECT extract(value, 'by_[a-z]+') AS s FROM system.zookeeper WHERE path ="
+                    + " '/clickhouse/task_queue/ddl' AND position(value, '"
+                    + lines
+                    + "') > 0 ORDER BY s"))
+        .containsExactly("by_http", "by_tcp");
   }
 }

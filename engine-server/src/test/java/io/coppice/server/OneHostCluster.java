@@ -7,6 +7,7 @@ import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,6 +59,10 @@ final class OneHostCluster implements AutoCloseable {
 
   Engine engine() {
     return server.engine();
+  }
+
+  URI url() {
+    return server.addresses().get(0);
   }
 
   Client client() {

@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DatabaseNodes;
@@ -71,7 +72,8 @@ public final class LoggedStatements {
    *
    * @param settings that the replicas run it with
    */
-  public record Sender(Map<String, Literal> settings, String queryId, String user) {}
+  public record Sender(
+      Map<String, Literal> settings, String queryId, String user, TraceContext trace) {}
 
   /** A statement that is committed, and the replica to wait at. */
   public record Committed(DatabaseReplica replica, DatabaseReplica.Submitted statement) {}
@@ -172,7 +174,9 @@ public final class LoggedStatements {
     if (database.isEmpty()) {
       return false;
     }
-    Sender sender = new Sender(settings, engine.config().uuids().get().toString(), "default");
+    Sender sender =
+        new Sender(
+            settings, engine.config().uuids().get().toString(), "default", TraceContext.NONE);
     submit(
         withKind(statement),
         Catalog.DEFAULT_DATABASE,
@@ -263,7 +267,9 @@ public final class LoggedStatements {
     if (databases.find(database).isEmpty()) {
       return false;
     }
-    Sender sender = new Sender(Map.of(), engine.config().uuids().get().toString(), "default");
+    Sender sender =
+        new Sender(
+            Map.of(), engine.config().uuids().get().toString(), "default", TraceContext.NONE);
     DatabaseReplica replica = databases.replica(database);
     replica.sync(limit(sender), false);
     if (registry.find(create.name()).isEmpty()) {
@@ -293,7 +299,8 @@ public final class LoggedStatements {
         new HostId("", 0),
         DdlEntry.forwarded(sender.settings()),
         sender.queryId(),
-        sender.user());
+        sender.user(),
+        sender.trace());
   }
 
   private static EngineException refused(ErrorCode code, String why) {

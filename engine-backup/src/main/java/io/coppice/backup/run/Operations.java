@@ -143,7 +143,8 @@ public final class Operations {
         .allMatch(operation.locations()::hasConfiguredKeys)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "ON CLUSTER does not send S3 keys through ZooKeeper; put them into each host's configuration");
+          "ON CLUSTER does not send S3 keys through ZooKeeper; put them into each host's"
+              + " configuration");
     }
     return new Backup(
             statement.restore(),
@@ -176,7 +177,8 @@ public final class Operations {
     if (!(settings.remove(BackupSettings.OPERATION) instanceof Literal.StringLiteral uuid)) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "Coppice takes part in BACKUP and RESTORE ON CLUSTER only if the initiator is Coppice too");
+          "Coppice takes part in BACKUP and RESTORE ON CLUSTER only if the initiator is Coppice"
+              + " too");
     }
     if (settings.remove(BackupSettings.SPOOLS_ONLY) != null) {
       sendSpools(announced.withSettings(settings));

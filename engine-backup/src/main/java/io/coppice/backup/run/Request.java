@@ -1,6 +1,7 @@
 package io.coppice.backup.run;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.TraceContext;
 import io.coppice.language.statement.Backup;
 import java.util.Optional;
 
@@ -17,4 +18,16 @@ public record Request(
     boolean restricted,
     String queryId,
     String user,
-    Cancellation cancellation) {}
+    TraceContext trace,
+    Cancellation cancellation) {
+  /** A statement that is not traced. */
+  public Request(
+      Backup statement,
+      Optional<String> cluster,
+      boolean restricted,
+      String queryId,
+      String user,
+      Cancellation cancellation) {
+    this(statement, cluster, restricted, queryId, user, TraceContext.NONE, cancellation);
+  }
+}

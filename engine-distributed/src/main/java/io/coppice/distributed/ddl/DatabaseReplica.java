@@ -271,7 +271,9 @@ public final class DatabaseReplica {
     if (reached > 0 && newest - reached > parts.settings().maxLag() && worker.failure().isEmpty()) {
       throw EngineException.of(
           ErrorCode.NOT_A_LEADER,
-          "this replica of database %s is %d statements behind, more than max_replication_lag_to_enqueue; use another replica, or wait with SYSTEM SYNC DATABASE REPLICA",
+          "this replica of database %s is %d statements behind, more than"
+              + " max_replication_lag_to_enqueue; use another replica, or wait with SYSTEM SYNC"
+              + " DATABASE REPLICA",
           parts.database(),
           newest - reached);
     }
@@ -347,7 +349,8 @@ public final class DatabaseReplica {
     if (worker.stopped()) {
       throw EngineException.of(
           ErrorCode.DATABASE_REPLICATION_FAILED,
-          "this replica of database %s was stopped; a statement that it has queued may still take effect",
+          "this replica of database %s was stopped; a statement that it has queued may still take"
+              + " effect",
           parts.database());
     }
   }
@@ -381,7 +384,8 @@ public final class DatabaseReplica {
                     parts.server(),
                     entry.settings(),
                     entry.queryId(),
-                    entry.user()),
+                    entry.user(),
+                    entry.trace()),
                 children);
     worker.wake();
     awaitDecision(name, limit);
@@ -443,7 +447,8 @@ public final class DatabaseReplica {
     if (!Cancellation.current().await(changed, limit, committed)) {
       throw EngineException.of(
           ErrorCode.UNFINISHED,
-          "%s of database %s has not finished on this replica after database_replicated_initial_query_timeout_sec = %d s, and stays in the log%s",
+          "%s of database %s has not finished on this replica after"
+              + " database_replicated_initial_query_timeout_sec = %d s, and stays in the log%s",
           name,
           parts.database(),
           limit.toSeconds(),

@@ -176,7 +176,8 @@ final class DatabaseTask {
           session,
           new EngineException(
               ErrorCode.BAD_ARGUMENTS,
-              "the definitions that the statement changes are too large for one request to ZooKeeper"));
+              "the definitions that the statement changes are too large for one request to"
+                  + " ZooKeeper"));
       return false;
     }
     Optional<MultiResult.Refused> refused = DdlContext.refusal(session, ops);
@@ -277,6 +278,7 @@ final class DatabaseTask {
         entry.initiator(),
         entry.settings(),
         entry.queryId(),
-        entry.user());
+        entry.user(),
+        entry.trace());
   }
 }

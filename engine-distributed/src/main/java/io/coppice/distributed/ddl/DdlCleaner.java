@@ -25,6 +25,7 @@ final class DdlCleaner {
   private volatile int queueSize;
   private volatile int sizeAfterCleaning;
   private volatile boolean stopped;
+  private volatile Set<String> unfinishedBefore = Set.of();
 
   DdlCleaner(DdlContext context) {
     this.context = context;
@@ -68,15 +69,17 @@ final class DdlCleaner {
       Coordinator session = context.ensemble().session();
       List<String> names = DdlContext.entries(session.children(context.config().path()));
       int removed = 0;
+      Set<String> unfinished = new HashSet<>();
       for (int i = 0; i < names.size() && !stopped; i++) {
         boolean surplus = i < names.size() - context.config().maxTasks();
         String path = context.entry(names.get(i));
+        // These reads leave out the lists of hosts, which every host would else read every time.
         List<Optional<Znode>> nodes =
             session.read(
                 List.of(
-                    Read.data(path),
-                    Read.children(path + "/active"),
-                    Read.children(path + "/finished")));
+                    Read.children(path),
+                    Read.data(path + "/active"),
+                    Read.data(path + "/finished")));
         if (nodes.get(0).isEmpty()) {
           removed++;
           continue;
@@ -87,13 +90,21 @@ final class DdlCleaner {
           break;
         }
         boolean halfRemoved = nodes.get(1).isEmpty() && nodes.get(2).isPresent();
-        if (DdlContext.children(nodes.get(1)).isEmpty()
-            && (expired || halfRemoved || finished(nodes.get(0).get(), nodes.get(2)))
+        boolean lacksStatuses = nodes.get(2).filter(DdlContext::lacksStatuses).isPresent();
+        if (lacksStatuses) {
+          unfinished.add(path);
+        }
+        // An entry of many hosts that has just ended stays until its initiator has counted again.
+        boolean awaited = lacksStatuses || unfinishedBefore.contains(path);
+        if (nodes.get(1).filter(active -> active.childCount() > 0).isEmpty()
+            && (expired || halfRemoved || (!awaited && finished(session, path)))
             && remove(session, path)) {
           removed++;
         }
       }
       sizeAfterCleaning = names.size() - removed;
+      unfinishedBefore = unfinished;
+      EntrySummaries.expire(context, session);
     } catch (EngineException e) {
       DdlContext.LOG.log(System.Logger.Level.DEBUG, "cleaning the DDL queue is retried", e);
     } finally {
@@ -101,9 +112,11 @@ final class DdlCleaner {
     }
   }
 
-  private static boolean finished(Znode entry, Optional<Znode> finished) {
-    Set<String> done = new HashSet<>(DdlContext.children(finished));
-    return DdlEntry.hosts(entry.data()).orElse(List.of()).stream()
+  private static boolean finished(Coordinator session, String path) {
+    List<Optional<Znode>> nodes =
+        session.read(List.of(Read.data(path), Read.children(path + "/finished")));
+    Set<String> done = new HashSet<>(DdlContext.children(nodes.get(1)));
+    return nodes.get(0).flatMap(entry -> DdlEntry.hosts(entry.data())).orElse(List.of()).stream()
         .map(HostId::id)
         .allMatch(done::contains);
   }

@@ -39,6 +39,10 @@ record DdlContext(
   static final Comparator<String> ORDER =
       Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
+  /** From so many hosts on, nobody reads an entry's lists of hosts unless that is necessary. */
+  static final int MANY_HOSTS = 16;
+
+  private static final String HOST_COUNT = "coppice 1 hosts ";
   private static final int READS_AT_A_TIME = 200;
 
   HostId self() {
@@ -106,14 +110,24 @@ record DdlContext(
   /**
    * Creates the status directories of an entry, unless it has them or is being removed. Whoever
    * comes first does so, because ZooKeeper cannot create them together with a sequential znode.
+   *
+   * @param entry empty if it is not known, or cannot be parsed
    */
-  void createStatusDirectories(Coordinator session, String name, int version) {
+  void createStatusDirectories(Coordinator session, String name, Optional<DdlEntry> entry) {
+    int hosts = entry.map(one -> one.hosts().size()).orElse(0);
     List<Op> ops = new ArrayList<>();
-    for (String directory :
-        version == 1 ? List.of("active", "finished") : List.of("active", "finished", "synced")) {
-      ops.add(Op.create(entry(name) + "/" + directory, ""));
+    ops.add(Op.create(entry(name) + "/active", ""));
+    ops.add(Op.create(entry(name) + "/finished", hosts >= MANY_HOSTS ? HOST_COUNT + hosts : ""));
+    if (entry.filter(one -> one.version() > 1).isPresent()) {
+      ops.add(Op.create(entry(name) + "/synced", ""));
     }
     answered(session.multi(ops));
+  }
+
+  /** Whether the data of an entry's {@code finished} tells that statuses are missing. */
+  static boolean lacksStatuses(Znode finished) {
+    return finished.text().matches(HOST_COUNT + "[0-9]{1,9}")
+        && finished.childCount() < Integer.parseInt(finished.text().substring(HOST_COUNT.length()));
   }
 
   /** Reads many znodes in a few round trips. */

@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -46,7 +47,8 @@ public record DdlEntry(
     HostId initiator,
     Map<String, Literal> settings,
     String queryId,
-    String user) {
+    String user,
+    TraceContext trace) {
 
   /** The newest version. */
   public static final int NEWEST = 8;
@@ -77,6 +79,18 @@ public record DdlEntry(
     settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
   }
 
+  /** An entry that is not traced. */
+  public DdlEntry(
+      int version,
+      String query,
+      List<HostId> hosts,
+      HostId initiator,
+      Map<String, Literal> settings,
+      String queryId,
+      String user) {
+    this(version, query, hosts, initiator, settings, queryId, user, TraceContext.NONE);
+  }
+
   /** The settings of a session that go into its entries. */
   public static Map<String, Literal> forwarded(Map<String, Literal> settings) {
     Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
@@ -93,13 +107,15 @@ public record DdlEntry(
     return all;
   }
 
+  /** What stands between the brackets of the line {@code hosts}. */
+  static String listed(List<HostId> hosts) {
+    return hosts.stream().map(host -> "'" + host.id() + "'").collect(Collectors.joining(","));
+  }
+
   byte[] bytes() {
     StringBuilder out = new StringBuilder("version: " + (version == 3 ? 2 : version) + "\n");
     out.append("query: ").append(Escapes.escape(query)).append('\n');
-    out.append(
-        hosts.stream()
-            .map(host -> "'" + host.id() + "'")
-            .collect(Collectors.joining(",", "hosts: [", "]\n")));
+    out.append("hosts: [").append(listed(hosts)).append("]\n");
     out.append("initiator: ").append(initiator.id()).append('\n');
     if (version >= 2 && !settings.isEmpty()) {
       out.append("settings: ")
@@ -107,7 +123,9 @@ public record DdlEntry(
           .append('\n');
     }
     if (version >= 4) {
-      out.append("tracing: ").append(new UUID(0, 0)).append("\n0\n\n0\n");
+      out.append("tracing: ").append(trace.traceId()).append('\n');
+      out.append(Long.toUnsignedString(trace.spanId())).append('\n');
+      out.append(Escapes.escape(trace.state())).append('\n').append(trace.flags()).append('\n');
     }
     if (version >= 5) {
       out.append("initial_query_id: ").append(Escapes.escape(queryId)).append('\n');
@@ -144,9 +162,11 @@ public record DdlEntry(
     lines.take("hosts");
     HostId initiator = HostId.parse(lines.take("initiator").orElse(""));
     Map<String, Literal> settings = lines.take("settings").map(DdlEntry::settings).orElse(Map.of());
-    if (lines.take("tracing").isPresent()) {
-      lines.skip(3);
-    }
+    TraceContext trace =
+        lines
+            .take("tracing")
+            .map(id -> trace(id, lines.next(), lines.next(), lines.next()))
+            .orElse(TraceContext.NONE);
     String queryId = Escapes.unescape(lines.take("initial_query_id").orElse(""));
     lines.take("is_backup_restore");
     lines.take("parent");
@@ -154,9 +174,36 @@ public record DdlEntry(
     lines.take("initiator_roles");
     DdlEntry entry =
         new DdlEntry(
-            version, query, hosts(data).orElse(List.of()), initiator, settings, queryId, user);
+            version,
+            query,
+            hosts(data).orElse(List.of()),
+            initiator,
+            settings,
+            queryId,
+            user,
+            trace);
     lines.requireEnd();
     return entry;
+  }
+
+  /** A malformed trace does not fail the statement. */
+  private static TraceContext trace(String id, String span, String state, String flags) {
+    try {
+      return new TraceContext(
+          UUID.fromString(id),
+          Long.parseUnsignedLong(span),
+          Escapes.unescape(state),
+          Integer.parseInt(flags));
+    } catch (IllegalArgumentException | EngineException e) {
+      return TraceContext.NONE;
+    }
+  }
+
+  /** The entry as a host's log names it: with the initiator's query and its trace. */
+  String describe(String name) {
+    return name
+        + (queryId.isEmpty() ? "" : " query_id=" + Escapes.escape(queryId))
+        + (trace.isTraced() ? " traceparent=" + trace.traceparent() : "");
   }
 
   /** A value that is no literal, such as a Map, is kept as its text. */
@@ -224,10 +271,8 @@ public record DdlEntry(
       return take(key).orElseThrow(() -> expected("the line '" + key + ": '"));
     }
 
-    void skip(int count) {
-      for (int i = 0; i < count; i++) {
-        rest.poll();
-      }
+    String next() {
+      return rest.isEmpty() ? "" : rest.remove();
     }
 
     void requireEnd() {

@@ -21,6 +21,7 @@ import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -168,16 +169,16 @@ public final class DdlNode {
    */
   public String submit(DdlEntry entry, Consumer<String> notes) {
     worker.requireAccepted();
-    byte[] data = entry.bytes();
-    String name = submitting.take(() -> append(data, "coppice 1 " + uuids.get()));
+    String name = submitting.take(() -> append(entry, "coppice 1 " + uuids.get()));
     try {
-      context.createStatusDirectories(context.ensemble().session(), name, entry.version());
+      context.createStatusDirectories(context.ensemble().session(), name, Optional.of(entry));
     } catch (SessionLostException e) {
       DdlContext.LOG.log(System.Logger.Level.DEBUG, "the workers create the status directories", e);
     }
     if (cleaner.submitted()) {
       String note =
-          "the DDL queue holds more than max_tasks_in_queue entries, because some hosts have not run them; see system.distributed_ddl_queue";
+          "the DDL queue holds more than max_tasks_in_queue entries, because some hosts have not"
+              + " run them; see system.distributed_ddl_queue";
       DdlContext.LOG.log(System.Logger.Level.WARNING, note);
       notes.accept(note);
     }
@@ -188,7 +189,8 @@ public final class DdlNode {
    * Each attempt also sets the host's znode, on the condition of the version that it read. So at
    * most one attempt commits, however late a request arrives, and the token tells whether one has.
    */
-  private String append(byte[] data, String token) {
+  private String append(DdlEntry entry, String token) {
+    byte[] data = entry.bytes();
     String own = context.host(self());
     Signal never = context.scheduler().signal();
     boolean sent = false;
@@ -199,10 +201,10 @@ public final class DdlNode {
         if (node.filter(n -> n.text().equals(token)).isPresent()) {
           return find(session, data);
         }
-        List<Op> ops =
-            List.of(
-                Op.set(own, token, node.map(Znode::version).orElse(0)),
-                new Op(Op.Kind.CREATE_SEQUENTIAL, context.entry(DdlContext.PREFIX), data, Op.ANY));
+        List<Op> ops = new ArrayList<>();
+        ops.add(Op.set(own, token, node.map(Znode::version).orElse(0)));
+        ops.add(new Op(Op.Kind.CREATE_SEQUENTIAL, context.entry(DdlContext.PREFIX), data, Op.ANY));
+        ops.addAll(EntrySummaries.announce(context, session, entry));
         sent = true;
         MultiResult result = DdlContext.answered(session.multi(ops));
         if (result instanceof MultiResult.Committed committed) {
@@ -217,7 +219,8 @@ public final class DdlNode {
         if (attempt >= MAX_ATTEMPTS) {
           throw e.within(
               sent
-                  ? "the statement may or may not have been queued; see system.distributed_ddl_queue"
+                  ? "the statement may or may not have been queued; see"
+                      + " system.distributed_ddl_queue"
                   : "the statement was not queued");
         }
         Cancellation.current().await(never, DdlContext.BACKOFF.after(attempt), () -> false);

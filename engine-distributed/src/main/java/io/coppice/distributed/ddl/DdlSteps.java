@@ -104,6 +104,22 @@ final class DdlSteps {
 
   /** Runs the steps. Throws only what calls for another attempt. */
   HostStatus execute(Coordinator session, Work task) {
+    // A traced statement is always logged, so that a search for the trace finds every host.
+    System.Logger.Level level =
+        task.entry().trace().isTraced() ? System.Logger.Level.INFO : System.Logger.Level.DEBUG;
+    String entry = task.entry().describe(name);
+    DdlContext.LOG.log(level, "{0} begins on {1}", entry, context.self());
+    HostStatus status = runSteps(session, task);
+    DdlContext.LOG.log(
+        level,
+        "{0} ends on {1} with code {2}",
+        entry,
+        context.self(),
+        Integer.toString(status.code()));
+    return status;
+  }
+
+  private HostStatus runSteps(Coordinator session, Work task) {
     Optional<TableName> table = DdlStatements.tables(task.statement()).stream().findFirst();
     boolean replicated = table.filter(t -> host.replica(t) != DdlHost.Replica.NONE).isPresent();
     List<Statement> steps;
@@ -112,7 +128,9 @@ final class DdlSteps {
       if (ofDatabase && steps.size() > 1 && task.statement() instanceof Alter) {
         throw new EngineException(
             ErrorCode.QUERY_IS_PROHIBITED,
-            "in a Replicated database, one ALTER cannot mix changes of the definition, of rows, of partitions, and of a replicated table's settings or comment; send them as separate statements");
+            "in a Replicated database, one ALTER cannot mix changes of the definition, of rows, of"
+                + " partitions, and of a replicated table's settings or comment; send them as"
+                + " separate statements");
       }
     } catch (EngineException e) {
       return failed(e);
@@ -169,7 +187,8 @@ final class DdlSteps {
       return failed(
           new EngineException(
               ErrorCode.UNFINISHED,
-              "the host stopped while it ran the statement, which may or may not have taken effect; it is not run again"));
+              "the host stopped while it ran the statement, which may or may not have taken effect;"
+                  + " it is not run again"));
     }
     receipts.write(receipt + ".begun");
     Optional<EngineException> failure =

@@ -92,6 +92,10 @@ final class DdlTask {
     return name;
   }
 
+  private String described() {
+    return parsed.map(work -> work.entry().describe(name)).orElse(name);
+  }
+
   Scope scope() {
     return parsed.map(DdlSteps.Work::statement).map(Scope::of).orElse(Scope.NOTHING);
   }
@@ -143,7 +147,7 @@ final class DdlTask {
           DdlContext.LOG.log(
               failures == 1 ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
               "{0} is retried: {1}",
-              name,
+              described(),
               e.getMessage());
         }
         signal.await(DdlContext.BACKOFF.after(failures), stopping::cancelled);
@@ -178,8 +182,7 @@ final class DdlTask {
     List<Op> create = List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, activePath, canary));
     Optional<MultiResult.Refused> refused = DdlContext.refusal(session, create);
     if (refused.isPresent() && refused.get().reason() == MultiResult.Reason.NO_NODE) {
-      context.createStatusDirectories(
-          session, name, parsed.map(p -> p.entry().version()).orElse(1));
+      context.createStatusDirectories(session, name, parsed.map(DdlSteps.Work::entry));
       refused = DdlContext.refusal(session, create);
     }
     if (refused.isPresent() && refused.get().reason() == MultiResult.Reason.NODE_EXISTS) {
@@ -216,7 +219,8 @@ final class DdlTask {
       throw DdlContext.unexpected("record the status of " + name, refused);
     }
     if (result.code() != 0) {
-      DdlContext.LOG.log(System.Logger.Level.WARNING, "{0} failed: {1}", name, result.message());
+      DdlContext.LOG.log(
+          System.Logger.Level.WARNING, "{0} failed: {1}", described(), result.message());
     }
   }
 }

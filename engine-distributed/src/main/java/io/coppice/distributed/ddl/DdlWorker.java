@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** Watches the queue and runs this host's entries. Thread-safe. */
 final class DdlWorker {
@@ -35,6 +36,7 @@ final class DdlWorker {
   private final DdlHost host;
   private final Receipts receipts;
   private final DdlCleaner cleaner;
+  private final EntrySummaries summaries;
   private final Duty scanning;
   private final Duty rechecking;
   private final Runnable watch;
@@ -85,6 +87,7 @@ final class DdlWorker {
     this.host = host;
     this.receipts = receipts;
     this.cleaner = cleaner;
+    this.summaries = new EntrySummaries(context, host);
     this.scanning =
         new Duty(context.scheduler(), context.time(), Scheduler.Lane.COORDINATION, this::scan);
     this.rechecking =
@@ -128,7 +131,9 @@ final class DdlWorker {
           Optional.of(
               EngineException.of(
                   ErrorCode.REPLICA_IS_ALREADY_ACTIVE,
-                  "another server is active as %s in %s; give each server its own host_name or port. If this one replaces it, restart when its ZooKeeper session has expired",
+                  "another server is active as %s in %s; give each server its own host_name or"
+                      + " port. If this one replaces it, restart when its ZooKeeper session has"
+                      + " expired",
                   context.self(),
                   context.config().replicasPath()));
       throw refusal.get();
@@ -188,19 +193,7 @@ final class DdlWorker {
     boolean first = seen.isEmpty();
     seen.retainAll(new HashSet<>(names));
     List<String> fresh = names.stream().filter(name -> !seen.contains(name)).toList();
-    List<Read> reads = new ArrayList<>();
-    for (String name : fresh) {
-      reads.add(Read.data(context.entry(name)));
-      reads.add(Read.data(context.entry(name) + "/finished/" + context.self().id()));
-    }
-    Iterator<Optional<Znode>> nodes = DdlContext.readAll(session, reads).iterator();
-    List<Pending> found = new ArrayList<>();
-    for (String name : fresh) {
-      Optional<Znode> entry = nodes.next().filter(this::isForThisHost);
-      if (nodes.next().isEmpty() && entry.isPresent()) {
-        found.add(new Pending(new DdlTask(context, host, receipts, name, entry.get())));
-      }
-    }
+    List<Pending> found = unfinished(session, fresh);
     seen.addAll(fresh);
     List<DdlTask> unfinished;
     synchronized (this) {
@@ -216,6 +209,32 @@ final class DdlWorker {
       receipts.delete(receipt -> unfinished.stream().noneMatch(task -> task.owns(receipt)));
     }
     cleaner.queueHas(names.size());
+  }
+
+  /** Those of some entries that name this host, and have no status of it. */
+  private List<Pending> unfinished(Coordinator session, List<String> names) {
+    if (names.isEmpty()) {
+      return List.of();
+    }
+    List<Read> reads = new ArrayList<>(List.of(Read.data(context.config().path())));
+    names.forEach(
+        name -> reads.add(Read.data(context.entry(name) + "/finished/" + context.self().id())));
+    List<Optional<Znode>> nodes = DdlContext.readAll(session, reads);
+    List<String> open =
+        IntStream.range(0, names.size())
+            .filter(i -> nodes.get(i + 1).isEmpty())
+            .mapToObj(names::get)
+            .toList();
+    Iterator<Optional<Znode>> entries = summaries.read(session, nodes.get(0), open).iterator();
+    List<Pending> found = new ArrayList<>();
+    for (String name : open) {
+      entries
+          .next()
+          .filter(this::isForThisHost)
+          .ifPresent(
+              entry -> found.add(new Pending(new DdlTask(context, host, receipts, name, entry))));
+    }
+    return found;
   }
 
   /** An entry without a readable host list is answered by every host, with its error. */

@@ -11,6 +11,7 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -20,14 +21,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Waits for the hosts of one entry by watching its znodes. Confined to one thread, used once. */
+/**
+ * Waits for the hosts of one entry. It watches the statuses of a few hosts. Those of many hosts it
+ * counts at intervals and lists at the end, because a watch would list them once for each host.
+ * Confined to one thread, used once.
+ */
 final class EntryWait {
   /** After this time, the initiator reports hosts that no server has ever claimed. */
   private static final Duration UNCLAIMED_AFTER = Duration.ofSeconds(1);
+
+  private static final Duration SHORTEST_POLL = Duration.ofMillis(2);
+  private static final Duration LONGEST_POLL = Duration.ofSeconds(1);
 
   private static final String UNCLAIMED = "claimed by no server";
 
@@ -46,6 +55,13 @@ final class EntryWait {
 
   private int failures;
   private boolean watching;
+  private final boolean counting;
+  private final long begunNanos;
+
+  /** How many statuses there were when they were last listed. */
+  private int listed;
+
+  private final AtomicBoolean pollPending = new AtomicBoolean();
 
   /**
    * @param onlyActive whether to stop waiting when only inactive hosts remain
@@ -58,6 +74,8 @@ final class EntryWait {
     this.signal = context.scheduler().signal();
     this.watch = signal::raise;
     this.waiting = new LinkedHashSet<>(hosts);
+    this.counting = hosts.size() >= DdlContext.MANY_HOSTS;
+    this.begunNanos = context.time().monotonicNanos();
   }
 
   /** The finished hosts in the order in which they were seen, then the others. */
@@ -68,6 +86,9 @@ final class EntryWait {
       reportUnclaimed(notes);
       statement.await(signal, limit.minus(first), this::done);
     }
+    if (counting && !waiting.isEmpty()) {
+      collectLast();
+    }
     if (!waiting.isEmpty()) {
       describeUnfinished();
     }
@@ -77,6 +98,9 @@ final class EntryWait {
   private boolean done() {
     try {
       Coordinator session = context.ensemble().session();
+      if (counting) {
+        return poll(session);
+      }
       // A watch left by the last read would stay on the server until the entry is deleted.
       if (watching) {
         collect(session, Read.children(path + "/finished"));
@@ -95,6 +119,43 @@ final class EntryWait {
     }
   }
 
+  /** Lists the statuses only when there are enough of them to end the wait. */
+  private boolean poll(Coordinator session) {
+    Optional<Znode> finished = session.get(path + "/finished");
+    failures = 0;
+    long awaited = onlyActive ? online(session, waiting).size() : waiting.size();
+    if (finished.isEmpty() || finished.get().childCount() - listed >= awaited) {
+      collect(session, Read.children(path + "/finished"));
+      if (waiting.isEmpty() || (onlyActive && onlyInactiveRemain(session))) {
+        return true;
+      }
+    }
+    if (pollPending.compareAndSet(false, true)) {
+      // The wait is at most a tenth longer than with a watch.
+      long pauseNanos = (context.time().monotonicNanos() - begunNanos) / 10;
+      context
+          .scheduler()
+          .execute(
+              Scheduler.Lane.COORDINATION,
+              Duration.ofNanos(
+                  Math.max(SHORTEST_POLL.toNanos(), Math.min(LONGEST_POLL.toNanos(), pauseNanos))),
+              () -> {
+                pollPending.set(false);
+                signal.raise();
+              });
+    }
+    return false;
+  }
+
+  private void collectLast() {
+    try {
+      collect(context.ensemble().session(), Read.children(path + "/finished"));
+    } catch (SessionLostException e) {
+      DdlContext.LOG.log(
+          System.Logger.Level.DEBUG, "the statuses of " + name + " are not known", e);
+    }
+  }
+
   private void collect(Coordinator session, Read finishedHosts) {
     List<Optional<Znode>> nodes =
         session.read(List.of(finishedHosts, Read.children(path + "/active")));
@@ -107,7 +168,7 @@ final class EntryWait {
             name,
             waiting);
       }
-      context.createStatusDirectories(session, name, 1);
+      context.createStatusDirectories(session, name, Optional.empty());
       signal.raise(); // a missing znode takes no watch for its children
       return;
     }
@@ -128,37 +189,35 @@ final class EntryWait {
         results.add(new HostResult(host, status, state, false, waiting.size(), running.size()));
       }
     }
+    listed = finished.size();
   }
 
   private boolean onlyInactiveRemain(Coordinator session) {
-    for (HostId host : waiting) {
-      if (running.contains(host)) {
-        return false;
-      }
-      Boolean known = online.putIfAbsent(host, false);
-      if (known == null) {
-        Runnable changed =
-            () -> {
-              online.remove(host);
-              signal.raise();
-            };
-        try {
-          known =
-              session
-                  .read(List.of(Read.data(context.host(host) + "/active").watched(changed)))
-                  .get(0)
-                  .isPresent();
-        } catch (SessionLostException e) {
-          online.remove(host);
-          throw e;
-        }
-        online.replace(host, known);
-      }
-      if (known) {
-        return false;
-      }
+    return Collections.disjoint(waiting, running) && online(session, waiting).isEmpty();
+  }
+
+  /** Those of some hosts whose server is active. Each that is has a watch. */
+  private List<HostId> online(Coordinator session, Set<HostId> hosts) {
+    List<HostId> unknown =
+        hosts.stream().filter(host -> online.putIfAbsent(host, false) == null).toList();
+    List<Read> reads = new ArrayList<>();
+    for (HostId host : unknown) {
+      Runnable changed =
+          () -> {
+            online.remove(host);
+            signal.raise();
+          };
+      reads.add(Read.data(context.host(host) + "/active").watched(changed));
     }
-    return true;
+    try {
+      Iterator<Optional<Znode>> nodes = DdlContext.readAll(session, reads).iterator();
+      unknown.forEach(host -> online.replace(host, nodes.next().isPresent()));
+    } catch (SessionLostException e) {
+      unknown.forEach(online::remove);
+      throw e;
+    }
+    // A host whose watch has just fired counts until it is read again.
+    return hosts.stream().filter(host -> online.getOrDefault(host, true)).toList();
   }
 
   /** Why each remaining host is inactive; hosts that are active are left out. */

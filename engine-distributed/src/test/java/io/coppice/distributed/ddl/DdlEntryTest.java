@@ -2,6 +2,7 @@ package io.coppice.distributed.ddl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Golden;
@@ -27,10 +28,10 @@ class DdlEntryTest {
       hosts: ['a%2Eb:9000','%3A%3A1:1']
       initiator: a%2Eb:9000
       settings: alter_sync = 2, session_timezone = 'UTC'
-      tracing: 00000000-0000-0000-0000-000000000000
-      0
-
-      0
+      tracing: 0af76519-16cd-43dd-8448-eb211c80319c
+      13235353014750950193
+      congo=t61rcWkgMzE
+      1
       initial_query_id: id
       is_backup_restore: 0
       parent: -
@@ -52,6 +53,10 @@ class DdlEntryTest {
     assertThat(entry.hosts()).containsExactly(new HostId("a.b", 9000), new HostId("::1", 1));
     assertThat(entry.settings()).containsOnlyKeys("alter_sync", "session_timezone");
     assertThat(List.of(entry.queryId(), entry.user())).containsExactly("id", "me");
+    assertThat(entry.trace())
+        .isEqualTo(
+            TraceContext.parse(
+                "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", "congo=t61rcWkgMzE"));
     assertThat(ByteText.of(entry.bytes())).isEqualTo(NEWEST);
   }
 

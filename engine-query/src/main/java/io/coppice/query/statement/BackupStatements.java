@@ -4,6 +4,7 @@ import io.coppice.backup.BackupState;
 import io.coppice.backup.run.BackupSettings;
 import io.coppice.backup.run.Request;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
@@ -99,6 +100,7 @@ final class BackupStatements {
         context.client().isPresent(),
         queryId,
         context.client().map(Caller::user).orElse("default"),
+        context.client().map(Caller::trace).orElse(TraceContext.NONE),
         stop);
   }
 

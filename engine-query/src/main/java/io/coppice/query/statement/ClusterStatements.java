@@ -1,5 +1,6 @@
 package io.coppice.query.statement;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -113,7 +114,8 @@ final class ClusterStatements {
     if (version == 1 && settings.keySet().stream().anyMatch(DefinerLimits::isLimit)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "an entry of distributed_ddl_entry_format_version = 1 cannot carry the user's limits; use a later version");
+          "an entry of distributed_ddl_entry_format_version = 1 cannot carry the user's limits; use"
+              + " a later version");
     }
     if (settings.containsKey(Settings.MAX_EXECUTION_TIME)) {
       forwarded.put(Settings.MAX_EXECUTION_TIME, settings.get(Settings.MAX_EXECUTION_TIME));
@@ -136,7 +138,8 @@ final class ClusterStatements {
       if (!key.agrees(settings, Map.of())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "an entry of distributed_ddl_entry_format_version = 1 cannot carry %s, which may change the rows of this statement",
+            "an entry of distributed_ddl_entry_format_version = 1 cannot carry %s, which may change"
+                + " the rows of this statement",
             key);
       }
     }
@@ -186,7 +189,8 @@ final class ClusterStatements {
     if (version == 1 && forwarded.containsKey(Settings.TIMEZONE)) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "an entry of distributed_ddl_entry_format_version = 1 cannot carry session_timezone; name the zone in the expressions");
+          "an entry of distributed_ddl_entry_format_version = 1 cannot carry session_timezone; name"
+              + " the zone in the expressions");
     }
     return node.submit(
         new DdlEntry(
@@ -196,7 +200,8 @@ final class ClusterStatements {
             node.self(),
             forwarded,
             context.client().map(Caller::queryId).orElseGet(() -> uuid().toString()),
-            context.userName()),
+            context.userName(),
+            context.client().map(Caller::trace).orElse(TraceContext.NONE)),
         this::note);
   }
 
@@ -229,7 +234,8 @@ final class ClusterStatements {
         && create.engine().filter(ExistingUuids::pathHasUuid).isPresent()) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "below distributed_ddl_entry_format_version = 3 each host picks its own UUID, so the replicas would not find each other; give a path without {uuid}");
+          "below distributed_ddl_entry_format_version = 3 each host picks its own UUID, so the"
+              + " replicas would not find each other; give a path without {uuid}");
     }
     if (version < 3) {
       return create;
@@ -264,7 +270,8 @@ final class ClusterStatements {
         && DdlStatements.tables(statement).stream().anyMatch(name -> name.database().isEmpty())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "only some hosts of cluster %s have a default_database; name the database in the statement",
+          "only some hosts of cluster %s have a default_database; name the database in the"
+              + " statement",
           cluster.name());
     }
     return resolving.contains(true)

@@ -1,5 +1,6 @@
 package io.coppice.query.statement;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DdlStatements;
@@ -93,7 +94,8 @@ public final class DatabaseStatements {
                 .client()
                 .map(Caller::queryId)
                 .orElseGet(() -> context.engine().config().uuids().get().toString()),
-            context.userName());
+            context.userName(),
+            context.client().map(Caller::trace).orElse(TraceContext.NONE));
     Statement complete = statement instanceof CreateTable create ? withColumns(create) : statement;
     DdlOutput output = DdlOutput.of(context.settings());
     Duration timeout = DdlOutput.timeout(context.settings());

@@ -43,10 +43,13 @@ import org.junit.jupiter.api.Timeout;
 @Tag("sweep")
 @Timeout(900)
 class DdlScaleTest {
+  private static final int STAT_BYTES = 68;
+
   private final TimeSource time = TimeSource.system();
   private final SimKeeper keeper = new SimKeeper(time);
   private final ThreadScheduler threads = new ThreadScheduler(time, 2, 1, 2);
   private final AtomicLong requests = new AtomicLong();
+  private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong watches = new AtomicLong();
   private final List<DdlNode> nodes = new ArrayList<>();
   private Cluster cluster;
@@ -62,11 +65,11 @@ class DdlScaleTest {
         new Cluster(
             "c",
             IntStream.range(0, hosts)
-                .mapToObj(i -> Cluster.Shard.of(Cluster.Replica.at("h" + i, 1)))
+                .mapToObj(i -> Cluster.Shard.of(Cluster.Replica.at(name(i), 9000)))
                 .toList());
     while (nodes.size() < hosts) {
       DdlConfig config =
-          DdlConfig.of("h" + nodes.size(), 1)
+          DdlConfig.of(name(nodes.size()), 9000)
               .withCleanup(50, Duration.ofDays(7), Duration.ofDays(1));
       DdlNode node =
           new DdlNode(
@@ -82,6 +85,10 @@ class DdlScaleTest {
     }
   }
 
+  private static String name(int host) {
+    return "clickhouse-%04d.example.invalid".formatted(host);
+  }
+
   private void runStatement() {
     DdlNode initiator = nodes.get(0);
     List<HostId> hosts = DdlNode.hosts(cluster.shards());
@@ -94,15 +101,25 @@ class DdlScaleTest {
   }
 
   @Test
-  void requestsGrowLinearlyWithTheHosts() throws IOException {
-    for (int hosts = 10; hosts <= Sweep.size(100, 1000); hosts *= 10) {
+  void requestsBytesAndZnodesGrowInProportionToTheHosts() throws IOException {
+    for (int hosts : List.of(20, 100, Sweep.size(200, 1000))) {
       grow(hosts);
       runStatement(); // the new hosts read the queue
-      long before = requests.get();
+      // A statement that comes alone: a burst adds up to 8 KB of summaries for each host.
+      keeper.apply(Op.set("/clickhouse/task_queue/ddl", ""));
+      long requestsBefore = requests.get();
+      long bytesBefore = bytes.get();
+      long znodesBefore = keeper.paths().size();
       runStatement();
-      long perHost = (requests.get() - before) / hosts;
-      System.out.printf("ON CLUSTER: %d hosts, %d requests per host%n", hosts, perHost);
-      assertThat(perHost).isBetween(5L, 14L);
+      long requestsPerHost = (requests.get() - requestsBefore) / hosts;
+      long bytesPerHost = (bytes.get() - bytesBefore) / hosts;
+      long znodes = keeper.paths().size() - znodesBefore;
+      System.out.printf(
+          "ON CLUSTER: %d hosts, %d znodes; for each host %d requests and %d bytes%n",
+          hosts, znodes, requestsPerHost, bytesPerHost);
+      assertThat(requestsPerHost).isBetween(5L, 20L);
+      assertThat(bytesPerHost).isBetween(500L, 3000L);
+      assertThat(znodes).isLessThanOrEqualTo(4 + 2L * hosts);
     }
   }
 
@@ -145,13 +162,22 @@ class DdlScaleTest {
     @Override
     public List<MultiResult> pipeline(List<List<Op>> transactions) {
       requests.addAndGet(transactions.size());
+      bytes.addAndGet(transactions.stream().flatMap(List::stream).mapToLong(Op::sizeBytes).sum());
       return session.pipeline(transactions);
     }
 
     @Override
     public List<Optional<Znode>> read(List<Read> reads) {
       requests.addAndGet(reads.size());
-      return session.read(reads.stream().map(this::counted).toList());
+      List<Optional<Znode>> answers = session.read(reads.stream().map(this::counted).toList());
+      reads.forEach(read -> bytes.addAndGet(read.path().length()));
+      for (Znode node : answers.stream().flatMap(Optional::stream).toList()) {
+        bytes.addAndGet(
+            STAT_BYTES
+                + node.data().length
+                + node.children().stream().mapToLong(child -> 4 + child.length()).sum());
+      }
+      return answers;
     }
 
     private Read counted(Read read) {

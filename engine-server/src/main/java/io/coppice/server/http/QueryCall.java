@@ -75,7 +75,10 @@ final class QueryCall {
             asked.user().name(),
             asked.readOnly() || lasting.readOnly(),
             asked.queryId(),
-            this::progressed);
+            this::progressed,
+            0,
+            Optional.empty(),
+            asked.trace());
     this.session = lasting.copyFor(caller);
     session.onNote(notes);
     this.progress = asked.progress();

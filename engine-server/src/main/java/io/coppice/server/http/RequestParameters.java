@@ -1,5 +1,6 @@
 package io.coppice.server.http;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.access.Members;
@@ -90,6 +91,13 @@ final class RequestParameters {
     user = admission.login(name, password, from);
   }
 
+  /** The trace that the client names. */
+  TraceContext trace() {
+    return header("traceparent")
+        .map(parent -> TraceContext.parse(parent, header("tracestate").orElse("")))
+        .orElse(TraceContext.NONE);
+  }
+
   /** Whether a request names a user. */
   static boolean namesUser(Request request) {
     return request.getHeaders().contains("Authorization")
@@ -127,7 +135,8 @@ final class RequestParameters {
     if (structure == null && types == null) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the form has the file %s, which is an external table: give %s_structure or %s_types; the rows of an INSERT are the whole body",
+          "the form has the file %s, which is an external table: give %s_structure or %s_types; the"
+              + " rows of an INSERT are the whole body",
           name,
           name,
           name);

@@ -183,7 +183,8 @@ final class NativeQuery implements AutoCloseable {
             () -> {},
             secondary() ? Math.max(1, packet.client().distributedDepth()) : 0,
             Optional.of(packet.client().initialUser())
-                .filter(name -> secondary() && !name.isEmpty()));
+                .filter(name -> secondary() && !name.isEmpty()),
+            packet.client().trace());
     Session own = lasting.copyFor(caller);
     session = Optional.of(own);
     CustomSettings names = CustomSettings.of(client.admission().engine());

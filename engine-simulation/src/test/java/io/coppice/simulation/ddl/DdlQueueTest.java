@@ -3,6 +3,7 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -12,10 +13,15 @@ import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.query.Caller;
+import io.coppice.query.Session;
+import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.ServerState;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.ddl.DdlWorld.Variant;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -73,7 +79,8 @@ class DdlQueueTest {
             CREATE,
             "CREATE TABLE p ON CLUSTER 'grid' AS t ENGINE = MergeTree ORDER BY k",
             "INSERT INTO t VALUES (1, 1), (2, 2)",
-            "ALTER TABLE t ON CLUSTER grid ADD COLUMN s String DEFAULT 'it''s\\n', MODIFY SETTING parts_to_throw_insert = 77",
+            "ALTER TABLE t ON CLUSTER grid ADD COLUMN s String DEFAULT 'it''s\\n"
+                + "', MODIFY SETTING parts_to_throw_insert = 77",
             version == 1 // whose tables have the formats of 18.16
                 ? "ALTER TABLE t ON CLUSTER grid DELETE WHERE k = 2"
                 : "DELETE FROM t ON CLUSTER grid WHERE k = 2",
@@ -101,9 +108,51 @@ class DdlQueueTest {
         .hasSize(version >= 3 ? 1 : 3);
     assertThat(
             sql(
-                "SELECT DISTINCT entry_version, initiator_host, cluster, toString(status), exception_code = 0, settings['max_threads'] FROM system.distributed_ddl_queue"))
+                "SELECT DISTINCT entry_version, initiator_host, cluster, toString(status),"
+                    + " exception_code = 0, settings['max_threads'] FROM"
+                    + " system.distributed_ddl_queue"))
         .containsExactly(
             (version == 3 ? 2 : version) + "\ta\tgrid\tFinished\t1\t" + (version >= 2 ? "3" : ""));
+  }
+
+  @Test
+  void everyHostLogsTheTraceOfAStatement() {
+    start();
+    String parent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+    sql("CREATE DATABASE r ON CLUSTER grid ENGINE = Replicated('/db', '{shard}', '{replica}')");
+    cluster.a.call(
+        Duration.ofMinutes(5),
+        engine -> {
+          ServerState server = new ServerState(new ProcessList(cluster.world.time(), 0), List.of());
+          Session client =
+              new Session(engine)
+                  .copyFor(
+                      new Caller(
+                          server,
+                          "default",
+                          false,
+                          "mine",
+                          () -> {},
+                          0,
+                          Optional.empty(),
+                          TraceContext.parse(parent, "a=b")));
+          client.execute(CREATE).close();
+          client.execute("CREATE TABLE r.t (k UInt8) ENGINE = MergeTree ORDER BY k").close();
+          return engine;
+        });
+    List<String> traced =
+        cluster.world.logged().stream()
+            .filter(line -> line.contains(" query_id=mine traceparent=" + parent))
+            .toList();
+    for (String host : List.of("a", "b", "c")) {
+      assertThat(traced)
+          .filteredOn(
+              line ->
+                  line.matches(
+                      "INFO .* ends on (%1$s:9000|[12][|]%1$s) with code 0".formatted(host)))
+          .as("%s in %s", host, traced)
+          .hasSize(2);
+    }
   }
 
   @Test
@@ -331,7 +380,8 @@ class DdlQueueTest {
   void aLightweightUpdateIsNeverRunTwice() {
     start();
     sql(
-        "CREATE TABLE p ON CLUSTER grid (k UInt8, v Int32) ENGINE = MergeTree ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+        "CREATE TABLE p ON CLUSTER grid (k UInt8, v Int32) ENGINE = MergeTree ORDER BY k SETTINGS"
+            + " enable_block_number_column = 1, enable_block_offset_column = 1");
     cluster.c.sql("INSERT INTO p VALUES (1, 1)");
     cluster.crashAt(cluster.c, SimEnsemble.touching("/finished/c"));
     cluster.submit(cluster.a, "UPDATE p ON CLUSTER grid SET v = v + 1 WHERE 1");
@@ -350,7 +400,8 @@ class DdlQueueTest {
         .keeper()
         .apply(Op.create(Op.Kind.CREATE_SEQUENTIAL, DdlWorld.QUEUE + "/query-", entry));
     cluster.world.run(Duration.ofSeconds(5));
-    return sql("SELECT toString(exception_code) FROM system.distributed_ddl_queue ORDER BY entry DESC LIMIT 1")
+    return sql("SELECT toString(exception_code) FROM system.distributed_ddl_queue ORDER BY entry"
+            + " DESC LIMIT 1")
         .get(0);
   }
 
@@ -367,17 +418,20 @@ class DdlQueueTest {
             .map(setting -> setting.name() + " = 'other'")
             .collect(Collectors.joining(", "));
     String profile =
-        "compatibility = '24.3', enable_analyzer = false, max_sessions_for_user = 5, alter_sync = 2";
+        "compatibility = '24.3', enable_analyzer = false, max_sessions_for_user = 5, alter_sync ="
+            + " 2";
     String more =
         profile
-            + ", transform_null_in = true, of_a_later_release = 1, max_threads = 'x', additional_table_filters = {'t':'k > 0 OR \\', }\\' = \\'\\''}";
+            + ", transform_null_in = true, of_a_later_release = 1, max_threads = 'x',"
+            + " additional_table_filters = {'t':'k > 0 OR \\', }\\' = \\'\\''}";
     assertThat(
             List.of(
                 fromClickHouse("ALTER TABLE t ON CLUSTER grid MODIFY COMMENT 'c'", every),
                 fromClickHouse("ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8", more),
                 fromClickHouse("ALTER TABLE t ON CLUSTER grid UPDATE v = 2 WHERE k IN (1)", more),
                 fromClickHouse(
-                    "CREATE TABLE u ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT * FROM t",
+                    "CREATE TABLE u ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT * FROM"
+                        + " t",
                     profile)))
         .containsOnly("0");
     assertThat(sql("SELECT comment FROM system.tables WHERE name = 't'")).containsExactly("c");
@@ -387,7 +441,8 @@ class DdlQueueTest {
                     "ALTER TABLE t ON CLUSTER grid ADD COLUMN x UInt8",
                     "data_type_default_nullable = true"),
                 fromClickHouse(
-                    "CREATE TABLE w ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT * FROM t",
+                    "CREATE TABLE w ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT * FROM"
+                        + " t",
                     "transform_null_in = true")))
         .containsOnly("48");
   }
@@ -401,7 +456,8 @@ class DdlQueueTest {
         "CREATE INDEX j ON t ON CLUSTER grid (k, v) TYPE set(1) GRANULARITY 3");
     for (String query :
         List.of(
-            "CREATE INDEX IF NOT EXISTS i ON default.t ON CLUSTER grid k + 1 TYPE minmax GRANULARITY 2",
+            "CREATE INDEX IF NOT EXISTS i ON default.t ON CLUSTER grid k + 1 TYPE minmax"
+                + " GRANULARITY 2",
             "DROP INDEX j ON default.t ON CLUSTER grid",
             "DROP INDEX IF EXISTS j ON default.t ON CLUSTER grid")) {
       assertThat(fromClickHouse(query, "max_threads = 1")).as(query).isEqualTo("0");

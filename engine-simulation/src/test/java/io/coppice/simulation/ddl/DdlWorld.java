@@ -177,8 +177,12 @@ final class DdlWorld implements AutoCloseable {
 
   /** Runs statements in one session, and returns the rows of the last. */
   List<String> sql(SimReplica machine, String... statements) {
+    return sql(machine, Duration.ofMinutes(30), statements);
+  }
+
+  static List<String> sql(SimReplica machine, Duration patience, String... statements) {
     return machine.call(
-        Duration.ofMinutes(30),
+        patience,
         engine -> {
           Session session = new Session(engine);
           List<String> rows = new ArrayList<>();

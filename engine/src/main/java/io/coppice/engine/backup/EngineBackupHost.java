@@ -200,7 +200,8 @@ public final class EngineBackupHost implements BackupHost {
                 node.self(),
                 Map.of(),
                 request.queryId(),
-                request.user()),
+                request.user(),
+                request.trace()),
             note -> {});
     return node.await(entry, ids, START_LIMIT, true, note -> {});
   }
