@@ -12,7 +12,7 @@ import java.util.Map;
  * What two contenders have reached in some rounds; more is better where a name ends in "/s". For
  * one thread.
  */
-final class Figures {
+public final class Figures {
   private final Map<String, Map<Object, List<Double>>> figures = new LinkedHashMap<>();
 
   private final String peer;
@@ -22,24 +22,24 @@ final class Figures {
   }
 
   /** Figures beside those of another release of ClickHouse. */
-  Figures(String peer) {
+  public Figures(String peer) {
     this.peer = peer;
   }
 
   /** Notes a figure; Coppice's comes first. */
-  void note(Object who, String name, double value) {
+  public void note(Object who, String name, double value) {
     figures
         .computeIfAbsent(name, any -> new LinkedHashMap<>())
         .computeIfAbsent(who, any -> new ArrayList<>())
         .add(value);
   }
 
-  void clear() {
+  public void clear() {
     figures.clear();
   }
 
   /** Prints medians as a table. */
-  void print(PrintStream out) {
+  public void print(PrintStream out) {
     out.println(
         "| median (least to most) | Coppice | "
             + peer

@@ -37,6 +37,7 @@ class CatchUpTest {
     FROZEN;
 
     void begin(DdlWorld cluster) {
+      cluster.world.run(Duration.ofMillis(500)); // a request in flight would tell b of its expiry
       switch (this) {
         case STOPPED -> cluster.b.stop();
         case CUT_OFF -> cluster.b.ensemble().setReachable(false);
@@ -196,8 +197,10 @@ class CatchUpTest {
       db.sql(
           db.a,
           "CREATE TABLE t " + PLAIN,
-          "SET distributed_ddl_task_timeout = 0, database_replicated_allow_replicated_engine_arguments = 1",
-          "CREATE TABLE bad (k UInt8) ENGINE = ReplicatedMergeTree('/t/{shard}', '{shard}') ORDER BY k");
+          "SET distributed_ddl_task_timeout = 0,"
+              + " database_replicated_allow_replicated_engine_arguments = 1",
+          "CREATE TABLE bad (k UInt8) ENGINE = ReplicatedMergeTree('/t/{shard}', '{shard}') ORDER"
+              + " BY k");
       db.world.run(Duration.ofMinutes(2));
 
       assertReadOnly(() -> insertInto(db.cluster, "r.t"), "can't create table r.bad");
@@ -283,7 +286,8 @@ class CatchUpTest {
     try (DdlWorld cluster = new DdlWorld(SEED)) {
       cluster.sql(
           cluster.a,
-          "CREATE TABLE t ON CLUSTER grid (k UInt8, v UInt8 DEFAULT 1) ENGINE = ReplicatedMergeTree ORDER BY k");
+          "CREATE TABLE t ON CLUSTER grid (k UInt8, v UInt8 DEFAULT 1) ENGINE = ReplicatedMergeTree"
+              + " ORDER BY k");
       absence.begin(cluster);
       cluster.sql(cluster.a, "ALTER TABLE t MODIFY COLUMN v Int32 DEFAULT 2");
       absence.end(cluster);
@@ -309,7 +313,8 @@ class CatchUpTest {
           () ->
               db.sql(
                   db.b,
-                  "SET distributed_ddl_task_timeout = 0, replication_wait_for_inactive_replica_timeout = 1200",
+                  "SET distributed_ddl_task_timeout = 0,"
+                      + " replication_wait_for_inactive_replica_timeout = 1200",
                   statement));
       db.world.run(Duration.ofSeconds(10));
 

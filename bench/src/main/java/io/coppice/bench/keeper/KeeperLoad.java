@@ -1,4 +1,4 @@
-package io.coppice.bench;
+package io.coppice.bench.keeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

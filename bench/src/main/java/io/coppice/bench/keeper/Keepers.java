@@ -1,6 +1,7 @@
-package io.coppice.bench;
+package io.coppice.bench.keeper;
 
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.bench.Figures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

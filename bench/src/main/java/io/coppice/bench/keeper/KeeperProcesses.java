@@ -1,4 +1,4 @@
-package io.coppice.bench;
+package io.coppice.bench.keeper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -67,7 +67,11 @@ final class KeeperProcesses implements AutoCloseable {
       Files.writeString(directory.resolve("myid"), arguments[2]);
       StringBuilder text =
           new StringBuilder(
-              "tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\n4lw.commands.whitelist=srvr,mntr\n");
+              "tickTime=2000\n"
+                  + "initLimit=10\n"
+                  + "syncLimit=5\n"
+                  + "admin.enableServer=false\n"
+                  + "4lw.commands.whitelist=srvr,mntr\n");
       text.append(
           "clientPortAddress=127.0.0.1\nclientPort="
               + ports.get(id - 1)
