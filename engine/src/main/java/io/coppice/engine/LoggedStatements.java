@@ -73,7 +73,12 @@ public final class LoggedStatements {
    * @param settings that the replicas run it with
    */
   public record Sender(
-      Map<String, Literal> settings, String queryId, String user, TraceContext trace) {}
+      Map<String, Literal> settings, String queryId, String user, TraceContext trace) {
+    /** A sender whose statement is not traced. */
+    public Sender(Map<String, Literal> settings, String queryId, String user) {
+      this(settings, queryId, user, TraceContext.NONE);
+    }
+  }
 
   /** A statement that is committed, and the replica to wait at. */
   public record Committed(DatabaseReplica replica, DatabaseReplica.Submitted statement) {}
@@ -174,9 +179,7 @@ public final class LoggedStatements {
     if (database.isEmpty()) {
       return false;
     }
-    Sender sender =
-        new Sender(
-            settings, engine.config().uuids().get().toString(), "default", TraceContext.NONE);
+    Sender sender = new Sender(settings, engine.config().uuids().get().toString(), "default");
     submit(
         withKind(statement),
         Catalog.DEFAULT_DATABASE,
@@ -267,9 +270,7 @@ public final class LoggedStatements {
     if (databases.find(database).isEmpty()) {
       return false;
     }
-    Sender sender =
-        new Sender(
-            Map.of(), engine.config().uuids().get().toString(), "default", TraceContext.NONE);
+    Sender sender = new Sender(Map.of(), engine.config().uuids().get().toString(), "default");
     DatabaseReplica replica = databases.replica(database);
     replica.sync(limit(sender), false);
     if (registry.find(create.name()).isEmpty()) {
