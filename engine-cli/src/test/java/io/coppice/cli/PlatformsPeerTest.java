@@ -250,7 +250,7 @@ class PlatformsPeerTest {
     } finally {
       process.destroyForcibly();
     }
-    assertThat(Files.readString(output).lines())
+    assertThat(PlatformPeer.withoutWine(Files.readString(output)).lines())
         .satisfiesExactly(
             line -> assertThat(line).isEqualTo("a & b!\t1\t6"),
             line -> assertThat(line).isEqualTo("status 0"),
