@@ -3,11 +3,10 @@ package io.coppice.architecture.ci;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
-import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -118,10 +117,10 @@ final class TestJvm implements AutoCloseable {
   }
 
   public static void main(String[] arguments) throws IOException {
-    BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    InputStream requests = System.in;
     System.setIn(InputStream.nullInputStream());
     try {
-      for (String line = requests.readLine(); line != null; line = requests.readLine()) {
+      for (String line = readLine(requests); !line.isEmpty(); line = readLine(requests)) {
         String[] request = line.split("\t", -1);
         System.setProperty("java.class.path", request[2].replace(':', File.pathSeparatorChar));
         Counts counts = new Counts(request[0]);
@@ -143,6 +142,15 @@ final class TestJvm implements AutoCloseable {
     } finally {
       System.exit(1); // threads of tests must not keep the JVM alive
     }
+  }
+
+  /** Empty at the end. A reader would ask the pipe what is available, which fails under Wine. */
+  private static String readLine(InputStream in) throws IOException {
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
+      line.write(next);
+    }
+    return line.toString(UTF_8);
   }
 
   /** Counts the tests of a class, and prints each one that does not pass. */
