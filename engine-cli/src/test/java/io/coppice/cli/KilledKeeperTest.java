@@ -3,6 +3,8 @@ package io.coppice.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
@@ -13,6 +15,8 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import io.coppice.fixtures.peer.FreePorts;
+import io.coppice.keeper.store.Snapshot;
+import io.coppice.keeper.store.SnapshotFile;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -64,6 +68,7 @@ class KilledKeeperTest {
   private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
 
   private volatile boolean writing = true;
+  private volatile Duration pause = Duration.ofMillis(10);
 
   @TempDir Path directory;
 
@@ -80,6 +85,54 @@ class KilledKeeperTest {
     run(2);
   }
 
+  @Test
+  @Tag("slow")
+  void aKeeperWhoseTreeWasDamagedRejoinsUnaidedWhileClientsWrite() throws Exception {
+    whileWriting(
+        () -> {
+          // A second snapshot would replace the damaged tree before anybody has compared it.
+          await(() -> acknowledged.size() > 4700);
+          Duration brisk = pause;
+          pause = Duration.ofSeconds(2);
+          int victim = (leader() + 1) % 3;
+          Path home = directory.resolve("keeper" + victim);
+          await(
+              () ->
+                  Stream.of(home.resolve("snapshots").toFile().list())
+                      .anyMatch(name -> name.endsWith(".snapshot")));
+          keepers[victim].destroyForcibly().waitFor();
+          // As after a flipped bit in memory: each snapshot has another tree, and that tree's
+          // digest.
+          Disk disk = new LocalDisk(home);
+          for (Disk.Entry file : disk.list("snapshots", name -> name.endsWith(".snapshot"))) {
+            String path = "snapshots/" + file.name();
+            Snapshot old = SnapshotFile.read(disk, path, SnapshotFile.Digest.COMPUTE);
+            disk.delete(path);
+            SnapshotFile.write(
+                disk,
+                path,
+                new Snapshot(
+                    old.index(),
+                    old.term(),
+                    old.membership(),
+                    old.tree().withData("/zookeeper/quota", new byte[1])),
+                true);
+          }
+          start(victim);
+          await(() -> Files.exists(home.resolve("evidence-1")) && srvr(victim).contains("Mode: "));
+          assertThat(keepers[victim].isAlive()).isTrue();
+          assertThat(
+                  Cli.run(
+                          "keeper",
+                          "diff",
+                          home.resolve("evidence-1"),
+                          directory.resolve("keeper" + (victim + 1) % 3))
+                      .text())
+              .contains("/zookeeper/quota: data (1 and 0 bytes)");
+          pause = brisk;
+        });
+  }
+
   /** Run it in a network namespace of its own, as by {@code unshare -rn mvn -o ...}. */
   @Test
   @Tag("hunt")
@@ -88,7 +141,8 @@ class KilledKeeperTest {
         .as("the routes of an empty network namespace")
         .hasSizeLessThan(2);
     shell(
-        "ip link set lo up && ip link add hub type bridge && ip addr add 10.77.0.254/24 dev hub && ip link set hub up");
+        "ip link set lo up && ip link add hub type bridge && ip addr add 10.77.0.254/24 dev hub &&"
+            + " ip link set hub up");
     for (int i = 0; i < 3; i++) {
       Process holder = new ProcessBuilder("unshare", "-n", "sh", "-c", "echo && exec cat").start();
       namespaces.add(holder);
@@ -119,6 +173,26 @@ class KilledKeeperTest {
   }
 
   private void run(int kindCount) throws Exception {
+    whileWriting(
+        () -> {
+          for (int fault = 0; fault < FAULTS; fault++) {
+            awaitProgress();
+            inject(fault % kindCount, fault / kindCount % 2 == 0 ? leader() : random.nextInt(3));
+          }
+          awaitProgress();
+          Stream.of(keepers).forEach(Process::destroyForcibly);
+          for (int i = 0; i < 3; i++) {
+            keepers[i].waitFor();
+            start(i);
+          }
+        });
+  }
+
+  private interface Faults {
+    void inject() throws Exception;
+  }
+
+  private void whileWriting(Faults faults) throws Exception {
     ports.addAll(FreePorts.next(6));
     for (int i = 0; i < 3; i++) {
       start(i);
@@ -129,16 +203,7 @@ class KilledKeeperTest {
           IntStream.range(0, WRITERS)
               .mapToObj(writer -> threads.submit(() -> write(writer)))
               .toList();
-      for (int fault = 0; fault < FAULTS; fault++) {
-        awaitProgress();
-        inject(fault % kindCount, fault / kindCount % 2 == 0 ? leader() : random.nextInt(3));
-      }
-      awaitProgress();
-      Stream.of(keepers).forEach(Process::destroyForcibly);
-      for (int i = 0; i < 3; i++) {
-        keepers[i].waitFor();
-        start(i);
-      }
+      faults.inject();
       awaitProgress();
       writing = false;
       for (Future<Void> writer : writers) {
@@ -153,11 +218,7 @@ class KilledKeeperTest {
     Cli.Result diff =
         Cli.run("keeper", "diff", directory.resolve("keeper0"), directory.resolve("keeper1"));
     assertThat(diff.text()).startsWith("no differences at log index ");
-    System.out.println(
-        acknowledged.size()
-            + " acknowledged writes are on all members after "
-            + FAULTS
-            + " faults");
+    System.out.println(acknowledged.size() + " acknowledged writes are on all members");
   }
 
   private void inject(int kind, int victim) throws Exception {
@@ -278,7 +339,7 @@ class KilledKeeperTest {
         } catch (SessionLostException e) {
           TimeSource.system().pause(Duration.ofMillis(50));
         }
-        TimeSource.system().pause(Duration.ofMillis(10));
+        TimeSource.system().pause(pause);
       }
     }
     return null;

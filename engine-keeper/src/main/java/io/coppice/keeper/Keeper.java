@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A ZooKeeper-compatible server in this process, alone or as a member of an ensemble. It closes
- * itself when its tree diverges or its disk fails, and says so through {@link #stopped}.
- * Thread-safe; its owner closes it.
+ * itself when its disk fails, or its tree diverges and it may not recover, and says so through
+ * {@link #stopped}. Thread-safe; its owner closes it.
  *
  * <pre>{@code
  * try (Keeper keeper = Keeper.start(directory);

@@ -39,7 +39,22 @@ public record KeeperSettings(SortedMap<String, String> values) {
           "session_timeout_ms",
           "snapshot_distance",
           "compress_snapshots_with_zstd_format",
-          "ttl_gc_period_ms");
+          "ttl_gc_period_ms",
+          "recover_automatically",
+          "recover_interval_ms",
+          "snapshots_to_keep",
+          "snapshot_changed_percent",
+          "reserved_log_items",
+          "rotate_log_storage_interval",
+          "max_log_file_size",
+          "log_file_overallocate_size",
+          "latest_logs_cache_size_threshold",
+          "latest_logs_cache_entry_count_threshold",
+          // These have no effect.
+          "force_sync",
+          "compress_logs",
+          "startup_read_max_streams",
+          "startup_read_buffer_size");
 
   /** Nothing is set. */
   public static final KeeperSettings NONE = new KeeperSettings(new TreeMap<>());

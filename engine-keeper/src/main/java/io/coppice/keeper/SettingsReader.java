@@ -7,6 +7,8 @@ import io.coppice.keeper.raft.ReplicaConfig;
 import io.coppice.keeper.session.ClientLimits;
 import io.coppice.keeper.state.Identity;
 import io.coppice.keeper.store.Changelog;
+import io.coppice.keeper.store.PreallocatedFile;
+import io.coppice.keeper.store.Snapshots;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.security.KeyStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -71,10 +74,34 @@ final class SettingsReader {
             : digest ? ReplicaConfig.DigestMode.INCREMENTAL : ReplicaConfig.DigestMode.OFF,
         (int) number("snapshot_distance", 100_000, 10, 10_000_000),
         flag("compress_snapshots_with_zstd_format", true),
-        new Changelog.Limits(16L * MEBIBYTE, share(32, 4, 32)),
+        logLimits(),
         number("max_memory_usage_soft_limit", HEAP_BYTES / 3, 1, Long.MAX_VALUE),
         number("ttl_gc_period_ms", 10_000, 100, DAY_MILLIS),
-        tampering);
+        tampering,
+        new Snapshots.Policy(
+            (int) number("snapshots_to_keep", 3, 1, 1000),
+            number("reserved_log_items", 100_000, 0, 10_000_000),
+            (int) number("snapshot_changed_percent", 20, 0, 100)),
+        flag("recover_automatically", true)
+            ? OptionalLong.of(number("recover_interval_ms", 3_600_000, 0, 365L * DAY_MILLIS))
+            : OptionalLong.empty());
+  }
+
+  private Changelog.Limits logLimits() {
+    flag("force_sync", true);
+    flag("compress_logs", false);
+    long cacheBytes = number("latest_logs_cache_size_threshold", 0, 0, Long.MAX_VALUE);
+    long cacheEntries = number("latest_logs_cache_entry_count_threshold", 0, 0, Long.MAX_VALUE);
+    return new Changelog.Limits(
+        number("max_log_file_size", 16L * MEBIBYTE, 4096, 128L * MEBIBYTE),
+        // The same size limits the commands that wait, so a smaller one would throttle writes.
+        cacheBytes == 0
+            ? share(32, 4, 32)
+            : Math.max(MEBIBYTE, Math.min(cacheBytes, HEAP_BYTES / 16)),
+        number("rotate_log_storage_interval", 100_000, 1, Long.MAX_VALUE),
+        cacheEntries == 0 ? Long.MAX_VALUE : cacheEntries,
+        (int)
+            number("log_file_overallocate_size", PreallocatedFile.AHEAD_BYTES, 0, 64L * MEBIBYTE));
   }
 
   /** A fraction of the heap, between two sizes in MiB. */

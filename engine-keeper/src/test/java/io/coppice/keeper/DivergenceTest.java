@@ -6,6 +6,7 @@ import io.coppice.fixtures.Sweep;
 import io.coppice.keeper.raft.DigestMismatchException;
 import io.coppice.keeper.raft.ReplicaConfig;
 import io.coppice.keeper.store.Comparison;
+import io.coppice.keeper.store.Snapshots;
 import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +27,7 @@ class DivergenceTest {
             + (inCommit ? ", commit" : ""));
     Simulation world = new Simulation(seed, seed % 2 == 0 ? 3 : 5);
     world.expectsMismatch = true;
+    world.members.forEach(member -> member.snapshots = new Snapshots.Policy(3, 0, 100));
     world.snapshotDistance = seed % 3 == 0 ? 10_000 : 150;
     world.run(2000 + world.random.nextInt(6000));
     SimMember odd =

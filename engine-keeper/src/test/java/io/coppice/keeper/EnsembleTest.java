@@ -149,7 +149,7 @@ class EnsembleTest {
       ensemble.awaitLeader();
       Keeper odd =
           Keeper.start(
-              ensemble.settings(3),
+              ensemble.settings(3).with("recover_automatically", false),
               (committing, index, tree) ->
                   tree.find("/trigger") != null ? tree.withData("/a", new byte[2]) : tree);
       try (odd;
@@ -161,7 +161,8 @@ class EnsembleTest {
         assertThat(odd.mode()).isEmpty();
         assertThat(KeeperTools.diff(ensemble.directory(3), ensemble.directory(1)).differences())
             .containsExactly("/a: data (2 and 1 bytes)");
-        assertThatThrownBy(() -> ensemble.start(3))
+        assertThatThrownBy(
+                () -> Keeper.start(ensemble.settings(3).with("recover_automatically", false)))
             .hasMessageContainingAll("stopped at a digest mismatch", "--recover");
 
         ensemble.running.put(3, Keeper.start(ensemble.settings(3).with("recover", true)));

@@ -9,9 +9,11 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.keeper.state.Tree;
+import io.coppice.keeper.store.LogContents;
 import io.coppice.keeper.store.Membership;
 import io.coppice.keeper.store.Snapshot;
 import io.coppice.keeper.store.SnapshotFile;
+import io.coppice.keeper.store.Snapshots;
 import io.coppice.keeper.wire.OpCode;
 import io.coppice.keeper.wire.PacketWriter;
 import java.io.IOException;
@@ -38,7 +40,9 @@ class FilesTest {
   @TempDir Path directory;
 
   private KeeperSettings settings() {
-    return KeeperSettings.at(directory).with("snapshot_distance", 30);
+    return KeeperSettings.at(directory)
+        .with("snapshot_distance", 30)
+        .with("snapshot_changed_percent", 0);
   }
 
   private void fill(KeeperSettings settings) throws Exception {
@@ -107,6 +111,31 @@ class FilesTest {
     assertThat(files("snapshots")).hasSize(3);
     assertThat(znodes(settings().with("digest_enabled", false))).isEqualTo(2 * WRITES);
     assertThat(znodes(settings().with("snapshot_distance", 10))).isEqualTo(2 * WRITES);
+  }
+
+  @Test
+  void theSettingsDecideWhichFilesStay() throws Exception {
+    KeeperSettings rotating =
+        settings()
+            .with("rotate_log_storage_interval", 10)
+            .with("latest_logs_cache_entry_count_threshold", 1)
+            .with("log_file_overallocate_size", 0)
+            .with("force_sync", false);
+    fill(rotating.with("snapshots_to_keep", 2));
+    assertThat(files("snapshots")).hasSize(2);
+    assertThat(files("changelog"))
+        .hasSizeGreaterThan(9)
+        .allMatch(file -> file.toFile().length() < 4096);
+    assertThat(LogContents.read(new LocalDisk(directory)).baseIndex())
+        .as("reserved by default")
+        .isZero();
+
+    fill(rotating.with("snapshots_to_keep", 1).with("reserved_log_items", 50));
+    assertThat(files("snapshots")).hasSize(1);
+    long newest = new Snapshots(new LocalDisk(directory), true, true).list().get(0).index();
+    assertThat(LogContents.read(new LocalDisk(directory)).baseIndex())
+        .isBetween(newest - 90, newest - 50);
+    assertThat(znodes(settings())).isEqualTo(2 * WRITES);
   }
 
   @Test
@@ -238,8 +267,8 @@ class FilesTest {
     wrong.forEach(
         (settings, words) ->
             assertThatThrownBy(() -> Keeper.start(settings)).hasMessageContaining(words));
-    assertThatThrownBy(() -> settings().with("force_sync", false))
-        .hasMessageContaining("has no setting force_sync");
+    assertThatThrownBy(() -> settings().with("quorum_reads", false))
+        .hasMessageContaining("has no setting quorum_reads");
     assertThat(directory).isEmptyDirectory();
   }
 }

@@ -58,7 +58,7 @@ final class SimClient {
             || world.nowMillis() - heardMillis > 4000
             || world.faulty && random.nextInt(60) == 0)) {
       if (random.nextBoolean()) {
-        wire.server.run(wire.connection::close);
+        wire.server.clientThread.run(wire.connection::close);
       }
       wire = null;
       if (world.faulty && random.nextInt(5) == 0) {
@@ -93,7 +93,7 @@ final class SimClient {
   }
 
   private void request() {
-    if (random.nextInt(3) == 0) {
+    if (world.onlyReading || random.nextInt(3) == 0) {
       sent.add(new Sent(++xid, null));
       wire.toServer(Requests.packet(xid, OpCode.GET_DATA, Requests.read(SimChecks.REGISTER, true)));
       return;
@@ -159,6 +159,7 @@ final class SimClient {
       } else {
         int version = status == 0 ? version(in) : -1;
         checks.read(zxid, version);
+        world.count("reads");
         checks.require(
             watchedVersion < 0 || watchedVersion == version,
             "a change was read before its watch fired");
@@ -230,7 +231,7 @@ final class SimClient {
     }
 
     void toServer(byte[] packet) {
-      server.schedule(
+      server.clientThread.schedule(
           1,
           () -> {
             unread.add(packet);
@@ -268,7 +269,7 @@ final class SimClient {
     @Override
     public void resume() {
       if (!unread.isEmpty()) {
-        server.later(this::read);
+        server.clientThread.later(this::read);
       }
     }
 

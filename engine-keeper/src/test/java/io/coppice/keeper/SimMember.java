@@ -7,6 +7,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.time.TimeSource;
 import io.coppice.keeper.raft.DigestMismatchException;
+import io.coppice.keeper.raft.Handoff;
 import io.coppice.keeper.raft.Host;
 import io.coppice.keeper.raft.Replica;
 import io.coppice.keeper.raft.ReplicaConfig;
@@ -15,17 +16,26 @@ import io.coppice.keeper.session.Clients;
 import io.coppice.keeper.state.Outcome;
 import io.coppice.keeper.store.Changelog;
 import io.coppice.keeper.store.Membership;
+import io.coppice.keeper.store.Snapshots;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 
 /** One keeper of a {@link Simulation}: a disk that lasts, and a process that comes and goes. */
 final class SimMember {
+  private static final int FETCH = 23;
+  private static final int FORMER_FETCH_BYTES = 21;
+  private static final int LAST_FORMER_MESSAGE = 26;
+  static final int PIECE = 24;
+  static final int ANSWER = 29;
+
   final int id;
   final List<EngineException> mismatches = new ArrayList<>();
   SimDisk disk;
@@ -33,6 +43,18 @@ final class SimMember {
   ReplicaConfig.DigestMode digest = ReplicaConfig.DigestMode.INCREMENTAL;
   private ReplicaConfig.Tampering tampering = ReplicaConfig.Tampering.NONE;
   boolean recover;
+  OptionalLong recoverIntervalMillis = OptionalLong.empty();
+  Snapshots.Policy snapshots;
+
+  /** Whether it speaks as ba281d02 does: it sends and takes only whole snapshots. */
+  boolean former;
+
+  /** Changes what the clients are told of their replica. */
+  UnaryOperator<Replica.Listener> listenerWrapper = UnaryOperator.identity();
+
+  /** Until then the replica's thread waits for its disk. */
+  long diskStalledUntilMillis;
+
   boolean retired;
   long pausedUntilMillis;
   long backgroundStalledUntilMillis;
@@ -48,6 +70,9 @@ final class SimMember {
     this.id = id;
     this.initialVoters = initialVoters;
     disk = new SimDisk(world.random.nextLong());
+    snapshots =
+        new Snapshots.Policy(
+            1 + world.random.nextInt(4), world.random.nextInt(100), world.random.nextInt(101));
   }
 
   /** Takes effect at once, also in a running process. */
@@ -75,7 +100,9 @@ final class SimMember {
             new Changelog.Limits(500 + random.nextInt(20_000), 4000 + random.nextInt(20_000)),
             Long.MAX_VALUE,
             1000,
-            (committing, index, tree) -> tampering.after(committing, index, tree));
+            (committing, index, tree) -> tampering.after(committing, index, tree),
+            former ? Snapshots.Policy.FULL : snapshots,
+            recoverIntervalMillis);
     Incarnation started = new Incarnation();
     process = started;
     Disk used = diskWrapper.apply(disk);
@@ -85,7 +112,8 @@ final class SimMember {
       stopped(e);
       return;
     }
-    started.clients.serve(started.replica);
+    started.clients.serve(started.handoff);
+    started.handoff.attach(started.replica);
     started.replica.start();
   }
 
@@ -128,18 +156,14 @@ final class SimMember {
     return process != null && process.replica.leader() == id;
   }
 
-  final class Incarnation implements Host, Replica.Listener {
-    final Clients clients =
-        new Clients(
-            this,
-            new ClientLimits(1000, 60_000, 1 << 20, 1 << 20, Optional.empty()),
-            SimMember.this::stopped);
-    Replica replica;
+  /** One of a process's two threads. */
+  class SimThread implements Host {
     private final Deque<Runnable> held = new ArrayDeque<>();
     private long backgroundFreeMillis;
+    Incarnation owner;
 
     boolean isAlive() {
-      return process == this;
+      return process == owner;
     }
 
     /** Runs a task now, or in order when a pause is over, unless the process has ended. */
@@ -151,15 +175,16 @@ final class SimMember {
     }
 
     private void runHeld() {
-      if (isAlive() && pausedUntilMillis > nowMillis()) {
-        world.after(pausedUntilMillis - nowMillis(), this::runHeld);
+      long untilMillis = Math.max(pausedUntilMillis, this == owner ? diskStalledUntilMillis : 0);
+      if (isAlive() && untilMillis > nowMillis()) {
+        world.after(untilMillis - nowMillis(), this::runHeld);
         return;
       }
       while (isAlive() && !held.isEmpty()) {
         held.element().run();
         held.remove();
         if (isAlive() && leads()) {
-          world.checks.leads(id, replica.term());
+          world.checks.leads(id, owner.replica.term());
         }
       }
     }
@@ -193,7 +218,7 @@ final class SimMember {
 
     @Override
     public void send(int member, byte[] message) {
-      world.send(id, member, message);
+      world.send(id, member, former ? asFormer(message) : message);
     }
 
     @Override
@@ -208,17 +233,40 @@ final class SimMember {
     public Random random() {
       return world.random;
     }
+  }
+
+  /** A message as ba281d02 writes or reads it: a request for a snapshot lacks its last field. */
+  byte[] asFormer(byte[] message) {
+    world.checks.require(message[0] <= LAST_FORMER_MESSAGE, "ba281d02 does not know a message");
+    return message[0] == FETCH ? Arrays.copyOf(message, FORMER_FETCH_BYTES) : message;
+  }
+
+  /** A process, and the thread of its replica. */
+  final class Incarnation extends SimThread implements Replica.Listener {
+    final SimThread clientThread = new SimThread();
+    final Clients clients =
+        new Clients(
+            clientThread,
+            new ClientLimits(1000, 60_000, 1 << 20, 1 << 20, Optional.empty()),
+            SimMember.this::stopped);
+    final Handoff handoff = new Handoff(this, clientThread, listenerWrapper.apply(clients));
+    Replica replica;
+
+    Incarnation() {
+      owner = this;
+      clientThread.owner = this;
+    }
 
     @Override
     public void committed(Outcome outcome) {
       world.checks.committed(replica.committedIndex(), outcome);
-      clients.committed(outcome);
+      handoff.committed(outcome);
     }
 
     @Override
     public void replaced() {
       world.count("snapshot installs");
-      clients.replaced();
+      handoff.replaced();
     }
 
     @Override
@@ -228,12 +276,12 @@ final class SimMember {
 
     @Override
     public void tick() {
-      clients.tick();
+      handoff.tick();
     }
 
     @Override
     public void failed(EngineException cause) {
-      clients.failed(cause);
+      handoff.failed(cause);
     }
   }
 }

@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -46,7 +47,11 @@ final class Simulation {
   int snapshotDistance;
   boolean faulty;
   boolean writing = true;
+  boolean onlyReading;
   boolean expectsMismatch;
+
+  /** Changes messages between members on their way. */
+  UnaryOperator<byte[]> network = UnaryOperator.identity();
 
   /** A hash of all messages and their times. */
   long trace;
@@ -127,7 +132,14 @@ final class Simulation {
           () -> {
             SimMember.Incarnation target = member(to).process;
             if (target != null) {
-              target.run(() -> target.replica.receive(from, message));
+              byte[] arriving =
+                  network.apply(member(to).former ? member(to).asFormer(message) : message);
+              if (arriving[0] == SimMember.ANSWER) {
+                count("answers about differences");
+              } else if (arriving[0] == SimMember.PIECE) {
+                count("pieces of snapshots");
+              }
+              target.run(() -> target.replica.receive(from, arriving));
             }
           });
     }
@@ -198,6 +210,7 @@ final class Simulation {
         }
       }
       case 9 -> beginReplacement(victim.id);
+      case 10 -> victim.diskStalledUntilMillis = nowMillis() + random.nextInt(5000);
       default -> heal();
     }
   }
@@ -286,6 +299,10 @@ final class Simulation {
             member.disk.crashed()
                 ? List.<Snapshots.Key>of()
                 : new Snapshots(member.disk, true, zstd).list()) {
+          if (!member.disk.exists(key.path())) {
+            count("incremental snapshots");
+            continue;
+          }
           byte[] bytes = member.disk.readAll(key.path(), 1 << 24);
           byte[] other = files.putIfAbsent(key.path(), bytes);
           if (other != null

@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.keeper.raft.Replacement;
+import io.coppice.keeper.raft.Replica;
 import io.coppice.keeper.raft.ReplicaConfig;
+import io.coppice.keeper.state.Outcome;
 import io.coppice.keeper.store.LogContents;
+import io.coppice.keeper.store.Snapshots;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +34,7 @@ class SimulationTest {
     } else if (seed % 10 == 2) {
       world.member(2).digest = ReplicaConfig.DigestMode.OFF;
     }
+    world.member(3).former = seed % 4 == 3;
     world.runWithFaults(25_000);
     world.settle();
     return world;
@@ -48,7 +53,9 @@ class SimulationTest {
       "expired sessions",
       "resumed sessions",
       "watch events",
-      "equal snapshots"
+      "equal snapshots",
+      "incremental snapshots",
+      "answers about differences"
     };
     Seeds.until(
             Seeds.count(Sweep.size(15, 300)), () -> counts.keySet().containsAll(List.of(events)))
@@ -75,7 +82,7 @@ class SimulationTest {
   /** In this seed a member has no leader when it acknowledges a snapshot. */
   @Test
   void nothingIsSentToAnUnknownLeader() {
-    assertThat(faulty(9474).counts).containsKey("snapshot installs");
+    assertThat(faulty(50168).counts).containsKey("snapshot installs");
   }
 
   @Test
@@ -90,6 +97,7 @@ class SimulationTest {
   private static long scenario(int memberCount, int victim, long cutAt) {
     Simulation world = new Simulation(4, memberCount);
     world.snapshotDistance = 15;
+    world.members.forEach(member -> member.snapshots = new Snapshots.Policy(3, 0, 100));
     world.member(victim).disk.crashAt(cutAt);
     SimDisk disk = world.member(victim).disk;
     world.run(1500);
@@ -182,6 +190,7 @@ class SimulationTest {
   void oldSnapshotsThatCannotBeDeletedDoNotHoldUpNewOnes() throws IOException {
     Simulation world = new Simulation(1, 1);
     world.snapshotDistance = 20;
+    world.member(1).snapshots = Snapshots.Policy.FULL;
     world.member(1).diskWrapper =
         disk -> HookedDisk.failing(disk, "delete", path -> path.endsWith(".snapshot"));
     world.runUntil(
@@ -199,9 +208,10 @@ class SimulationTest {
   void theFilesDoNotGrowWithTheNumberOfWrites() throws IOException {
     Simulation world = new Simulation(1, 1);
     world.snapshotDistance = 20;
+    world.member(1).snapshots = new Snapshots.Policy(3, 0, 50);
     world.run(60_000);
     assertThat(world.checks.lastIndex).isGreaterThan(1500);
-    assertThat(world.member(1).disk.list("snapshots")).hasSize(3);
+    assertThat(world.member(1).disk.list("snapshots")).hasSizeBetween(3, 5);
     LogContents log = LogContents.read(world.member(1).disk);
     assertThat(log.lastIndex() - log.baseIndex()).isLessThan(500);
   }
@@ -253,5 +263,64 @@ class SimulationTest {
     long committed = world.checks.lastIndex;
     world.run(10_000);
     assertThat(world.checks.lastIndex).isEqualTo(committed);
+  }
+
+  @Test
+  void aSlowDiskDelaysNoReadAndItsClientsLeaveInTheEnd() {
+    Simulation world = new Simulation(1, 1);
+    world.run(3000);
+    world.onlyReading = true;
+    world.run(500);
+    long reads = world.counts.get("reads");
+    world.member(1).diskStalledUntilMillis = world.nowMillis() + 10_000;
+    world.run(2000);
+    assertThat(world.counts.get("reads")).isGreaterThan(reads + 40);
+    world.run(2000);
+    assertThat(world.member(1).process.clients.connections())
+        .allMatch(one -> one.waitingCount() == 0);
+    reads = world.counts.get("reads");
+    world.run(3000);
+    assertThat(world.counts)
+        .as("a stalled member cannot keep sessions alive")
+        .containsEntry("reads", reads);
+    world.onlyReading = false;
+    world.settle();
+  }
+
+  @Test
+  void theChecksCatchClientsThatMissACommit() {
+    Simulation world = new Simulation(1, 3);
+    for (SimMember member : world.members) {
+      member.listenerWrapper = clients -> new DeafToOthers(clients, world);
+    }
+    assertThatThrownBy(() -> world.run(20_000))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageMatching(".*(a client was told|a change was read before its watch fired).*");
+  }
+
+  /** Loses one in five commits that would fire a watch. */
+  private record DeafToOthers(Replica.Listener clients, Simulation world)
+      implements Replica.Listener {
+    @Override
+    public void committed(Outcome outcome) {
+      if (outcome.events().isEmpty() || world.random.nextInt(5) != 0) {
+        clients.committed(outcome);
+      }
+    }
+
+    @Override
+    public void replaced() {
+      clients.replaced();
+    }
+
+    @Override
+    public void tick() {
+      clients.tick();
+    }
+
+    @Override
+    public void failed(EngineException cause) {
+      clients.failed(cause);
+    }
   }
 }

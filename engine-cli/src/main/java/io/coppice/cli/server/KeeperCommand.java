@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "keeper",
     description =
-        "Runs a ZooKeeper-compatible coordinator, alone or as one of three or five, until SIGTERM or Ctrl-C.",
+        "Runs a ZooKeeper-compatible coordinator, alone or as one of three or five, until SIGTERM"
+            + " or Ctrl-C.",
     mixinStandardHelpOptions = true)
 public final class KeeperCommand implements Callable<Integer> {
   private final Shell shell;
@@ -62,7 +63,8 @@ public final class KeeperCommand implements Callable<Integer> {
   @Option(
       names = "--recover",
       description =
-          "Replaces this member's tree by the leader's snapshot, after a digest mismatch.")
+          "Replaces this member's tree by the leader's snapshot, after a digest mismatch from which"
+              + " it has not recovered by itself.")
   private Boolean recover;
 
   private KeeperCommand(Shell shell) {

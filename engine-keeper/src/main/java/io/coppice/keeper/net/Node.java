@@ -4,6 +4,7 @@ import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
+import io.coppice.keeper.raft.Handoff;
 import io.coppice.keeper.raft.Host;
 import io.coppice.keeper.raft.Replica;
 import io.coppice.keeper.raft.ReplicaConfig;
@@ -41,8 +42,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
 /**
- * A running member: one event loop for the replica and all sockets, and one thread for snapshots.
- * Thread-safe, but {@link #call} and {@link #close} must not be called from those two threads.
+ * A running member: one event loop for the replica, its disk and its peers, one for the clients,
+ * and one thread for snapshots. Thread-safe, but its methods must not be called from those threads.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // timers are never cancelled
 public final class Node {
@@ -52,9 +53,13 @@ public final class Node {
   private final NioEventLoopGroup group =
       new NioEventLoopGroup(1, (Runnable task) -> daemon(task, "coppice-keeper").start());
   private final EventLoop loop = group.next();
+  private final NioEventLoopGroup clientGroup =
+      new NioEventLoopGroup(1, (Runnable task) -> daemon(task, "coppice-keeper-clients").start());
+  private final EventLoop clientLoop = clientGroup.next();
   private final ExecutorService background =
       Executors.newSingleThreadExecutor(task -> daemon(task, "coppice-keeper-snapshots"));
-  private final Host host = new LoopHost();
+  private final Host host = new LoopHost(loop);
+  private final Host clientHost = new LoopHost(clientLoop);
   private final TimeSource time;
   private final Clients clients;
   private final Monitoring monitoring;
@@ -67,7 +72,7 @@ public final class Node {
   /**
    * Opens the directory and the ports, and starts the replica.
    *
-   * @param onFailure called on the event loop if the replica stops by itself, perhaps before this
+   * @param onFailure called on an event loop if the replica stops by itself, perhaps before this
    *     returns
    */
   public Node(
@@ -90,25 +95,28 @@ public final class Node {
       Consumer<EngineException> onFailure)
       throws IOException {
     this.time = time;
-    clients = new Clients(host, limits, onFailure);
+    clients = new Clients(clientHost, limits, onFailure);
+    Handoff handoff = new Handoff(host, clientHost, clients);
     monitoring = new Monitoring(clients);
     try {
       replica =
           new Replica(
               config,
               new LocalDisk(directory),
-              path -> new PreallocatedFile(directory.resolve(path)),
+              path ->
+                  new PreallocatedFile(directory.resolve(path), config.logLimits().aheadBytes()),
               host,
-              clients);
-      clients.serve(replica);
+              handoff);
+      clients.serve(handoff);
+      handoff.attach(replica);
       peers = new PeerPort(config.id(), network, loop, host, replica);
-      call(
-          () -> {
-            replica.start();
-            return null;
-          });
+      loop.submit(replica::start).syncUninterruptibly();
+      // A keeper that runs alone leads now, and one that has failed has said so.
+      loop.submit(handoff::publish).syncUninterruptibly();
+      clientLoop.submit(() -> {}).syncUninterruptibly();
       if (!network.peers().isEmpty()) {
         listen(
+            group,
             network.peers().get(config.id()),
             pipeline(network.peerTls(), TlsRole.SERVER, peers::newChannel));
       }
@@ -120,11 +128,14 @@ public final class Node {
               .secure()
               .map(
                   address ->
-                      listen(address, pipeline(network.clientTls(), role, port::newChannel)));
+                      listen(
+                          clientGroup,
+                          address,
+                          pipeline(network.clientTls(), role, port::newChannel)));
       metrics =
           network
               .metrics()
-              .map(address -> listen(address, () -> new MetricsChannel(monitoring, host)));
+              .map(address -> listen(address, () -> new MetricsChannel(monitoring, clientHost)));
     } catch (IOException | RuntimeException | Error e) {
       close();
       throw e;
@@ -164,10 +175,11 @@ public final class Node {
   }
 
   private InetSocketAddress listen(InetSocketAddress wanted, Supplier<FramedChannel> handler) {
-    return listen(wanted, pipeline(Optional.empty(), TlsRole.SERVER, handler));
+    return listen(clientGroup, wanted, pipeline(Optional.empty(), TlsRole.SERVER, handler));
   }
 
-  private InetSocketAddress listen(InetSocketAddress wanted, ChannelInitializer<Channel> pipeline) {
+  private static InetSocketAddress listen(
+      NioEventLoopGroup group, InetSocketAddress wanted, ChannelInitializer<Channel> pipeline) {
     InetSocketAddress address = NetworkConfig.resolve(wanted);
     ChannelFuture bound =
         new ServerBootstrap()
@@ -206,12 +218,12 @@ public final class Node {
 
   /** Answers a four-letter word. */
   public String answer(String word) {
-    return call(() -> monitoring.answer(word));
+    return call(clientLoop, () -> monitoring.answer(word));
   }
 
   /** See {@link Monitoring#mode}. */
   public Optional<String> mode() {
-    return call(monitoring::mode);
+    return call(clientLoop, monitoring::mode);
   }
 
   /** Asks the leader to end a session. */
@@ -219,7 +231,7 @@ public final class Node {
     host.later(() -> replica.submit(new Command.Expire(session).encode()));
   }
 
-  private <T> T call(Callable<T> task) {
+  private static <T> T call(EventLoop loop, Callable<T> task) {
     return loop.submit(task).syncUninterruptibly().getNow();
   }
 
@@ -230,9 +242,11 @@ public final class Node {
     try {
       if (replica != null) {
         handOver();
-        call(this::closeReplica);
+        clientLoop.submit(clients::closeAll).syncUninterruptibly();
+        call(loop, this::closeReplica);
       }
     } finally {
+      clientGroup.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();
       group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();
       // A snapshot that is being written must not outlive the directory's lock.
       CompletableFuture.runAsync(background::shutdown, background).join();
@@ -240,16 +254,19 @@ public final class Node {
   }
 
   private void handOver() {
-    if (call(replica::handOver)) {
+    if (call(loop, replica::handOver)) {
       long until = host.nowMillis() + HAND_OVER_MILLIS;
-      while (host.nowMillis() < until && !mode().equals(Optional.of("follower"))) {
+      while (host.nowMillis() < until && !call(loop, this::follows)) {
         host.time().pause(Duration.ofMillis(5));
       }
     }
   }
 
+  private boolean follows() {
+    return replica.leader() != 0 && replica.leader() != replica.report().id();
+  }
+
   private Void closeReplica() {
-    clients.closeAll();
     peers.close();
     try {
       replica.close();
@@ -263,11 +280,16 @@ public final class Node {
 
   private final class LoopHost implements Host {
     private final Random random = new SecureRandom();
+    private final EventLoop thread;
+
+    LoopHost(EventLoop thread) {
+      this.thread = thread;
+    }
 
     @Override
     public void later(Runnable task) {
       try {
-        loop.execute(task);
+        thread.execute(task);
       } catch (RejectedExecutionException e) {
         LOG.log(System.Logger.Level.DEBUG, "the keeper is closed", e);
       }
@@ -275,7 +297,7 @@ public final class Node {
 
     @Override
     public void schedule(long delayMillis, Runnable task) {
-      loop.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+      thread.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
     }
 
     @Override

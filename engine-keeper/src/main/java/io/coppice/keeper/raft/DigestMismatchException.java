@@ -29,8 +29,10 @@ public final class DigestMismatchException extends EngineException {
         ErrorCode.CHECKSUM_DOESNT_MATCH,
         String.format(
             Locale.ROOT,
-            "digest mismatch after %s %s at log index %d (term %d, zxid 0x%x): this keeper has %016x, %s %016x (digest version %d)."
-                + " It has stopped. 'coppice keeper diff' names the znodes that differ; start it with --recover to rejoin, or restore its directory from a copy if it runs alone",
+            "digest mismatch after %s %s at log index %d (term %d, zxid 0x%x): this keeper has"
+                + " %016x, %s %016x (digest version %d). 'coppice keeper diff' names the znodes"
+                + " that differ. If the keeper has stopped, start it with --recover to rejoin, or"
+                + " restore its directory from a copy if it runs alone",
             stage,
             Command.decode(command).describe(),
             entry.index(),

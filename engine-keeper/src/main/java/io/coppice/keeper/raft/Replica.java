@@ -32,10 +32,12 @@ import java.util.Set;
  * listener what is committed. Confined to the thread of its {@link Host}.
  *
  * <p>A follower whose digest differs from an entry's does not append the entry and tells the
- * leader. If the entry is committed anyway, a majority agrees with the leader and the follower
- * stops. If a majority refuses it, the leader stops and the others elect a new one.
+ * leader. If the entry is committed anyway, a majority agrees with the leader and the follower is
+ * outvoted. If a majority refuses it, the leader is outvoted and the others elect a new one. An
+ * outvoted member stores its evidence, and then either opens its directory anew to recover, or
+ * stops.
  */
-public final class Replica {
+public final class Replica implements Member {
   private static final System.Logger LOG = System.getLogger(Replica.class.getName());
   private static final long TICK_MILLIS = 100;
   private static final int FORWARD_BYTES = 2 << 20;
@@ -47,7 +49,7 @@ public final class Replica {
     /** A command is committed, and {@link #tree} is the tree after it. */
     void committed(Outcome outcome);
 
-    /** A snapshot has replaced the tree, so the commands before it were not reported. */
+    /** A snapshot has replaced the tree or is going to, so some commands are not reported. */
     void replaced();
 
     /** A new leader has truncated entries that were never committed. */
@@ -82,16 +84,21 @@ public final class Replica {
   private final Disk disk;
   private final Host host;
   private final Listener listener;
-  private final Loop loop;
-  private final Snapshots files;
+  private final Changelog.SegmentFiles segments;
   private final MemberFile member;
-  private final Changelog changelog;
-  private final SnapshotStore snapshots;
-  private final Speculation state;
   private final Deque<byte[]> inbox = new ArrayDeque<>();
   private final Set<Long> touched = new LinkedHashSet<>();
   private long inboxBytes;
   private boolean pumping;
+  private boolean closed;
+
+  // A recovery replaces these.
+  private Loop loop;
+  private Snapshots files;
+  private Changelog changelog;
+  private SnapshotStore snapshots;
+  private Speculation state;
+  private boolean recovering;
 
   /** What the disk holds, until Raft has started. */
   private LogContents log;
@@ -112,8 +119,8 @@ public final class Replica {
    * Opens the directory.
    *
    * @throws EngineException CORRUPTED_DATA or UNKNOWN_FORMAT_VERSION for its files, BAD_ARGUMENTS
-   *     if it is another member's, CHECKSUM_DOESNT_MATCH if this member has diverged and is not
-   *     told to recover
+   *     if it is another member's, CHECKSUM_DOESNT_MATCH if this member has diverged and may not
+   *     recover
    */
   public Replica(
       ReplicaConfig config,
@@ -126,21 +133,50 @@ public final class Replica {
     this.disk = disk;
     this.host = host;
     this.listener = listener;
-    loop = new Loop(host, this::failed);
-    files = new Snapshots(disk, config.hashed(), config.zstd());
+    this.segments = segments;
     Optional<MemberFile> stored = MemberFile.read(disk);
     member = stored.orElse(new MemberFile(config.id(), config.initialVoters()));
     log = LogContents.read(disk);
     checkDirectory(stored.isPresent());
-    start = config.recover() ? Snapshot.initial(config.hashed()) : files.recover(log);
-    files.prepare();
-    changelog = new Changelog(disk, segments, config.logLimits(), log);
+    loop = new Loop(host, this::failed);
+    open(config.recover() || disk.exists(Evidence.DIRECTORY));
     if (stored.isEmpty()) {
       member.write(disk);
     }
+    members = member.initialMembership();
+  }
+
+  private void open(boolean diverged) throws IOException {
+    files = new Snapshots(disk, config.hashed(), config.zstd(), config.snapshots());
+    Optional<Snapshot> own = diverged ? Optional.empty() : ownSnapshot();
+    recovering = own.isEmpty();
+    start = own.orElseGet(() -> Snapshot.initial(config.hashed()));
+    files.prepare();
+    changelog = new Changelog(disk, segments, config.logLimits(), log);
     snapshots = new SnapshotStore(disk, files, host, loop, changelog);
     state = new Speculation(config, changelog::command, start);
-    members = member.initialMembership();
+  }
+
+  /** Empty if the snapshots are damaged, and the leader's can replace them. */
+  private Optional<Snapshot> ownSnapshot() throws IOException {
+    try {
+      return Optional.of(files.recover(log));
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.CORRUPTED_DATA || !recoversByItself()) {
+        throw e;
+      }
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "member " + config.id() + " recovers by itself from this: " + e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private boolean recoversByItself() throws IOException {
+    return config.initialVoters().size() > 1
+        && config.recoverIntervalMillis().isPresent()
+        && !Evidence.recoveredWithin(
+            disk, config.recoverIntervalMillis().getAsLong(), host.time().wallMillis());
   }
 
   private void checkDirectory(boolean used) throws IOException {
@@ -155,20 +191,24 @@ public final class Replica {
     } else if (member.initialVoters().size() == 1 != (config.initialVoters().size() == 1)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "%s was first started with the members %s, and now with %s; a keeper cannot change between running alone and in an ensemble",
+          "%s was first started with the members %s, and now with %s; a keeper cannot change"
+              + " between running alone and in an ensemble",
           directory,
           member.initialVoters(),
           config.initialVoters());
     } else if (used ? log.isAbsent() : log.term() > 0) {
       throw EngineException.of(
           ErrorCode.CORRUPTED_DATA,
-          "%s has lost its %s; replace this member by a new one (coppice keeper replace), or restore the directory from a copy if it runs alone",
+          "%s has lost its %s; replace this member by a new one (coppice keeper replace), or"
+              + " restore the directory from a copy if it runs alone",
           directory,
           used ? "changelog" : "member file");
-    } else if (disk.exists(Evidence.DIRECTORY) && !config.recover()) {
+    } else if (disk.exists(Evidence.DIRECTORY) && !config.recover() && !recoversByItself()) {
       throw EngineException.of(
           ErrorCode.CHECKSUM_DOESNT_MATCH,
-          "this keeper stopped at a digest mismatch, see %s; 'coppice keeper diff' names the znodes that differ; start it with --recover to rejoin, or restore its directory from a copy if it runs alone",
+          "this keeper stopped at a digest mismatch, see %s; 'coppice keeper diff' names the znodes"
+              + " that differ; start it with --recover to rejoin, or restore its directory from a"
+              + " copy if it runs alone",
           disk.describe(Evidence.DIRECTORY));
     }
   }
@@ -177,7 +217,7 @@ public final class Replica {
   public void start() {
     loop.run(
         () -> {
-          if (config.recover()) {
+          if (recovering) {
             LOG.log(
                 System.Logger.Level.INFO,
                 "member " + config.id() + " waits for a leader's snapshot to recover from");
@@ -244,6 +284,7 @@ public final class Replica {
           disk.syncDirectory("");
           files.moveTo(Evidence.DIRECTORY);
           start = key.index() == 0 ? start : snapshots.adopt();
+          Evidence.noteRecovery(disk, host.time().wallMillis());
           Evidence.archive(disk);
           LOG.log(
               System.Logger.Level.INFO,
@@ -254,7 +295,7 @@ public final class Replica {
       snapshots.cancel();
       adopt.run();
     } else {
-      snapshots.fetch(leader, key, adopt);
+      snapshots.fetch(leader, key, Optional.empty(), adopt);
     }
   }
 
@@ -315,7 +356,7 @@ public final class Replica {
     return leadership;
   }
 
-  /** Passes a command on to the leader. It may get lost; commands are safe to submit again. */
+  @Override
   public void submit(byte[] command) {
     if (inboxBytes < config.logLimits().cacheBytes()) {
       inbox.add(command);
@@ -361,7 +402,7 @@ public final class Replica {
         && state.pendingBytes() < config.logLimits().cacheBytes();
   }
 
-  /** Notes that a session's client is alive. */
+  @Override
   public void touch(long session) {
     touched.add(session);
   }
@@ -377,8 +418,8 @@ public final class Replica {
   }
 
   private void dispatch(int sender, Message message) throws IOException {
-    if (message instanceof Message.Piece piece) {
-      snapshots.receive(sender, piece);
+    if (message instanceof Message.Transfer transfer) {
+      snapshots.receive(sender, transfer);
     } else if (consensus == null) {
       if (message instanceof Message.Latest latest) {
         recoverFrom(sender, latest.key());
@@ -387,6 +428,8 @@ public final class Replica {
       handle(sender, raft.message(), raft.senderLastIndex());
     } else if (message instanceof Message.Fetch fetch) {
       snapshots.serve(sender, fetch);
+    } else if (message instanceof Message.Question question) {
+      snapshots.serve(sender, question);
     } else if (leadership() != null) {
       lead(sender, message);
     }
@@ -422,6 +465,7 @@ public final class Replica {
       snapshots.fetch(
           sender,
           new Snapshots.Key(install.getSnapshotIndex(), install.getSnapshotTerm()),
+          Optional.of(state.committed()),
           () -> consensus.handle(install, senderLastIndex));
     } else {
       if (current
@@ -489,12 +533,12 @@ public final class Replica {
     return next.isPresent();
   }
 
-  /** The committed tree. */
+  @Override
   public Tree tree() {
     return state.committed();
   }
 
-  /** Whether clients may read the tree: the replica runs, and its digest is not in doubt. */
+  @Override
   public boolean isTrusted() {
     return consensus != null
         && !loop.isStopped()
@@ -502,11 +546,12 @@ public final class Replica {
         && (disputedTerm != term() || disputedIndex <= state.lastIndex());
   }
 
-  /** 0 if none is known. */
+  @Override
   public int leader() {
-    return consensus == null ? 0 : consensus.leader();
+    return consensus == null || loop.isStopped() ? 0 : consensus.leader();
   }
 
+  @Override
   public int term() {
     return consensus == null ? 0 : consensus.term();
   }
@@ -515,6 +560,7 @@ public final class Replica {
     return state.committedIndex();
   }
 
+  @Override
   public Report report() {
     List<Integer> synced =
         leadership() == null ? List.of() : leadership.synced(state.committedIndex());
@@ -542,6 +588,14 @@ public final class Replica {
     if (cause instanceof DigestMismatchException mismatch) {
       try {
         mismatch.evidence().write(disk, mismatch.getMessage());
+        if (recoversByItself()) {
+          LOG.log(
+              System.Logger.Level.ERROR,
+              "member " + config.id() + " recovers by itself from this: " + mismatch.getMessage());
+          listener.replaced();
+          host.background(() -> host.later(this::reopen)); // after a snapshot that is being written
+          return;
+        }
       } catch (IOException | RuntimeException e) {
         failure.addSuppressed(e);
       }
@@ -549,11 +603,35 @@ public final class Replica {
     listener.failed(failure);
   }
 
+  /** Does what a new process would do. The old loop stays stopped, so its tasks never run. */
+  private void reopen() {
+    if (closed) {
+      return;
+    }
+    consensus = null;
+    leadership = null;
+    disputedTerm = 0;
+    disputedIndex = 0;
+    inbox.clear();
+    inboxBytes = 0;
+    pumping = false;
+    loop = new Loop(host, this::failed);
+    loop.run(
+        () -> {
+          snapshots.cancel();
+          changelog.close();
+          log = LogContents.read(disk);
+          open(true);
+        });
+    start();
+  }
+
   /** Stops it and closes its files. */
   public void close() throws IOException {
-    try (changelog) {
+    closed = true;
+    try (Changelog open = changelog) {
       if (loop.stop()) {
-        changelog.seal();
+        open.seal();
       }
       snapshots.cancel();
     }

@@ -2,7 +2,9 @@ package io.coppice.keeper.raft;
 
 import io.coppice.keeper.state.Tree;
 import io.coppice.keeper.store.Changelog;
+import io.coppice.keeper.store.Snapshots;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * How a replica runs.
@@ -12,6 +14,8 @@ import java.util.List;
  * @param snapshotDistance log entries between snapshots
  * @param memoryLimitBytes the size of the tree from which a leader refuses to let it grow
  * @param reapPeriodMillis how often a leader looks for empty containers and expired znodes
+ * @param recoverIntervalMillis a member of an ensemble recovers by itself, unless it has recovered
+ *     within this time; empty if it never does
  */
 public record ReplicaConfig(
     int id,
@@ -23,7 +27,36 @@ public record ReplicaConfig(
     Changelog.Limits logLimits,
     long memoryLimitBytes,
     long reapPeriodMillis,
-    Tampering tampering) {
+    Tampering tampering,
+    Snapshots.Policy snapshots,
+    OptionalLong recoverIntervalMillis) {
+
+  /** A replica that keeps three full snapshots, and recovers only when it is told to. */
+  public ReplicaConfig(
+      int id,
+      List<Integer> initialVoters,
+      boolean recover,
+      DigestMode digest,
+      int snapshotDistance,
+      boolean zstd,
+      Changelog.Limits logLimits,
+      long memoryLimitBytes,
+      long reapPeriodMillis,
+      Tampering tampering) {
+    this(
+        id,
+        initialVoters,
+        recover,
+        digest,
+        snapshotDistance,
+        zstd,
+        logLimits,
+        memoryLimitBytes,
+        reapPeriodMillis,
+        tampering,
+        Snapshots.Policy.FULL,
+        OptionalLong.empty());
+  }
 
   /** How the digest is kept. */
   public enum DigestMode {

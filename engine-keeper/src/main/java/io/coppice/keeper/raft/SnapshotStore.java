@@ -2,16 +2,19 @@ package io.coppice.keeper.raft;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.ReadableFile;
-import io.coppice.base.disk.WritableFile;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
+import io.coppice.keeper.state.Tree;
+import io.coppice.keeper.state.TreeSync;
 import io.coppice.keeper.store.Changelog;
 import io.coppice.keeper.store.Snapshot;
 import io.coppice.keeper.store.Snapshots;
+import io.coppice.keeper.wire.MalformedPacketException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
-import java.util.Objects;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Writes this member's snapshots in the background, and moves snapshot files between members. It
@@ -21,7 +24,7 @@ import java.util.Objects;
 final class SnapshotStore {
   private static final System.Logger LOG = System.getLogger(SnapshotStore.class.getName());
   private static final int PIECE_BYTES = 1 << 20;
-  private static final long RETRY_FETCH_MILLIS = 500;
+  private static final long KEEP_SOURCE_MILLIS = 30_000;
   private static final long RETRY_WRITE_MILLIS = 10_000;
 
   private final Disk disk;
@@ -33,20 +36,23 @@ final class SnapshotStore {
   private Snapshot unwritten;
   private boolean writing;
   private long writtenCount;
-  private Download download;
+  private SnapshotDownload download;
   private long downloadCount;
 
-  private static final class Download {
-    int source;
-    Snapshots.Key key;
-    String path;
-    WritableFile file;
-    long askedMillis;
-    Loop.Task then;
+  /** The newest snapshot, for members that want its differences or a full file. */
+  private Snapshot newest;
 
-    /** Set when the file has been received and checked. */
-    Snapshot snapshot;
-  }
+  private boolean writingFull;
+
+  private boolean indexing;
+
+  /** For each member, a request that is served again when the background has done its part. */
+  private final Map<Integer, Runnable> waiting = new TreeMap<>();
+
+  /** The index of {@link #newest}, once a member has asked for it. */
+  private TreeSync.Source source;
+
+  private long askedMillis;
 
   SnapshotStore(Disk disk, Snapshots files, Host host, Loop loop, Changelog changelog) {
     this.disk = disk;
@@ -63,6 +69,8 @@ final class SnapshotStore {
 
   void loaded(Snapshot snapshot) {
     latest = Snapshots.Key.of(snapshot);
+    newest = snapshot;
+    source = null;
   }
 
   long writtenCount() {
@@ -106,6 +114,7 @@ final class SnapshotStore {
       LOG.log(System.Logger.Level.WARNING, "cannot delete an old segment of the changelog: " + e);
     }
     writeNext();
+    serveWaiting();
   }
 
   /** The changelog still has everything, so the replica goes on. */
@@ -122,10 +131,16 @@ final class SnapshotStore {
         });
   }
 
-  /**
-   * Answers another member. A file that is not there yet gets no answer, and is asked for again.
-   */
+  /** Answers another member. A request for the newest file waits until that is written. */
   void serve(int member, Message.Fetch fetch) {
+    waiting.remove(member);
+    if (fetch.key().equals(latest)
+        && newest.tree().digestVersion() != 0
+        && fetch.ownZnodes() > newest.tree().znodeCount() / 2) {
+      host.send(member, new Message.Offer(latest, newest.membership()).encode());
+      index();
+      return;
+    }
     try (ReadableFile file = disk.open(fetch.key().path())) {
       long left = fetch.offset() < 0 ? 0 : Math.max(0, file.sizeBytes() - fetch.offset());
       byte[] bytes = new byte[(int) Math.min(PIECE_BYTES, left)];
@@ -133,93 +148,120 @@ final class SnapshotStore {
         file.read(fetch.offset(), ByteBuffer.wrap(bytes));
       }
       host.send(member, new Message.Piece(fetch.key(), fetch.offset(), bytes).encode());
+    } catch (NoSuchFileException e) {
+      if (fetch.key().equals(latest)) {
+        waiting.put(member, () -> serve(member, fetch));
+        if (!writing && !writingFull) {
+          writeFull(newest);
+        }
+      }
     } catch (IOException e) {
-      LOG.log(
-          e instanceof NoSuchFileException
-              ? System.Logger.Level.DEBUG
-              : System.Logger.Level.WARNING,
-          "cannot send a snapshot: " + e);
+      LOG.log(System.Logger.Level.WARNING, "cannot send a snapshot: " + e);
     }
+  }
+
+  /** A member needs a full file of a snapshot that is incremental here. */
+  private void writeFull(Snapshot snapshot) {
+    writingFull = true;
+    host.background(
+        () -> {
+          try {
+            files.writeFull(snapshot);
+            loop.later(
+                () -> {
+                  writingFull = false;
+                  serveWaiting();
+                });
+          } catch (IOException | RuntimeException | Error e) {
+            LOG.log(
+                System.Logger.Level.WARNING, "cannot write a snapshot for another member: " + e);
+            loop.later(() -> loop.after(RETRY_WRITE_MILLIS, () -> writingFull = false));
+          }
+        });
+  }
+
+  /** Answers another member. A question about an older snapshot gets no answer. */
+  void serve(int member, Message.Question question) {
+    waiting.remove(member);
+    if (!question.key().equals(latest)) {
+      return;
+    }
+    index();
+    if (source == null) {
+      waiting.put(member, () -> serve(member, question));
+      return;
+    }
+    try {
+      host.send(
+          member,
+          new Message.Answer(latest, question.number(), source.answer(question.bytes())).encode());
+    } catch (MalformedPacketException e) {
+      LOG.log(System.Logger.Level.WARNING, "cannot answer member " + member + ": " + e);
+    }
+  }
+
+  private void index() {
+    askedMillis = host.nowMillis();
+    if (source != null || indexing) {
+      return;
+    }
+    indexing = true;
+    Snapshot snapshot = newest;
+    host.background(
+        () -> {
+          try {
+            TreeSync.Source built = new TreeSync.Source(snapshot.tree());
+            loop.later(
+                () -> {
+                  indexing = false;
+                  source = Snapshots.Key.of(snapshot).equals(latest) ? built : null;
+                  serveWaiting();
+                });
+          } catch (RuntimeException | Error e) {
+            LOG.log(
+                System.Logger.Level.WARNING, "cannot index a snapshot for another member: " + e);
+            loop.later(() -> loop.after(RETRY_WRITE_MILLIS, () -> indexing = false));
+          }
+        });
+  }
+
+  private void serveWaiting() {
+    List.copyOf(waiting.values()).forEach(Runnable::run);
   }
 
   /**
    * Fetches and checks a snapshot, then runs a task, which may call {@link #adopt}. A later call
    * replaces the task, or the whole download if it names another snapshot or member.
+   *
+   * @param own a tree from which only the differences need to be fetched
    */
-  void fetch(int source, Snapshots.Key key, Loop.Task then) throws IOException {
-    if (download != null && download.key.equals(key) && download.snapshot != null) {
-      then.run();
-      return;
-    }
-    if (download == null || !download.key.equals(key) || download.source != source) {
+  void fetch(int from, Snapshots.Key key, Optional<Tree> own, Loop.Task then) throws IOException {
+    if (download == null || !download.serves(from, key)) {
       cancel();
-      download = new Download();
-      download.source = source;
-      download.key = key;
-      download.path = Snapshots.incomingPath(++downloadCount);
-      download.file = disk.create(download.path);
-      ask();
+      download =
+          new SnapshotDownload(
+              disk,
+              files,
+              host,
+              loop,
+              from,
+              key,
+              ++downloadCount,
+              own.filter(tree -> tree.digestVersion() != 0));
     }
-    download.then = then;
+    download.then(then);
   }
 
-  private void ask() {
-    download.askedMillis = host.nowMillis();
-    host.send(download.source, new Message.Fetch(download.key, download.file.sizeBytes()).encode());
-  }
-
-  void receive(int source, Message.Piece piece) throws IOException {
-    Download current = download;
-    if (current == null
-        || current.file == null
-        || current.source != source
-        || !current.key.equals(piece.key())
-        || current.file.sizeBytes() != piece.offset()) {
-      return;
-    }
-    if (piece.bytes().length > 0) {
-      current.file.write(ByteBuffer.wrap(piece.bytes()));
-      ask();
-      return;
-    }
-    WritableFile file = current.file;
-    current.file = null;
-    host.background(
-        () -> {
-          try (file) {
-            file.sync();
-            Snapshot snapshot = files.read(current.path, current.key);
-            loop.later(() -> received(current, snapshot));
-          } catch (IOException | RuntimeException | Error e) {
-            loop.later(() -> receiveFailed(current, e));
-          }
-        });
-  }
-
-  private void received(Download finished, Snapshot snapshot) throws IOException {
-    if (finished == download) {
-      finished.snapshot = snapshot;
-      finished.then.run();
-    }
-  }
-
-  private void receiveFailed(Download failed, Throwable cause) throws IOException {
-    if (failed == download) {
-      cancel();
-      if (!(cause instanceof EngineException engine && engine.code() == ErrorCode.CORRUPTED_DATA)) {
-        throw new IOException(
-            "cannot load the snapshot of member " + failed.source + ": " + cause, cause);
-      }
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "refused the snapshot of member " + failed.source + ": " + cause.getMessage());
+  /** Takes a piece, an offer or an answer. */
+  void receive(int from, Message.Transfer message) throws IOException {
+    if (download != null) {
+      download.receive(from, message);
     }
   }
 
   /** Makes the fetched snapshot this member's newest, durably. */
   Snapshot adopt() throws IOException {
-    Snapshot snapshot = Objects.requireNonNull(download.snapshot);
-    files.adopt(download.path, download.key);
+    Snapshot snapshot = download.adopt();
     download = null;
     unwritten = null;
     loaded(snapshot);
@@ -228,23 +270,21 @@ final class SnapshotStore {
 
   /** Repeats a request that got no answer, and drops a download that the log has overtaken. */
   void tick(long committedIndex) throws IOException {
-    if (download != null && download.key.index() <= committedIndex) {
+    if (download != null && download.key().index() <= committedIndex) {
       cancel();
-    } else if (download != null
-        && download.file != null
-        && host.nowMillis() - download.askedMillis >= RETRY_FETCH_MILLIS) {
-      ask();
+    } else if (download != null) {
+      download.tick();
+    }
+    if (host.nowMillis() - askedMillis > KEEP_SOURCE_MILLIS) {
+      source = null;
     }
   }
 
   void cancel() throws IOException {
-    Download old = download;
+    SnapshotDownload old = download;
     download = null;
     if (old != null) {
-      if (old.file != null) {
-        old.file.close();
-      }
-      files.discard(old.path);
+      old.cancel();
     }
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.keeper.session;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.keeper.raft.Host;
+import io.coppice.keeper.raft.Member;
 import io.coppice.keeper.raft.Replica;
 import io.coppice.keeper.state.Command;
 import io.coppice.keeper.state.Outcome;
@@ -14,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The connections of one member, and its replica's listener. Confined to the replica's thread. */
+/** The connections of one member, and its replica's listener. Confined to one thread. */
 public final class Clients implements Replica.Listener {
   /** Above this, only connections without waiting requests are read. */
   private static final long MAX_WAITING_BYTES = 16 << 20;
@@ -38,7 +39,7 @@ public final class Clients implements Replica.Listener {
   private final Consumer<EngineException> onFailure;
   private final Map<Long, Connection> byId = new LinkedHashMap<>();
   private final Map<Long, Connection> bySession = new HashMap<>();
-  private Replica replica;
+  private Member replica;
   private long answeredCount;
   private long latencyNanos;
   private long mostLatencyNanos;
@@ -54,11 +55,16 @@ public final class Clients implements Replica.Listener {
 
   /** Names the replica whose listener this is, before the first connection. */
   public void serve(Replica source) {
+    serve((Member) source);
+  }
+
+  /** The same for a replica on another thread. */
+  public void serve(Member source) {
     replica = source;
     leaderSeenMillis = host.nowMillis();
   }
 
-  Replica replica() {
+  Member replica() {
     return replica;
   }
 

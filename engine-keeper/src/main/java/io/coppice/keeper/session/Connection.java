@@ -1,6 +1,6 @@
 package io.coppice.keeper.session;
 
-import io.coppice.keeper.raft.Replica;
+import io.coppice.keeper.raft.Member;
 import io.coppice.keeper.state.AccessList;
 import io.coppice.keeper.state.Command;
 import io.coppice.keeper.state.Identity;
@@ -20,7 +20,7 @@ import java.util.Set;
 
 /**
  * One client's connection. Its requests are answered in order: a read waits for the writes before
- * it, and runs before the next write is committed. Confined to the replica's thread.
+ * it, and runs before the next write is committed. Confined to the clients' thread.
  */
 public final class Connection {
   private static final System.Logger LOG = System.getLogger(Connection.class.getName());
@@ -54,7 +54,7 @@ public final class Connection {
       long sinceNanos) {}
 
   private final Clients clients;
-  private final Replica replica;
+  private final Member replica;
   private final Link link;
   private final long id;
   private final Deque<Waiting> waiting = new ArrayDeque<>();

@@ -30,7 +30,7 @@ public final class Monitoring {
   /** One of standalone, leader, follower and observer; empty while clients are not served. */
   public Optional<String> mode() {
     Replica.Report report = clients.replica().report();
-    if (report.leader() == 0 || !clients.replica().isTrusted()) {
+    if (clients.replica().leader() == 0 || !clients.replica().isTrusted()) {
       return Optional.empty();
     }
     return Optional.of(

@@ -50,8 +50,45 @@ public final class TreeFormat {
   }
 
   private void writeSession(Session session) {
-    nextItem().int64(session.id()).buffer(session.password()).int32(session.timeoutMillis());
+    write(nextItem(), session);
+  }
+
+  static void write(PacketWriter out, Session session) {
+    out.int64(session.id()).buffer(session.password()).int32(session.timeoutMillis());
     out.int64(session.connection()).int64(session.epoch()).int64(session.nextRequest());
+  }
+
+  /** A session without its ephemeral znodes. */
+  static Session readSession(PacketReader in) {
+    long id = in.int64();
+    return new Session(
+        Session.nameOf(id),
+        id,
+        in.buffer(),
+        in.int32(),
+        in.int64(),
+        in.int64(),
+        in.int64(),
+        NameMap.empty());
+  }
+
+  static void writeNumbers(PacketWriter out, Znode node) {
+    out.int64(node.createdZxid).int64(node.modifiedZxid).int64(node.childrenZxid);
+    out.int64(node.createdMillis).int64(node.modifiedMillis).int64(node.owner);
+    out.int32(node.version).int32(node.aclVersion).int32(node.sequence);
+  }
+
+  static TreeBuilder.Numbers readNumbers(PacketReader in) {
+    return new TreeBuilder.Numbers(
+        in.int64(),
+        in.int64(),
+        in.int64(),
+        in.int64(),
+        in.int64(),
+        in.int64(),
+        in.int32(),
+        in.int32(),
+        in.int32());
   }
 
   private void writeSubtree(int depth, Znode node) {
@@ -61,9 +98,7 @@ public final class TreeFormat {
       node.acl.write(out);
       lastAcl = node.acl;
     }
-    out.int64(node.createdZxid).int64(node.modifiedZxid).int64(node.childrenZxid);
-    out.int64(node.createdMillis).int64(node.modifiedMillis).int64(node.owner);
-    out.int32(node.version).int32(node.aclVersion).int32(node.sequence);
+    writeNumbers(out, node);
     node.children.forEach(child -> writeSubtree(depth + 1, child));
   }
 
@@ -83,17 +118,7 @@ public final class TreeFormat {
     int znodeCount = in.int32();
     for (int i = 0; i < sessionCount; i++) {
       in = in.hasMore() ? in : blocks.get();
-      long id = in.int64();
-      builder.add(
-          new Session(
-              Session.nameOf(id),
-              id,
-              in.buffer(),
-              in.int32(),
-              in.int64(),
-              in.int64(),
-              in.int64(),
-              NameMap.empty()));
+      builder.add(readSession(in));
     }
     AccessList acl = AccessList.OPEN;
     for (int i = 0; i < znodeCount; i++) {
@@ -102,21 +127,7 @@ public final class TreeFormat {
       String name = in.string();
       byte[] data = in.nullableBuffer();
       acl = in.bool() ? AccessList.read(in) : acl;
-      builder.add(
-          depth,
-          name,
-          data,
-          acl,
-          new TreeBuilder.Numbers(
-              in.int64(),
-              in.int64(),
-              in.int64(),
-              in.int64(),
-              in.int64(),
-              in.int64(),
-              in.int32(),
-              in.int32(),
-              in.int32()));
+      builder.add(depth, name, data, acl, readNumbers(in));
     }
     Tree tree = builder.build();
     if (verified && tree.digestVersion() == digestVersion && tree.digest() != digest) {

@@ -49,8 +49,17 @@ public final class Changelog implements Closeable {
    *
    * @param segmentBytes a segment of this size is followed by a new one
    * @param cacheBytes how much of the newest commands stays in memory
+   * @param segmentEntries a segment with so many entries is followed by a new one
+   * @param cacheEntries how many of the newest commands stay in memory
+   * @param aheadBytes how many zeros a {@link PreallocatedFile} writes at a time
    */
-  public record Limits(long segmentBytes, long cacheBytes) {}
+  public record Limits(
+      long segmentBytes, long cacheBytes, long segmentEntries, long cacheEntries, int aheadBytes) {
+    /** Without limits on the number of entries. */
+    public Limits(long segmentBytes, long cacheBytes) {
+      this(segmentBytes, cacheBytes, Long.MAX_VALUE, Long.MAX_VALUE, PreallocatedFile.AHEAD_BYTES);
+    }
+  }
 
   private final Disk disk;
   private final SegmentFiles files;
@@ -142,7 +151,8 @@ public final class Changelog implements Closeable {
       return;
     }
     writeFrame();
-    if (file.sizeBytes() >= limits.segmentBytes()) {
+    if (file.sizeBytes() >= limits.segmentBytes()
+        || lastIndex - segments.lastEntry().getValue() >= limits.segmentEntries()) {
       file.close();
       beginSegment();
     }
@@ -162,7 +172,7 @@ public final class Changelog implements Closeable {
       cachedBytes += entry.sizeBytes();
     }
     unwritten.clear();
-    while (cachedBytes > limits.cacheBytes()) {
+    while (cachedBytes > limits.cacheBytes() || cached.size() > limits.cacheEntries()) {
       Entry oldest = cached.remove();
       oldest.command = null;
       cachedBytes -= oldest.sizeBytes();

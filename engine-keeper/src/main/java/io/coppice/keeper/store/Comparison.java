@@ -73,18 +73,14 @@ public record Comparison(long firstIndex, long secondIndex, List<String> differe
     }
 
     private Snapshot at(long index) throws IOException {
-      Optional<Snapshots.Key> key =
-          new Snapshots(disk, true, true)
-              .list().stream().filter(each -> each.index() <= index).findFirst();
       Snapshot start =
-          key.isPresent()
-              ? SnapshotFile.read(disk, key.get().path(), SnapshotFile.Digest.COMPUTE)
-              : Snapshot.initial(true);
+          new Snapshots(disk, true, true).newestUpTo(index).orElseGet(() -> Snapshot.initial(true));
       List<Entry> entries = log.after(start);
       if (start.index() + entries.size() < index) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "cannot rebuild the tree at log index %d from %s, whose changelog holds the entries after %d up to %d; compare with a snapshot file instead",
+            "cannot rebuild the tree at log index %d from %s, whose changelog holds the entries"
+                + " after %d up to %d; compare with a snapshot file instead",
             index,
             disk.describe(""),
             log.baseIndex(),

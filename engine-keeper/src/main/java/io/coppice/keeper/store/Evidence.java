@@ -10,22 +10,25 @@ import io.coppice.keeper.wire.MalformedPacketException;
 import io.coppice.keeper.wire.PacketReader;
 import io.coppice.keeper.wire.PacketWriter;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
  * The directory {@code diverged}, which a member writes when it stops at a digest mismatch. It
  * holds {@code report.txt}, the member's tree after the entry as {@code tree.snapshot}, and {@code
  * entry}: {@code int32 version} and the {@link Entry}. While it exists, the member starts only to
- * recover.
+ * recover. A recovery adds {@code recovered}: {@code int32 version, int64 time}.
  *
  * @param snapshot the tree that this member computed
  */
 public record Evidence(Snapshot snapshot, Entry entry, byte[] command) {
   public static final String DIRECTORY = "diverged";
 
-  private static final String REPORT = DIRECTORY + "/report.txt";
-  private static final String TREE = DIRECTORY + "/tree.snapshot";
-  private static final String ENTRY = DIRECTORY + "/entry";
+  private static final String REPORT = "report.txt";
+  private static final String TREE = "tree.snapshot";
+  private static final String ENTRY = "entry";
+  private static final String RECOVERED = "recovered";
+  private static final String ARCHIVED = "evidence-";
   private static final int VERSION = 1;
   private static final int MAX_FILE_BYTES = 64 << 20;
 
@@ -33,15 +36,21 @@ public record Evidence(Snapshot snapshot, Entry entry, byte[] command) {
   public void write(Disk disk, String report) throws IOException {
     disk.createDirectories(DIRECTORY);
     disk.syncDirectory("");
-    AtomicFile.write(disk, REPORT, (report + "\n").getBytes(UTF_8));
-    SnapshotFile.write(disk, TREE, snapshot, false);
+    Disk own = disk.within(DIRECTORY);
+    AtomicFile.write(own, REPORT, (report + "\n").getBytes(UTF_8));
+    SnapshotFile.write(own, TREE, snapshot, false);
     PacketWriter out = new PacketWriter().int32(VERSION);
     entry.write(out, command);
-    AtomicFile.write(disk, ENTRY, out.toByteArray());
+    AtomicFile.write(own, ENTRY, out.toByteArray());
   }
 
-  /** The evidence in a keeper's directory, if it was written completely. */
-  public static Optional<Evidence> read(Disk disk) throws IOException {
+  /**
+   * The evidence, if it was written completely.
+   *
+   * @param directory a keeper's, or one of its directories of evidence
+   */
+  public static Optional<Evidence> read(Disk directory) throws IOException {
+    Disk disk = directory.exists(DIRECTORY) ? directory.within(DIRECTORY) : directory;
     if (!disk.exists(ENTRY)) {
       return Optional.empty();
     }
@@ -63,10 +72,34 @@ public record Evidence(Snapshot snapshot, Entry entry, byte[] command) {
   /** Renames the directory to the first free {@code evidence-N}, which the keeper never touches. */
   public static void archive(Disk disk) throws IOException {
     int number = 1;
-    while (disk.exists("evidence-" + number)) {
+    while (disk.exists(ARCHIVED + number)) {
       number++;
     }
-    disk.rename(DIRECTORY, "evidence-" + number);
+    disk.rename(DIRECTORY, ARCHIVED + number);
     disk.syncDirectory("");
+  }
+
+  /** Notes the time of a recovery in the directory, before it is archived. */
+  public static void noteRecovery(Disk disk, long wallMillis) throws IOException {
+    AtomicFile.write(
+        disk,
+        DIRECTORY + "/" + RECOVERED,
+        new PacketWriter().int32(VERSION).int64(wallMillis).toByteArray());
+  }
+
+  /** Whether archived evidence tells of a recovery less than an interval from now. */
+  public static boolean recoveredWithin(Disk disk, long intervalMillis, long wallMillis)
+      throws IOException {
+    for (Disk.Entry archived : disk.list("", name -> name.matches(ARCHIVED + "[0-9]+"))) {
+      String path = archived.name() + "/" + RECOVERED;
+      ByteBuffer note =
+          ByteBuffer.wrap(disk.exists(path) ? disk.readAll(path, MAX_FILE_BYTES) : new byte[0]);
+      if (note.remaining() == Integer.BYTES + Long.BYTES
+          && note.getInt() == VERSION
+          && Math.abs(wallMillis - note.getLong()) < intervalMillis) {
+        return true;
+      }
+    }
+    return false;
   }
 }

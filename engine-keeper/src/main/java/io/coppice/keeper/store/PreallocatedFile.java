@@ -12,15 +12,24 @@ import java.nio.file.StandardOpenOption;
  * file size and need no journal commit of the file system. Confined to one thread.
  */
 public final class PreallocatedFile implements WritableFile {
-  private static final int AHEAD_BYTES = 256 << 10;
+  /** How many zeros are written at a time by default. */
+  public static final int AHEAD_BYTES = 256 << 10;
+
   private static final int SMALL_BYTES = 16 << 10;
 
   private final FileChannel channel;
+  private final int aheadBytes;
   private long sizeBytes;
   private long allocatedBytes;
 
   /** Creates a file that must not exist. */
   public PreallocatedFile(Path path) throws IOException {
+    this(path, AHEAD_BYTES);
+  }
+
+  /** The same with another number of zeros. */
+  public PreallocatedFile(Path path, int aheadBytes) throws IOException {
+    this.aheadBytes = aheadBytes;
     channel = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
   }
 
@@ -29,7 +38,7 @@ public final class PreallocatedFile implements WritableFile {
     boolean small = bytes.remaining() < SMALL_BYTES;
     sizeBytes = writeAt(sizeBytes, bytes);
     if (small && sizeBytes > allocatedBytes) {
-      allocatedBytes = writeAt(sizeBytes, ByteBuffer.allocate(AHEAD_BYTES));
+      allocatedBytes = writeAt(sizeBytes, ByteBuffer.allocate(aheadBytes));
     }
   }
 

@@ -7,6 +7,8 @@ import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.WritableFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.keeper.state.Tree;
+import io.coppice.keeper.state.TreeChanges;
 import io.coppice.keeper.state.TreeFormat;
 import io.coppice.keeper.wire.MalformedPacketException;
 import io.coppice.keeper.wire.PacketReader;
@@ -21,6 +23,10 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4FrameInputStream;
@@ -32,9 +38,13 @@ import net.jpountz.xxhash.XXHashFactory;
  * {@code int32 size, int32 CRC-32C, bytes}. The first block is {@code string "coppice keeper
  * snapshot", int32 version, int64 index, int32 term, membership}. The others are those of {@link
  * TreeFormat}. Equal snapshots give equal bytes.
+ *
+ * <p>An incremental snapshot begins with {@code "coppice keeper changes"} instead, and its other
+ * blocks are those of {@link TreeChanges}.
  */
 public final class SnapshotFile {
   private static final String MAGIC = "coppice keeper snapshot";
+  private static final String CHANGES_MAGIC = "coppice keeper changes";
   private static final int VERSION = 1;
   private static final int ZSTD_MAGIC = 0x28B52FFD;
   private static final int LZ4_MAGIC = 0x04224D18;
@@ -56,12 +66,36 @@ public final class SnapshotFile {
   /** Writes and syncs a new file. */
   public static void write(Disk disk, String path, Snapshot snapshot, boolean zstd)
       throws IOException {
+    write(disk, path, MAGIC, snapshot, zstd, blocks -> TreeFormat.write(snapshot.tree(), blocks));
+  }
+
+  /** Writes and syncs a new file with what a snapshot has at some paths. */
+  static void writeChanges(
+      Disk disk, String path, Snapshot snapshot, List<String> changed, boolean zstd)
+      throws IOException {
+    write(
+        disk,
+        path,
+        CHANGES_MAGIC,
+        snapshot,
+        zstd,
+        blocks -> TreeChanges.write(snapshot.tree(), changed, blocks));
+  }
+
+  private static void write(
+      Disk disk,
+      String path,
+      String magic,
+      Snapshot snapshot,
+      boolean zstd,
+      Consumer<Consumer<PacketWriter>> body)
+      throws IOException {
     try (WritableFile file = disk.create(path)) {
       try (DataOutputStream out = new DataOutputStream(compressing(stream(file), zstd))) {
-        PacketWriter header = new PacketWriter().string(MAGIC).int32(VERSION);
+        PacketWriter header = new PacketWriter().string(magic).int32(VERSION);
         snapshot.membership().write(header.int64(snapshot.index()).int32(snapshot.term()));
         writeBlock(out, header);
-        TreeFormat.write(snapshot.tree(), block -> writeBlock(out, block));
+        body.accept(block -> writeBlock(out, block));
       }
       file.sync();
     } catch (UncheckedIOException e) {
@@ -98,11 +132,31 @@ public final class SnapshotFile {
    * @throws EngineException CORRUPTED_DATA if it is incomplete or damaged; UNKNOWN_FORMAT_VERSION
    */
   public static Snapshot read(Disk disk, String path, Digest digest) throws IOException {
+    return read(
+        disk,
+        path,
+        MAGIC,
+        blocks -> TreeFormat.read(blocks, digest != Digest.NONE, digest == Digest.VERIFY));
+  }
+
+  /** Reads an incremental snapshot of a base. It throws as {@link #read} does. */
+  static Snapshot readChanges(Disk disk, String path, Tree base, Digest digest) throws IOException {
+    return read(
+        disk,
+        path,
+        CHANGES_MAGIC,
+        blocks ->
+            TreeChanges.read(blocks).applyTo(base, digest != Digest.NONE, digest == Digest.VERIFY));
+  }
+
+  private static Snapshot read(
+      Disk disk, String path, String magic, Function<Supplier<PacketReader>, Tree> body)
+      throws IOException {
     try (ReadableFile file = disk.open(path)) {
       try (DataInputStream in = new DataInputStream(decompressing(file))) {
         PacketReader header = readBlock(in);
-        if (!header.string().equals(MAGIC)) {
-          throw new MalformedPacketException("it is not a snapshot");
+        if (!header.string().equals(magic)) {
+          throw new MalformedPacketException("it is not a " + magic + " file");
         }
         int version = header.int32();
         if (version != VERSION) {
@@ -117,7 +171,7 @@ public final class SnapshotFile {
             header.int64(),
             header.int32(),
             Membership.read(header),
-            TreeFormat.read(() -> readBlock(in), digest != Digest.NONE, digest == Digest.VERIFY));
+            body.apply(() -> readBlock(in)));
       } catch (UncheckedIOException e) {
         throw e.getCause(); // from the disk; the decompressor's own exceptions are checked
       } catch (MalformedPacketException | LZ4Exception | IOException e) {
