@@ -51,7 +51,7 @@ public final class FinishJar {
   private static final String SCHEMA =
       "io/coppice/shaded/org/apache/arrow/vector/types/pojo/Schema";
   private static final Set<String> JSON_FIELDS = Set.of("mapper", "writer", "reader");
-  private static final String LIST = "io/coppice/base/duty/first-classes.txt";
+  private static final String LIST = "io/coppice/engine/runtime/first-classes.txt";
 
   /** In the order in which their classes are preloaded. */
   private static final List<String> STATEMENTS =

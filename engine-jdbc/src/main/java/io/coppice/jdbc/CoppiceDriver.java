@@ -1,6 +1,6 @@
 package io.coppice.jdbc;
 
-import io.coppice.base.duty.ClassPreloading;
+import io.coppice.engine.runtime.ClassPreloading;
 import io.coppice.query.Session;
 import java.sql.Connection;
 import java.sql.Driver;

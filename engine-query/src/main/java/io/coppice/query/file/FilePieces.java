@@ -12,6 +12,7 @@ import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.setting.FileKeys;
+import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
@@ -241,7 +242,9 @@ final class FilePieces {
           } catch (EOFException | ZipException e) {
             throw OpenFile.damaged(file.entry, e);
           } catch (EngineException e) {
-            throw severalFiles && String.valueOf(e.getMessage()).endsWith("schema_inference_hints")
+            throw severalFiles
+                    && String.valueOf(e.getMessage())
+                        .endsWith(FormatKeys.SCHEMA_INFERENCE_HINTS.name())
                 ? new EngineException(
                     e.code(),
                     e.getMessage()

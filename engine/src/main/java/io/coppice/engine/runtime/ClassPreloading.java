@@ -1,4 +1,4 @@
-package io.coppice.base.duty;
+package io.coppice.engine.runtime;
 
 import io.coppice.base.check.Internal;
 import java.io.IOException;
