@@ -7,7 +7,10 @@ public interface BackupOperation {
   /** Its state now. */
   BackupState state();
 
-  /** Stops it on all hosts. A cancelled BACKUP deletes what it has written. Does not wait. */
+  /**
+   * Stops it on all hosts. A cancelled BACKUP deletes what it has written, unless it has resumed
+   * another. Does not wait.
+   */
   void cancel();
 
   /** Waits for its end, but no longer than a limit, and returns its state then. */

@@ -131,6 +131,16 @@ final class S3Store implements FileStore {
         });
   }
 
+  @Override
+  public void deleteFiles(Predicate<String> unwanted) {
+    list(
+        "",
+        names -> {
+          delete(names.stream().filter(unwanted).toList());
+          return true;
+        });
+  }
+
   private void delete(List<String> names) {
     try {
       objects.delete(names.stream().map(name -> prefix + name).toList());

@@ -15,8 +15,10 @@ import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Backups in a store that gives rare and wrong answers. */
 @Timeout(120)
 class S3FaultsTest {
+  private static final String ONCE = " SETTINGS coppice_resumable = 0";
   private static final String QUICK = " SETTINGS backup_restore_s3_retry_max_backoff_ms = 1";
 
   @TempDir Path directory;
@@ -108,9 +111,27 @@ class S3FaultsTest {
           }
           return false;
         };
-    assertThatThrownBy(() -> backUp("mon", "")).hasMessageContaining("AccessDenied");
+    assertThatThrownBy(() -> backUp("mon", ONCE)).hasMessageContaining("AccessDenied");
     assertThatThrownBy(() -> backUp("tue.tar", "")).hasMessageContaining("tue.tar");
     assertThat(store.objects).containsOnlyKeys("mon/inner/.backup", "tue.tar");
+  }
+
+  @Test
+  void aFailedBackupIsResumedWithoutUploadingItsFilesAgain() throws IOException {
+    sql("CREATE TABLE gone AS t");
+    store.fault = request -> isPutOf(request, "/.backup") && request.refuse(403, "AccessDenied");
+    assertThatThrownBy(() -> sql("BACKUP ALL TO " + store.location("mon")))
+        .hasMessageContaining("the same statement resumes it");
+    sql("DROP TABLE gone");
+    List<String> uploads = new CopyOnWriteArrayList<>();
+    store.fault = request -> request.method().equals("PUT") && !uploads.add(request.key());
+
+    sql("BACKUP ALL TO " + store.location("mon"));
+
+    assertThat(uploads).contains("mon/.backup").allMatch(key -> key.startsWith("mon/."));
+    assertThat(store.objects.keySet())
+        .noneMatch(key -> key.matches(".*(gone.sql|/.unfinished|/.lock)"));
+    assertThat(restoredRows("mon")).isEqualTo(100);
   }
 
   /** Regression: eight failures ended a backup, and a conflict was not retried at all. */
@@ -152,7 +173,7 @@ class S3FaultsTest {
           }
           return isPutOf(request, "/.backup") && request.refuse(403, "AccessDenied");
         };
-    assertThatThrownBy(() -> backUp("mon", "")).hasMessageContaining("AccessDenied");
+    assertThatThrownBy(() -> backUp("mon", ONCE)).hasMessageContaining("AccessDenied");
     assertThat(store.objects).isEmpty();
     assertThat(refused.get() == 0).isEqualTo(batches);
   }
@@ -206,7 +227,7 @@ class S3FaultsTest {
           return stalled ? store.stall() : request.refuse(500, "InternalError");
         };
     try (Cancellation.Binding bound = kill.bind()) {
-      assertThatThrownBy(() -> backUp("mon", " SETTINGS s3_request_timeout_ms = 0"))
+      assertThatThrownBy(() -> backUp("mon", ONCE + ", s3_request_timeout_ms = 0"))
           .isInstanceOfSatisfying(
               EngineException.class,
               e -> assertThat(e.code()).isEqualTo(ErrorCode.QUERY_WAS_CANCELLED));
@@ -263,8 +284,10 @@ class S3FaultsTest {
     "b.region.oss-data-acc.example/d, region.oss-data-acc.example false b d us-east-1",
     "b.eos-region.example:81/d, eos-region.example:81 false b d us-east-1",
     "b.cosmos.example/c/d, b.cosmos.example true c d us-east-1",
-    "bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com/b/d, bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com true b d eu-west-1",
-    "b.bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com/d, bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com false b d eu-west-1"
+    "bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com/b/d,"
+        + " bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com true b d eu-west-1",
+    "b.bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com/d,"
+        + " bucket.vpce-1.s3.eu-west-1.vpce.amazonaws.com false b d eu-west-1"
   })
   void theBucketIsWhereClickHouseExpectsIt(String url, String pieces) {
     S3Address at = S3Address.of("https://" + url);

@@ -58,8 +58,8 @@ public final class Backups {
    * Runs a statement to its end, in the calling thread. A name without a database is in {@code
    * default}.
    *
-   * @throws EngineException with ClickHouse's code. A BACKUP then leaves nothing, and a RESTORE can
-   *     be run again
+   * @throws EngineException with ClickHouse's code. The same statement can then be run again, and
+   *     resumes the work
    */
   public BackupState run(Backup statement) {
     return run(embedded(statement, Optional.empty(), Cancellation.current()));

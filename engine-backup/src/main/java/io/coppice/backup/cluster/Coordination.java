@@ -18,7 +18,7 @@ import java.util.List;
 public record Coordination(
     Ensemble ensemble, Scheduler scheduler, TimeSource time, String root, Duration hostTimeout) {
   /** How long a host tries to reach ZooKeeper in the middle of an operation. */
-  static final Duration OUTAGE_LIMIT = Duration.ofMinutes(10);
+  static final Duration OUTAGE_LIMIT = Duration.ofHours(1);
 
   private static final Duration LONGEST_LEAVE = Duration.ofMinutes(1);
   private static final Duration MAX_BACK_OFF = Duration.ofSeconds(5);

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  *   stage/finished|HOST
  *   stage/error                    the first failure: version, code and message, a line each
  *   file_infos/HOST|NNNNNN         chunks of a host's file list
- *   elections/NAME                 holds the host that writes a range of files, or fills a table
+ *   elections/NAME                 holds the host that fills a table, or writes a range of files
  * </pre>
  *
  * @param name such as {@code backup-UUID}

@@ -14,15 +14,19 @@ import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
-import java.util.Arrays;
+import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * A backup that is being written. Its creator claims it with a lock file that holds the backup's
  * UUID. The manifest comes last, so a backup that has one is whole.
  *
- * <p>Its owner closes it. Closing deletes a backup that this writer has claimed and not committed.
+ * <p>Its owner closes it. Closing deletes a backup that this writer has claimed and not committed,
+ * unless it is kept for a later attempt.
  */
 public abstract class BackupOutput implements Closeable {
   /** The name of the manifest. */
@@ -39,7 +43,7 @@ public abstract class BackupOutput implements Closeable {
 
   private boolean claimed;
 
-  /** Says that a failed backup could not be deleted. */
+  /** Says what a failed backup has left. */
   private static final class LeftoverException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -47,6 +51,21 @@ public abstract class BackupOutput implements Closeable {
       super(message, cause);
     }
   }
+
+  /**
+   * Who begins an attempt that can be resumed.
+   *
+   * @param server its id; empty if it has none
+   * @param running tells the attempts that this server is still working on
+   * @param takeOver whether a lock is taken even if its owner may be alive
+   * @param givenUp whether the backup is no longer wanted, so that a first attempt leaves nothing
+   */
+  public record Claimant(
+      String server,
+      Instant now,
+      Predicate<UUID> running,
+      boolean takeOver,
+      BooleanSupplier givenUp) {}
 
   /** Writes the same bytes each time. */
   public interface Writer {
@@ -84,6 +103,14 @@ public abstract class BackupOutput implements Closeable {
 
   abstract void writeManifest(Writer manifest, long sizeBytes) throws IOException;
 
+  /** Called after the commit, while the lock is still there. */
+  void tidy() throws IOException {}
+
+  /** Leaves the files of a failed backup, and no manifest. Returns false if they are to go. */
+  boolean suspend() throws IOException {
+    return false;
+  }
+
   /** Closes what is still being written, whoever has the lock. */
   void stopWriting() throws IOException {}
 
@@ -102,6 +129,45 @@ public abstract class BackupOutput implements Closeable {
    */
   public final void claim() throws IOException {
     requireFree();
+    lock();
+    requireFree(); // another backup may have begun and finished meanwhile
+    claimed = true;
+  }
+
+  /**
+   * As {@link #claim}, but it also takes the files of an unfinished backup. An archive has none.
+   */
+  public void claimResumable(Claimant claimant) throws IOException {
+    claim();
+  }
+
+  /** Takes a location that has the files of an unfinished backup, and no lock. */
+  final void reclaim() throws IOException {
+    lock();
+    if (store.size(MANIFEST).isPresent()) {
+      throw notFree();
+    }
+    claimed = true;
+  }
+
+  /** For a host of a cluster: learns whether the initiator's attempt resumes, or can be resumed. */
+  public void join() throws IOException {}
+
+  /** Whether the location may have files of an earlier attempt. */
+  public boolean isResumed() {
+    return false;
+  }
+
+  /** From now on a failure leaves the files, if the claim was resumable. */
+  public void keepOnFailure() {}
+
+  /** Says that some host writes its files in place, so that no later attempt may use them. */
+  public void forbidResuming() throws IOException {}
+
+  /** Deletes what earlier attempts have stored under other names than these. */
+  public void deleteUnused(Set<String> used) throws IOException {}
+
+  private void lock() throws IOException {
     locking = true;
     try {
       store.createLock(lock, owner);
@@ -113,26 +179,33 @@ public abstract class BackupOutput implements Closeable {
               .formatted(describe(), store.describe(lock)),
           e);
     }
-    requireFree(); // another backup may have begun and finished meanwhile
-    claimed = true;
   }
 
   private void requireFree() throws IOException {
     if (!isFree()) {
-      throw EngineException.of(
-          ErrorCode.BACKUP_ALREADY_EXISTS,
-          "can't write a backup to %s, which exists and is not empty; choose another location",
-          describe());
+      throw notFree();
+    }
+  }
+
+  private EngineException notFree() {
+    return EngineException.of(
+        ErrorCode.BACKUP_ALREADY_EXISTS,
+        "can't write a backup to %s, which exists and is not empty; choose another location",
+        describe());
+  }
+
+  /** The start of the lock's text, if there is a lock. */
+  final Optional<String> lockHolder() throws IOException {
+    try (InputStream in = Channels.newInputStream(store.open(lock))) {
+      return Optional.of(new String(in.readNBytes(owner.length + 1), StandardCharsets.US_ASCII));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
     }
   }
 
   /** Whether the lock is there and belongs to this backup. */
   public final boolean isLocked() throws IOException {
-    try (InputStream in = Channels.newInputStream(store.open(lock))) {
-      return Arrays.equals(in.readNBytes(owner.length + 1), owner);
-    } catch (NoSuchFileException e) {
-      return false;
-    }
+    return lockHolder().equals(Optional.of(new String(owner, StandardCharsets.US_ASCII)));
   }
 
   /** Throws FAILED_TO_SYNC_BACKUP_OR_RESTORE unless it {@link #isLocked}. */
@@ -164,6 +237,7 @@ public abstract class BackupOutput implements Closeable {
     flush();
     locking = false;
     try {
+      tidy();
       store.delete(lock);
       flush();
     } catch (IOException | EngineException e) {
@@ -194,11 +268,15 @@ public abstract class BackupOutput implements Closeable {
   }
 
   private void release() throws IOException {
+    boolean kept = false;
     try (Cancellation.Binding finishing = Cancellation.finishing()) {
       stopWriting();
       if (isLocked()) {
         if (claimed) {
-          discard();
+          kept = suspend();
+          if (!kept) {
+            discard();
+          }
           flush(); // a power cut must not leave files without their lock
         }
         store.delete(lock);
@@ -206,11 +284,18 @@ public abstract class BackupOutput implements Closeable {
       }
       store.deleteIfEmpty();
     } catch (IOException | EngineException e) {
-      throw new LeftoverException(
-          "The unfinished backup could not be deleted: %s. Delete it, with %s, before you use that location again"
-              .formatted(e.getMessage(), store.describe(lock)),
-          e);
+      throw new LeftoverException(leftovers(e), e);
     }
+    if (kept) {
+      throw new LeftoverException(
+          "What it has stored is kept, and the same statement resumes it", null);
+    }
+  }
+
+  /** What to do with a failed backup whose lock could not be released. */
+  String leftovers(Exception cause) {
+    return "The unfinished backup could not be deleted: %s. Delete it, with %s, before you use that location again"
+        .formatted(cause.getMessage(), store.describe(lock));
   }
 
   /**

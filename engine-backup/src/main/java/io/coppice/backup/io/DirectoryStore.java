@@ -88,6 +88,11 @@ public final class DirectoryStore implements FileStore {
   }
 
   @Override
+  public Output createAtomically(String name, String temporary, long sizeBytes) throws IOException {
+    return new Writing(path(temporary), path(name));
+  }
+
+  @Override
   public Optional<ObjectRef> stored(String name) throws IOException {
     return disk instanceof ObjectDisk objects && disk.exists(path(name))
         ? objects.object(path(name))
@@ -112,6 +117,11 @@ public final class DirectoryStore implements FileStore {
       disk.createDirectories(directory);
       changed.add(directory);
     }
+  }
+
+  /** Has the next {@link #syncNames} cover a file that another writer has made. */
+  public void noteName(String name) {
+    changed.add(DiskPath.parent(path(name)));
   }
 
   @Override
@@ -164,6 +174,30 @@ public final class DirectoryStore implements FileStore {
         delete(entry.name());
       }
     }
+  }
+
+  @Override
+  public void deleteFiles(Predicate<String> unwanted) throws IOException {
+    if (disk.exists(root)) {
+      deleteFiles("", unwanted);
+    }
+  }
+
+  /** Returns whether this has left the directory empty. */
+  private boolean deleteFiles(String directory, Predicate<String> unwanted) throws IOException {
+    List<Disk.Entry> entries = disk.list(path(directory));
+    boolean emptied = !entries.isEmpty();
+    changed.add(path(directory));
+    for (Disk.Entry entry : entries) {
+      String name = DiskPath.join(directory, entry.name());
+      if (entry.directory() ? deleteFiles(name, unwanted) : unwanted.test(name)) {
+        changed.remove(path(name));
+        delete(name);
+      } else {
+        emptied = false;
+      }
+    }
+    return emptied;
   }
 
   @Override

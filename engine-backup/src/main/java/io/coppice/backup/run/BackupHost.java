@@ -21,6 +21,11 @@ public interface BackupHost {
 
   UUID newUuid();
 
+  /** What this engine is called also after a restart; empty text if it has no such name. */
+  default String serverId() {
+    return "";
+  }
+
   /** A new directory for temporary files, from which parts can be renamed into tables. */
   Scratch newScratch();
 

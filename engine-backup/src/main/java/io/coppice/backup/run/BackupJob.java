@@ -4,6 +4,7 @@ import io.coppice.backup.cluster.StageSync;
 import io.coppice.backup.io.BackupOutput;
 import io.coppice.backup.io.Locations;
 import io.coppice.backup.manifest.BackupChain;
+import io.coppice.backup.manifest.FileInfo;
 import io.coppice.backup.manifest.Manifest;
 import io.coppice.backup.store.FileStore;
 import io.coppice.base.duty.Cancellation;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The steps of a BACKUP. In a cluster the initiator claims the destination and writes the manifest,
@@ -30,10 +33,17 @@ import java.util.UUID;
  * gathering metadata (N)  see SnapshotAgreement
  * checking metadata (N)
  * building file infos     see FileListExchange; all then compute one BackupPlan
- * writing backup          the files of the ranges that the host was elected for are durable
+ * writing backup          the files of the host's ranges are durable
  * </pre>
+ *
+ * Between the last two stages a host needs no ZooKeeper, unless one is of an earlier release. Then
+ * the writer of each range is elected.
+ *
+ * <p>A resumed backup goes through all stages again, with new snapshots. It only skips the files
+ * that the destination already has.
  */
-record BackupJob(Operation operation, BackupSource source) implements Job {
+record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput.Claimant> claimant)
+    implements Job {
 
   private static final String WRITING = "writing backup";
 
@@ -46,6 +56,14 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
             operation.uuid(),
             settings.durable(),
             settings.compressionLevel());
+  }
+
+  private void claim(BackupOutput output) throws IOException {
+    if (operation.settings().resumable()) {
+      output.claimResumable(claimant.get());
+    } else {
+      output.claim();
+    }
   }
 
   private Optional<BackupLocation> baseLocation() {
@@ -84,7 +102,9 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
   }
 
   private BackupPlan plan(List<FileList> lists) {
-    BackupPlan plan = new BackupPlan(lists, operation.settings().deduplicate());
+    BackupPlan plan =
+        new BackupPlan(
+            lists, operation.settings().deduplicate(), operation.settings().checksumPrefixLength());
     if (plan.entries().isEmpty()) {
       throw new EngineException(ErrorCode.BACKUP_IS_EMPTY, "the statement selects nothing");
     }
@@ -96,7 +116,7 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
   @Override
   public void runAlone() throws IOException {
     try (BackupOutput output = output()) {
-      output.claim();
+      claim(output);
       BackupPlan plan;
       Optional<UUID> base;
       boolean withData = operation.settings().withData();
@@ -111,6 +131,7 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
         base = listed.base();
         plan = plan(List.of(listed.files().list()));
         output.expect(operation.state().plannedBytes());
+        output.keepOnFailure();
         listed.files().write(plan.stored(), output, operation.settings().copyInside());
       }
       commit(
@@ -134,6 +155,10 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
             operation.state().id(),
             operation.settings().deduplicate(),
             base.filter(any -> usesBase));
+    if (output.isResumed()) {
+      output.deleteUnused(
+          plan.stored().stream().map(FileInfo::storedName).collect(Collectors.toSet()));
+    }
     operation.cancellation().check();
     long manifestBytes;
     try (Cancellation.Binding finishing = Cancellation.finishing()) {
@@ -147,12 +172,23 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
   public void runAsInitiator(StageSync sync, Runnable launch) throws IOException {
     Optional<Manifest.Base> base = base();
     try (BackupOutput output = output()) {
-      output.claim();
+      claim(output);
       try {
         launch.run();
+        Optional<String> earlier = Preparation.earlierHost(sync);
+        if (earlier.isPresent() && output.isResumed()) {
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED,
+              "%s is of an earlier release, which cannot resume a backup; upgrade it, or choose"
+                  + " another location",
+              earlier.get());
+        } else if (earlier.isPresent()) {
+          output.forbidResuming();
+        }
         FileStore shared = output.shared().orElseThrow();
         FileListExchange exchange = new FileListExchange(sync, shared);
         BackupPlan plan = plan(exchange.readAll(operation.transfer()));
+        output.keepOnFailure();
         requireOneBase(sync, sync.votes(WRITING), base.map(Manifest.Base::uuid));
         Preparation.warnings(sync).forEach(operation::warn);
         exchange.clear();
@@ -184,11 +220,11 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
             plan.stored(),
             shared.parallelism(),
             (file, copier) -> {
-              if (!shared.size(file.name()).equals(OptionalLong.of(file.storedBytes()))) {
+              if (!shared.size(file.storedName()).equals(OptionalLong.of(file.storedBytes()))) {
                 throw EngineException.of(
                     ErrorCode.BACKUP_DAMAGED,
                     "no host has written %s",
-                    shared.describe(file.name()));
+                    shared.describe(file.storedName()));
               }
             });
   }
@@ -199,10 +235,13 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
       if (!output.isLocked()) {
         throw EngineException.of(
             ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-            "the destination is not shared: %s does not have the lock file that the initiator wrote; all hosts need one file system or bucket there",
+            "the destination is not shared: %s does not have the lock file that the initiator"
+                + " wrote; all hosts need one file system or bucket there",
             output.describe());
       }
+      output.join();
       boolean throughViews = Preparation.run(operation, source, sync);
+      boolean electing = Preparation.earlierHost(sync).isPresent();
       try (BackupSource.Snapshot snapshot =
           new SnapshotAgreement(operation, source, Optional.of(sync)).take(throughViews)) {
         Listed listed = list(snapshot, sync.hosts().get(sync.index()).root(), output);
@@ -210,8 +249,11 @@ record BackupJob(Operation operation, BackupSource source) implements Job {
         output.requireLocked();
         exchange.publish(listed.files().list());
         List<FileList> lists = exchange.readAll(operation.transfer());
-        for (BackupPlan.Range range : plan(lists).ranges(lists)) {
-          if (range.holders().get(sync.index()) && sync.elect(String.valueOf(range.index()))) {
+        BackupPlan plan = plan(lists);
+        for (BackupPlan.Range range :
+            electing ? plan.ranges(lists) : plan.rangesOf(sync.index(), lists)) {
+          if (!electing
+              || range.holders().get(sync.index()) && sync.elect(String.valueOf(range.index()))) {
             output.requireLocked();
             listed.files().write(range.files(), output, operation.settings().copyInside());
           }

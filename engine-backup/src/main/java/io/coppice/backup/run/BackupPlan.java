@@ -1,14 +1,17 @@
 package io.coppice.backup.run;
 
+import io.coppice.backup.io.DataFileNames;
 import io.coppice.backup.manifest.Content;
 import io.coppice.backup.manifest.FileInfo;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * The manifest's entries, and which of them are stored. Every host computes the same plan from the
@@ -31,13 +34,20 @@ final class BackupPlan {
   private record Tail(Content content, Content base) {}
 
   /**
-   * Stored files that the same hosts have. One of these hosts is elected to write them.
+   * Stored files that the same hosts have. One of these hosts writes them.
    *
    * @param index that of its first file among the stored files
    */
   record Range(int index, BitSet holders, List<FileInfo> files) {}
 
   BackupPlan(List<FileList> hosts, boolean deduplicate) {
+    this(hosts, deduplicate, OptionalLong.empty());
+  }
+
+  /**
+   * @param prefixLength given if whole files are stored under their checksums
+   */
+  BackupPlan(List<FileList> hosts, boolean deduplicate, OptionalLong prefixLength) {
     List<FileList.Group> groups = hosts.stream().flatMap(host -> host.groups().stream()).toList();
     Map<String, FileList.Group> chosen = new HashMap<>();
     for (FileList.Group group : groups) {
@@ -62,7 +72,13 @@ final class BackupPlan {
         Tail tail = new Tail(file.content(), file.base());
         FileInfo same = deduplicate ? first.putIfAbsent(tail, file) : null;
         if (same == null) {
-          stored.add(file);
+          if (prefixLength.isPresent() && file.base().sizeBytes() == 0) {
+            String name =
+                DataFileNames.of(file.content().checksum().numberHex(), prefixLength.getAsLong());
+            sharedNames.put(tail, name);
+            entries.set(i, file.storedAs(name));
+          }
+          stored.add(entries.get(i));
         } else {
           entries.set(i, file.storedAs(sharedNames.computeIfAbsent(tail, key -> same.name())));
         }
@@ -125,5 +141,29 @@ final class BackupPlan {
       }
     }
     return ranges;
+  }
+
+  /**
+   * The ranges that a host writes. Each goes to the holder that has the fewest bytes so far, so the
+   * hosts agree without ZooKeeper. Ranges with few holders are given out first.
+   */
+  List<Range> rangesOf(int host, List<FileList> hosts) {
+    long[] bytes = new long[hosts.size()];
+    List<Range> ranges = new ArrayList<>(ranges(hosts));
+    ranges.sort(Comparator.comparingInt(range -> range.holders().cardinality()));
+    List<Range> own = new ArrayList<>();
+    for (Range range : ranges) {
+      int writer =
+          range.holders().stream()
+              .boxed()
+              .min(
+                  Comparator.<Integer>comparingLong(one -> bytes[one]).thenComparingInt(one -> one))
+              .orElseThrow();
+      bytes[writer] += range.files().stream().mapToLong(FileInfo::storedBytes).sum();
+      if (writer == host) {
+        own.add(range);
+      }
+    }
+    return own;
   }
 }

@@ -13,9 +13,11 @@ import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Backup;
 import io.coppice.parts.table.SettingValue;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -39,6 +41,12 @@ public final class BackupSettings {
 
   static final String ALLOW_INCOMPLETE = "coppice_allow_incomplete";
 
+  private static final String RESUMABLE = "coppice_resumable";
+  private static final String TAKE_OVER = "coppice_take_over";
+  private static final String NAME_GENERATOR = "data_file_name_generator";
+  private static final String PREFIX_LENGTH = "data_file_name_prefix_length";
+  private static final long DEFAULT_PREFIX_LENGTH = 3;
+
   private static final Set<String> COMMON =
       Set.of(
           "id",
@@ -47,6 +55,9 @@ public final class BackupSettings {
           "shard_num",
           "replica_num",
           "coppice_fsync",
+          RESUMABLE,
+          NAME_GENERATOR,
+          PREFIX_LENGTH,
           "allow_s3_native_copy");
   private static final Set<String> OF_BACKUP =
       Set.of(
@@ -54,6 +65,7 @@ public final class BackupSettings {
           "compression_method",
           "compression_level",
           "coppice_wait_for_rows",
+          TAKE_OVER,
           ALLOW_INCOMPLETE);
   private static final Set<String> OF_RESTORE =
       Set.of(
@@ -82,8 +94,6 @@ public final class BackupSettings {
       Set.of(
           "allow_backup_broken_projections",
           "allow_different_table_def",
-          "data_file_name_generator",
-          "data_file_name_prefix_length",
           "password",
           "restore_broken_parts_as_detached",
           "s3_storage_class");
@@ -118,6 +128,12 @@ public final class BackupSettings {
         });
     if (!deduplicate() && statement.base().isPresent()) {
       throw wrong("an incremental backup needs deduplicate_files = 1");
+    }
+    if (!text(NAME_GENERATOR).orElse("").matches("(?i)|0|false|checksum")) {
+      throw wrong(NAME_GENERATOR + " must be 'checksum' or ''");
+    }
+    if (takeOver() && !resumable()) {
+      throw wrong(TAKE_OVER + " needs " + RESUMABLE + " and coppice_fsync");
     }
     if (!text("compression_method").orElse("").matches("|deflate|store")) {
       throw wrong("compression_method is for zip, and must be 'deflate' or 'store'");
@@ -175,6 +191,35 @@ public final class BackupSettings {
 
   boolean durable() {
     return flag("coppice_fsync", true);
+  }
+
+  /** Files that were not synced could be lost after a later attempt has compared them. */
+  boolean resumable() {
+    return flag(RESUMABLE, true) && durable();
+  }
+
+  boolean takeOver() {
+    return flag(TAKE_OVER, false);
+  }
+
+  /**
+   * The settings that the hosts of a cluster get. Earlier releases refuse those that are left out.
+   */
+  Map<String, Literal> ofHosts(boolean restore) {
+    Map<String, Literal> kept = new LinkedHashMap<>(values);
+    kept.remove(TAKE_OVER);
+    if (!restore) {
+      kept.remove(RESUMABLE);
+    }
+    return kept;
+  }
+
+  /** How many digits name a directory, if files are named by their checksums. */
+  OptionalLong checksumPrefixLength() {
+    return deduplicate() && text(NAME_GENERATOR).orElse("").equalsIgnoreCase("checksum")
+        ? OptionalLong.of(
+            value(PREFIX_LENGTH).map(SettingValue::whole).orElse(DEFAULT_PREFIX_LENGTH))
+        : OptionalLong.empty();
   }
 
   boolean copyInside() {

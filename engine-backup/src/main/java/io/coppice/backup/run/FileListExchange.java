@@ -50,6 +50,7 @@ record FileListExchange(StageSync sync, FileStore destination) {
     if (hash.sizeBytes() <= MAX_IN_ZOOKEEPER_BYTES) {
       sync.reach(STAGE, IN_ZOOKEEPER + sync.publish(small.toByteArray()));
     } else {
+      destination.delete(file(sync.index())); // of an earlier attempt
       BackupOutput.write(destination.create(file(sync.index()), hash.sizeBytes()), list::write);
       sync.reach(STAGE, Content.of(hash).toString());
     }

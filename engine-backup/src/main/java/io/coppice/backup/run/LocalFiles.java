@@ -5,6 +5,7 @@ import io.coppice.backup.io.ByteSink;
 import io.coppice.backup.io.DirectoryStore;
 import io.coppice.backup.manifest.BackupChain;
 import io.coppice.backup.manifest.Content;
+import io.coppice.backup.manifest.Copier;
 import io.coppice.backup.manifest.FileInfo;
 import io.coppice.backup.manifest.PartFiles;
 import io.coppice.backup.store.FileStore;
@@ -17,6 +18,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileAlreadyExistsException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -162,11 +164,12 @@ final class LocalFiles {
             new DirectoryStore(origin.disk(), "", false).stored(origin.file()),
             file.storedBytes(),
             output.shared().get(),
-            file.name());
+            file.storedName());
   }
 
   /**
-   * Writes stored files, whose contents this host has, and verifies those that it reads.
+   * Writes stored files, whose contents this host has, and verifies those that it reads. A file
+   * that an earlier attempt has stored is kept if it has the right checksum.
    *
    * @param inside whether files may be copied inside an object store instead
    */
@@ -176,21 +179,50 @@ final class LocalFiles {
         FileInfo::storedBytes,
         output.parallelism(),
         (file, copier) -> {
-          if (inside && copyInside(file, output)) {
+          if (output.isResumed() && keep(file, output, copier)) {
             return;
           }
-          try (FileStore.Output out = output.create(file.name(), file.storedBytes())) {
-            ByteSink sink = transfer.counting(out::write);
-            long skipped = file.base().sizeBytes();
-            byte[] text = texts.get(file.content());
-            if (text != null) {
-              sink.take(ByteBuffer.wrap(text).position((int) skipped));
-            } else {
-              Origin origin = origins.get(file.content());
-              PartFiles.copy(origin.disk(), origin.file(), file.content(), skipped, copier, sink);
+          try {
+            if (!inside || !copyInside(file, output)) {
+              copy(file, output, copier);
             }
-            out.finish();
+          } catch (FileAlreadyExistsException e) {
+            // A host of the earlier attempt may have finished the file meanwhile.
+            if (!output.isResumed() || !keep(file, output, copier)) {
+              throw e;
+            }
           }
         });
+  }
+
+  /** Keeps a file of an earlier attempt if it is right, and else deletes it. */
+  private boolean keep(FileInfo file, BackupOutput output, Copier copier) throws IOException {
+    FileStore store = output.shared().orElseThrow();
+    if (store.size(file.storedName()).isEmpty()) {
+      return false;
+    }
+    // The checksum of a file's last bytes alone is not known.
+    if (file.base().sizeBytes() == 0
+        && transfer.holds(store, file.storedName(), file.content(), copier)) {
+      return true;
+    }
+    output.requireLocked();
+    store.delete(file.storedName());
+    return false;
+  }
+
+  private void copy(FileInfo file, BackupOutput output, Copier copier) throws IOException {
+    try (FileStore.Output out = output.create(file.storedName(), file.storedBytes())) {
+      ByteSink sink = transfer.counting(out::write);
+      long skipped = file.base().sizeBytes();
+      byte[] text = texts.get(file.content());
+      if (text != null) {
+        sink.take(ByteBuffer.wrap(text).position((int) skipped));
+      } else {
+        Origin origin = origins.get(file.content());
+        PartFiles.copy(origin.disk(), origin.file(), file.content(), skipped, copier, sink);
+      }
+      out.finish();
+    }
   }
 }

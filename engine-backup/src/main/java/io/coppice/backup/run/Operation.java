@@ -5,6 +5,7 @@ import io.coppice.backup.BackupOperation;
 import io.coppice.backup.BackupState;
 import io.coppice.backup.cluster.StageSync;
 import io.coppice.backup.io.BackupOutput;
+import io.coppice.backup.io.DataFileNames;
 import io.coppice.backup.io.Locations;
 import io.coppice.backup.manifest.FileInfo;
 import io.coppice.base.bytes.Heap;
@@ -19,8 +20,10 @@ import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -38,6 +41,7 @@ final class Operation implements BackupOperation {
 
   private volatile BackupState.Totals totals = BackupState.Totals.NONE;
   private volatile long plannedBytes;
+  private volatile boolean givenUp;
   private final List<String> warnings = new CopyOnWriteArrayList<>();
   private volatile Optional<End> end = Optional.empty();
 
@@ -112,9 +116,12 @@ final class Operation implements BackupOperation {
     long bytes = 0;
     long storedFiles = 0;
     long storedBytes = 0;
+    Set<String> byChecksum = new HashSet<>();
     for (FileInfo file : entries) {
       bytes += file.content().sizeBytes();
-      if (file.storedBytes() > 0 && file.dataFile().isEmpty()) {
+      if (file.storedBytes() > 0
+          && (file.dataFile().isEmpty()
+              || DataFileNames.isByChecksum(file.dataFile()) && byChecksum.add(file.dataFile()))) {
         storedFiles++;
         storedBytes += file.storedBytes();
       }
@@ -195,6 +202,11 @@ final class Operation implements BackupOperation {
     ended.raise();
   }
 
+  /** Whether its owner has called {@link #cancel}. */
+  boolean isGivenUp() {
+    return givenUp;
+  }
+
   boolean hasEnded() {
     return end.isPresent();
   }
@@ -235,6 +247,7 @@ final class Operation implements BackupOperation {
   @Override
   public void cancel() {
     if (!hasEnded()) {
+      givenUp = true;
       cancellation().cancel("the operation was cancelled");
     }
   }

@@ -7,6 +7,7 @@ import io.coppice.backup.BackupState;
 import io.coppice.backup.cluster.Coordination;
 import io.coppice.backup.cluster.Participant;
 import io.coppice.backup.cluster.StageSync;
+import io.coppice.backup.io.BackupOutput;
 import io.coppice.backup.io.Locations;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Scheduler;
@@ -18,6 +19,7 @@ import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -107,7 +109,20 @@ public final class Operations {
     }
     return statement.restore()
         ? new RestoreJob(operation, host.target())
-        : new BackupJob(operation, host.source());
+        : new BackupJob(operation, host.source(), () -> claimant(operation));
+  }
+
+  private BackupOutput.Claimant claimant(Operation operation) {
+    return new BackupOutput.Claimant(
+        host.serverId(),
+        Instant.ofEpochMilli(host.time().wallMillis()),
+        this::isRunning,
+        operation.settings().takeOver(),
+        operation::isGivenUp);
+  }
+
+  private synchronized boolean isRunning(UUID uuid) {
+    return running.stream().anyMatch(operation -> operation.uuid().equals(uuid));
   }
 
   private Runnable accept(Operation operation) {
@@ -151,7 +166,7 @@ public final class Operations {
             statement.elements(),
             statement.location().withoutKeys(),
             statement.base().map(BackupLocation::withoutKeys),
-            statement.settings(),
+            operation.settings().ofHosts(statement.restore()),
             false,
             Optional.empty())
         .withSetting(

@@ -5,17 +5,25 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * The stage of a cluster's BACKUP in which the hosts send their spools. A host's vote has the keys
- * {@code rounds}, {@code views} and {@code unsent}. A host of release 60fa973e votes nothing and
- * knows no further stages, so with such a host there are none.
+ * {@code rounds}, {@code views}, {@code unsent} and {@code writing}. A host of release 60fa973e
+ * votes nothing and knows no further stages, so with such a host there are none. One of ba281d02
+ * lacks {@code writing}.
  */
 final class Preparation {
   private static final String STAGE = "preparing";
   private static final String ROUNDS = "rounds";
   private static final String VIEWS = "views";
   private static final String UNSENT = "unsent";
+
+  /** In version 1 a host knows its ranges without elections, and its files appear whole. */
+  private static final String WRITING = "writing";
+
+  private static final String WRITING_VERSION = "1";
 
   private Preparation() {}
 
@@ -27,9 +35,14 @@ final class Preparation {
             STAGE,
             Votes.text(
                 Map.of(
-                    ROUNDS, String.valueOf(routes.spoolDepth()),
-                    VIEWS, String.valueOf(routes.throughViews() && operation.settings().withData()),
-                    UNSENT, String.join("; ", send(operation, source)))));
+                    ROUNDS,
+                    String.valueOf(routes.spoolDepth()),
+                    VIEWS,
+                    String.valueOf(routes.throughViews() && operation.settings().withData()),
+                    WRITING,
+                    WRITING_VERSION,
+                    UNSENT,
+                    String.join("; ", send(operation, source)))));
     if (!allNew(votes)) {
       return false;
     }
@@ -40,6 +53,19 @@ final class Preparation {
       sync.barrier(STAGE + " (" + round + ")", "");
     }
     return pauses(votes);
+  }
+
+  /**
+   * Waits for the stage, and names a host that needs elections and cannot resume, if there is one.
+   */
+  static Optional<String> earlierHost(StageSync sync) {
+    List<String> votes = sync.votes(STAGE);
+    return IntStream.range(0, votes.size())
+        .filter(
+            host ->
+                !Votes.parse(votes.get(host)).apply(WRITING).equals(Optional.of(WRITING_VERSION)))
+        .mapToObj(sync::describe)
+        .findFirst();
   }
 
   private static boolean allNew(List<String> votes) {

@@ -8,6 +8,7 @@ import io.coppice.backup.manifest.BackupChain;
 import io.coppice.backup.manifest.Copier;
 import io.coppice.backup.manifest.FileInfo;
 import io.coppice.backup.store.FileStore;
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -43,6 +44,9 @@ import java.util.stream.Stream;
  * finalizing tables          each replica has fetched the parts
  * completed
  * </pre>
+ *
+ * A RESTORE that is run again copies neither the files that are still staged, nor the parts that a
+ * table has got.
  */
 record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   private static final String FINDING = "finding tables in backup";
@@ -88,6 +92,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     try (BackupChain chain = open()) {
       operation.totals(chain.filesBelow(""));
       plan = plan(chain, sync);
+      if (sync.isPresent()) {
+        volunteer(plan, sync.get(), staging);
+      }
       barrier.accept("checking tables");
       staged = stage(chain, filledHere(plan, sync), staging);
     }
@@ -95,6 +102,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     operation.cancellation().check();
     try (Cancellation.Binding finishing = Cancellation.finishing()) {
       create(plan, staged, barrier);
+      plan.tables.stream()
+          .filter(one -> !one.parts().isEmpty())
+          .forEach(one -> staging.forget(one.table()));
     }
   }
 
@@ -172,15 +182,28 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     return plan;
   }
 
+  /** Shards of the backup that are restored into one replicated table each bring their rows. */
+  private static Optional<String> work(RestorePlan.TablePlan one) {
+    return one.replicaOf().map(path -> Votes.hash(path + " " + one.table().key()));
+  }
+
+  /** A replica that has files of an earlier run stands for election before the others do. */
+  private static void volunteer(RestorePlan plan, StageSync sync, RestoreTarget.Staging staging)
+      throws IOException {
+    for (RestorePlan.TablePlan one : plan.tables) {
+      if (!one.parts().isEmpty() && work(one).isPresent() && staging.hasKept(one.table())) {
+        sync.elect(work(one).get());
+      }
+    }
+  }
+
   /** The tables that this host adds parts to. The other replicas of a table fetch them. */
   private static List<RestorePlan.TablePlan> filledHere(
       RestorePlan plan, Optional<StageSync> sync) {
     Set<String> places = new HashSet<>();
     List<RestorePlan.TablePlan> filled = new ArrayList<>();
     for (RestorePlan.TablePlan one : plan.tables) {
-      // Shards of the backup that were restored into one replicated table each bring their rows.
-      Optional<String> work =
-          one.replicaOf().map(path -> Votes.hash(path + " " + one.table().key()));
+      Optional<String> work = work(one);
       if (!one.parts().isEmpty()
           && (work.isEmpty()
               || (places.add(work.get()) && sync.map(all -> all.elect(work.get())).orElse(true)))) {
@@ -191,9 +214,15 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   }
 
   /** A file of the backup, and the directory that its part is staged in. */
-  private record Copy(TableName table, FileInfo file, int partLength, String directory) {
+  private record Copy(
+      TableName table, FileInfo file, int partLength, RestoreTarget.Staging.Place place) {
     String name() {
-      return directory + file.name().substring(partLength);
+      return place.path() + file.name().substring(partLength);
+    }
+
+    /** Whether an earlier run has staged a file of this name. */
+    boolean isThere() throws IOException {
+      return place.resumed() && place.scratch().disk().exists(name());
     }
   }
 
@@ -206,18 +235,28 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     for (RestorePlan.TablePlan table : tables) {
       List<RestoreTarget.StagedPart> parts = new ArrayList<>();
       staged.put(table.source(), parts);
+      Set<String> added = target.added(table.table());
       for (RestorePlan.Part part : table.parts()) {
+        if (added.contains(part.name().text())) {
+          continue;
+        }
         requireMetadata(chain, part.directory());
         List<FileInfo> files = chain.filesBelow(part.directory());
-        Scratch scratch =
-            staging.place(table.table(), (long) sizeBytes(files.stream()), () -> ttl(chain, part));
-        String path = scratch.newPath();
+        RestoreTarget.Staging.Place place =
+            place(
+                staging,
+                table.table(),
+                part,
+                (long) sizeBytes(files.stream()),
+                () -> ttl(chain, part));
+        Scratch scratch = place.scratch();
         parts.add(
-            new RestoreTarget.StagedPart(part.name(), path, part.pending(), Optional.of(scratch)));
+            new RestoreTarget.StagedPart(
+                part.name(), place.path(), part.pending(), Optional.of(scratch)));
         for (FileInfo file : files) {
           copies
               .computeIfAbsent(scratch, any -> new ArrayList<>())
-              .add(new Copy(table.source(), file, part.directory().length(), path));
+              .add(new Copy(table.source(), file, part.directory().length(), place));
         }
       }
     }
@@ -238,13 +277,46 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
               copy -> copy.file().content().sizeBytes(),
               Math.min(chain.parallelism(), store.parallelism()),
               (copy, copier) -> {
-                if (!inside || !copyInside(chain, copy, store)) {
+                if (!keep(copy, store, copier) && (!inside || !copyInside(chain, copy, store))) {
                   copy(chain, copy, store, copier);
                 }
               });
+      for (Copy copy : onDisk.getValue()) {
+        if (copy.place().resumed()) {
+          store.noteName(copy.name());
+        }
+      }
       store.syncNames();
     }
     return staged;
+  }
+
+  private RestoreTarget.Staging.Place place(
+      RestoreTarget.Staging staging,
+      RestoreTarget.Wanted table,
+      RestorePlan.Part part,
+      long sizeBytes,
+      RestoreTarget.Staging.Times times)
+      throws IOException {
+    if (operation.settings().resumable()) {
+      return staging.lastingPlace(table, Votes.hash(part.directory()), sizeBytes, times);
+    }
+    Scratch scratch = staging.place(table, sizeBytes, times);
+    return new RestoreTarget.Staging.Place(scratch, scratch.newPath(), false);
+  }
+
+  /** Keeps a file of an earlier run if it is right, and else deletes it. */
+  private boolean keep(Copy copy, FileStore store, Copier copier) throws IOException {
+    if (!copy.place().resumed()) {
+      return false;
+    }
+    store.delete(copy.name() + AtomicFile.TEMPORARY_SUFFIX);
+    if (copy.isThere()
+        && operation.transfer().holds(store, copy.name(), copy.file().content(), copier)) {
+      return true;
+    }
+    store.delete(copy.name());
+    return false;
   }
 
   /** A double, because the sizes in a manifest may be anything. */
@@ -287,11 +359,15 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   /** Returns the size of the files. */
   private static long requireSpace(List<Copy> copies, Disk disk) throws IOException {
     double bytes = sizeBytes(copies.stream().map(Copy::file));
-    if (bytes > disk.freeBytes()) {
+    double missingBytes = bytes;
+    for (Copy copy : copies) {
+      missingBytes -= copy.isThere() ? copy.file().content().sizeBytes() : 0;
+    }
+    if (missingBytes > disk.freeBytes()) {
       throw EngineException.of(
           ErrorCode.NOT_ENOUGH_SPACE,
           "the restore needs %d bytes, and %s has %d free",
-          (long) bytes,
+          (long) missingBytes,
           disk.describe(""),
           disk.freeBytes());
     }
@@ -302,7 +378,13 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       throws IOException {
     FileInfo file = copy.file();
 
-    try (FileStore.Output out = store.create(copy.name(), file.content().sizeBytes())) {
+    long sizeBytes = file.content().sizeBytes();
+    // A later run trusts a file that has its name, so the file gets it after its sync.
+    try (FileStore.Output out =
+        operation.settings().resumable()
+            ? store.createAtomically(
+                copy.name(), copy.name() + AtomicFile.TEMPORARY_SUFFIX, sizeBytes)
+            : store.create(copy.name(), sizeBytes)) {
       chain.read(file, copier, operation.transfer().counting(out::write));
       if (file.file().equals(ChecksumsFile.NAME)) {
         chain.requireWholePart(file, copier);

@@ -43,14 +43,44 @@ public interface RestoreTarget {
     }
   }
 
-  /** Chooses the disks on which parts are staged. Closing it deletes what is left there. */
+  /**
+   * Chooses the disks on which parts are staged. Closing it deletes what is left there, except in
+   * lasting places.
+   */
   interface Staging extends Closeable {
     /** Reads when the rows of a part expire. */
     interface Times {
       Optional<TtlFile> read() throws IOException;
     }
 
+    /**
+     * Where a part is staged.
+     *
+     * @param scratch has the disk of the path
+     * @param resumed whether an earlier run has left files there
+     */
+    record Place(Scratch scratch, String path, boolean resumed) {}
+
     Scratch place(Wanted table, long sizeBytes, Times times) throws IOException;
+
+    /**
+     * A place whose files a later run finds again, unless this one succeeds.
+     *
+     * @param name is the same for this part in each run
+     */
+    default Place lastingPlace(Wanted table, String name, long sizeBytes, Times times)
+        throws IOException {
+      Scratch scratch = place(table, sizeBytes, times);
+      return new Place(scratch, scratch.newPath(), false);
+    }
+
+    /** Whether an earlier run has left files of a table. */
+    default boolean hasKept(Wanted table) throws IOException {
+      return false;
+    }
+
+    /** Deletes what any run has left of a table that is now restored. */
+    default void forget(Wanted table) {}
 
     @Override
     default void close() {}
@@ -114,6 +144,13 @@ public interface RestoreTarget {
 
   /** Stores the ATTACH statement of a view, which the engine does not run. */
   void keepDefinition(TableName name, String text);
+
+  /**
+   * The parts that an unfinished restore with the same key has added, by their names in the backup.
+   */
+  default Set<String> added(Wanted table) throws IOException {
+    return Set.of();
+  }
 
   /** Adds the parts that no unfinished restore with the same key has added, and records that. */
   void fill(Wanted table, List<StagedPart> parts, Scratch scratch) throws IOException;

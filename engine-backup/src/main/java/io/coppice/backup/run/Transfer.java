@@ -1,7 +1,9 @@
 package io.coppice.backup.run;
 
 import io.coppice.backup.io.ByteSink;
+import io.coppice.backup.manifest.Content;
 import io.coppice.backup.manifest.Copier;
+import io.coppice.backup.store.FileSource;
 import io.coppice.backup.store.FileStore;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Scheduler;
@@ -9,6 +11,7 @@ import io.coppice.base.duty.Signal;
 import io.coppice.base.object.ObjectRef;
 import io.coppice.base.time.TimeSource;
 import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -89,6 +92,18 @@ public final class Transfer {
       doneBytes.addAndGet(sizeBytes);
     }
     return copied;
+  }
+
+  /** Reads a file back, and counts it as progress if it has a content. */
+  boolean holds(FileSource store, String name, Content content, Copier copier) throws IOException {
+    try (ReadableByteChannel in = store.open(name)) {
+      if (!copier.hash(in, content.sizeBytes()).equals(content) || copier.surplus(in) > 0) {
+        return false;
+      }
+    }
+    doneFiles.incrementAndGet();
+    doneBytes.addAndGet(content.sizeBytes());
+    return true;
   }
 
   private void pass(long bytes) {

@@ -36,6 +36,16 @@ public interface FileStore extends FileSource {
   Output createAtomically(String name, long sizeBytes) throws IOException;
 
   /**
+   * As {@link #createAtomically(String, long)}, where several writers may try one name.
+   *
+   * @param temporary a name that only this writer uses, for a store that needs one
+   */
+  default Output createAtomically(String name, String temporary, long sizeBytes)
+      throws IOException {
+    return createAtomically(name, sizeBytes);
+  }
+
+  /**
    * Creates a small file that at most one of several writers gets.
    *
    * @throws java.nio.file.FileAlreadyExistsException if another writer has it, or is taking it
@@ -79,4 +89,12 @@ public interface FileStore extends FileSource {
   default void deleteAllExcept(String name, Predicate<String> own) throws IOException {
     deleteAllExcept(name);
   }
+
+  /**
+   * Deletes files at any depth. The next {@link #syncNames} also covers the files that stay. A
+   * store that cannot list its files deletes none.
+   *
+   * @param unwanted tests a file's path
+   */
+  default void deleteFiles(Predicate<String> unwanted) throws IOException {}
 }

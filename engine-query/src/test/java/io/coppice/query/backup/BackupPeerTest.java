@@ -3,6 +3,8 @@ package io.coppice.query.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.backup.io.DataFileNames;
+import io.coppice.backup.manifest.Content;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
@@ -36,7 +38,10 @@ class BackupPeerTest {
           new ArrayList<>(
               List.of(
                   "CREATE DATABASE d",
-                  "CREATE TABLE d.`a/ü` (k UInt32, v Int64, `s &` Array(String), INDEX i v TYPE minmax GRANULARITY 1) ENGINE = ReplacingMergeTree PARTITION BY k % 2 ORDER BY k SETTINGS min_rows_for_wide_part = 30, min_bytes_for_wide_part = 0, enable_block_number_column = 1, enable_block_offset_column = 1"));
+                  "CREATE TABLE d.`a/ü` (k UInt32, v Int64, `s &` Array(String), INDEX i v TYPE"
+                      + " minmax GRANULARITY 1) ENGINE = ReplacingMergeTree PARTITION BY k % 2"
+                      + " ORDER BY k SETTINGS min_rows_for_wide_part = 30, min_bytes_for_wide_part"
+                      + " = 0, enable_block_number_column = 1, enable_block_offset_column = 1"));
       for (int i = 12; i > 0; i--) { // the last row of a key counts, and block 10 is behind block 9
         script.add(
             "INSERT INTO d.`a/ü` SELECT number, %d, [toString(number)] FROM numbers(%<d0)"
@@ -73,7 +78,8 @@ class BackupPeerTest {
       assertThatThrownBy(() -> session.execute(again)).hasMessageContaining("the backup has");
       session
           .execute(
-              "CREATE OR REPLACE TABLE d.back AS d.`a/ü` ENGINE = ReplacingMergeTree(v) PARTITION BY k % 2 ORDER BY k")
+              "CREATE OR REPLACE TABLE d.back AS d.`a/ü` ENGINE = ReplacingMergeTree(v) PARTITION"
+                  + " BY k % 2 ORDER BY k")
           .close();
       assertThatThrownBy(() -> session.execute(again)).hasMessageContaining("the backup has");
 
@@ -113,7 +119,8 @@ class BackupPeerTest {
         for (String template :
             List.of(
                 "CREATE DATABASE DB",
-                "CREATE TABLE DB.t (k UInt32, s String) ENGINE = MergeTree PARTITION BY k % 2 ORDER BY k",
+                "CREATE TABLE DB.t (k UInt32, s String) ENGINE = MergeTree PARTITION BY k % 2 ORDER"
+                    + " BY k",
                 "CREATE TABLE DB.empty AS DB.t",
                 "INSERT INTO DB.t SELECT number, toString(number) FROM numbers(1000)",
                 "BACKUP DATABASE DB TO " + file.formatted(1),
@@ -148,6 +155,32 @@ class BackupPeerTest {
               .containsOnly(number == 1 ? "1000\t499500\t999\t0" : "1002\t501501\tmore\t0");
         }
       }
+    }
+  }
+
+  @Test
+  void eachRestoresFilesThatTheOtherHasNamedByChecksums() throws IOException {
+    try (Engine engine = Engine.open(directory.resolve("data"));
+        ChdbPeer peer = peer()) {
+      Session session = new Session(engine);
+      for (String sql :
+          List.of(
+              "CREATE TABLE t ENGINE = MergeTree ORDER BY number AS SELECT * FROM numbers(9)",
+              "BACKUP TABLE t TO File('"
+                  + directory
+                  + "/WHO') SETTINGS data_file_name_generator = 'checksum'")) {
+        session.execute(sql.replace("WHO", "ours")).close();
+        peer.run(sql.replace("WHO", "theirs"));
+      }
+      peer.run("RESTORE TABLE t AS u FROM File('" + directory + "/ours')");
+      session.execute("RESTORE TABLE t AS u FROM File('" + directory + "/theirs')").close();
+
+      String sum = "SELECT sum(number) FROM u";
+      assertThat(List.of(peer.text(sum).strip(), Texts.tsv(session, engine.allocator(), sum)))
+          .containsOnly("36");
+      String count = DataFileNames.of(Content.of(new byte[] {'9'}).checksum().numberHex(), 3);
+      assertThat(Stream.of("ours", "theirs"))
+          .allSatisfy(who -> assertThat(directory.resolve(who).resolve(count)).hasContent("9"));
     }
   }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.backup.BackupConfig;
 import io.coppice.backup.BackupOperation;
 import io.coppice.backup.BackupState;
+import io.coppice.backup.io.DirectoryStore;
+import io.coppice.backup.io.Unfinished;
 import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
@@ -26,6 +28,7 @@ import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.text.ByteText;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
@@ -45,6 +48,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** BACKUP and RESTORE on one engine. */
@@ -120,8 +124,11 @@ class BackupStatementsTest {
     for (String text :
         List.of(
             "BACKUP TABLE t TO File('a')",
-            "BACKUP TABLE a.b AS c.d PARTITIONS 1, ID 'x', (1, 2), DATABASE x AS y EXCEPT TABLES a, x.b, TABLE u ON CLUSTER c TO S3('u', 'k', 's') SETTINGS base_backup = File('y'), id = 'x' ASYNC",
-            "RESTORE ALL EXCEPT DATABASES q, r EXCEPT TABLES z.z FROM Disk('d', 'p')\nFORMAT JSON")) {
+            "BACKUP TABLE a.b AS c.d PARTITIONS 1, ID 'x', (1, 2), DATABASE x AS y EXCEPT TABLES a,"
+                + " x.b, TABLE u ON CLUSTER c TO S3('u', 'k', 's') SETTINGS base_backup ="
+                + " File('y'), id = 'x' ASYNC",
+            "RESTORE ALL EXCEPT DATABASES q, r EXCEPT TABLES z.z FROM Disk('d', 'p')\n"
+                + "FORMAT JSON")) {
       assertThat(Parser.statement(text).text()).isEqualTo(text);
     }
     assertThat(Parser.statement("BACKUP TABLE t TO File('a')")).isInstanceOf(BackupTable.class);
@@ -167,7 +174,8 @@ class BackupStatementsTest {
   @Test
   void aTextIndexComesBackWithItsFiles() throws IOException {
     sql(
-        "CREATE TABLE u (s String, INDEX i s TYPE text(tokenizer = ngrams(2))) ENGINE = MergeTree ORDER BY tuple()");
+        "CREATE TABLE u (s String, INDEX i s TYPE text(tokenizer = ngrams(2))) ENGINE = MergeTree"
+            + " ORDER BY tuple()");
     sql("INSERT INTO u SELECT toString(number) FROM numbers(1000)");
     sql("BACKUP TABLE u TO File('text.zip')");
     sql("RESTORE TABLE u AS w FROM File('text.zip')");
@@ -175,7 +183,8 @@ class BackupStatementsTest {
     assertThat(sql("SELECT count() FROM w WHERE hasAnyTokens(s, '42')")).isEqualTo("20");
     assertThat(
             sql(
-                "SELECT uniqExact(data_compressed_bytes), count() FROM system.data_skipping_indices WHERE name = 'i'"))
+                "SELECT uniqExact(data_compressed_bytes), count() FROM system.data_skipping_indices"
+                    + " WHERE name = 'i'"))
         .isEqualTo("1\t2");
   }
 
@@ -256,7 +265,8 @@ class BackupStatementsTest {
     sql("SYSTEM STOP MERGES");
     sql("ALTER TABLE d.t RENAME COLUMN s TO text SETTINGS alter_sync = 0");
     sql(
-        "ALTER TABLE d.t UPDATE text = 'it''s' IN PARTITION 1 WHERE k < 4 SETTINGS mutations_sync = 0");
+        "ALTER TABLE d.t UPDATE text = 'it''s' IN PARTITION 1 WHERE k < 4 SETTINGS mutations_sync ="
+            + " 0");
     sql("ALTER TABLE d.t DELETE WHERE k > 3 SETTINGS mutations_sync = 0");
     insert("d.t", 1000);
     sql("BACKUP TABLE d.t TO File('b')");
@@ -294,7 +304,8 @@ class BackupStatementsTest {
   @Tag("slow")
   void aFlippedByteOrMissingFileAnywhereInAChainIsNamedBeforeATableExists() throws IOException {
     chain();
-    String restore = "RESTORE DATABASE d AS e FROM Disk('sim', '3')";
+    // A resumed restore would not read the files that it has staged.
+    String restore = "RESTORE DATABASE d AS e FROM Disk('sim', '3') SETTINGS coppice_resumable = 0";
     assertThat(files("")).hasSizeGreaterThan(30);
     for (String file : files("")) {
       byte[] bytes = disk.readAll(file, 1 << 20);
@@ -315,6 +326,82 @@ class BackupStatementsTest {
     assertThat(watched.operations().stream().skip(before))
         .isNotEmpty()
         .noneMatch(one -> one.startsWith("list"));
+  }
+
+  /** Lets a backup fail when all its files are stored. */
+  private void failAtTheManifest(String statement) throws IOException {
+    long before = watched.operationCount();
+    sql(statement.replace("'b'", "'trial'"));
+    long manifest =
+        watched.operations().stream()
+            .skip(before)
+            .takeWhile(one -> !one.matches("create .*/\\.backup.tmp"))
+            .count();
+    disk.deleteRecursively("trial");
+    watched.failAt(watched.operationCount() + manifest);
+    assertThatThrownBy(() -> sql(statement)).hasMessageContaining("the same statement resumes it");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " SETTINGS data_file_name_generator = 'checksum'"})
+  void aResumedBackupHasThePresentRowsAndNoOtherFiles(String settings) throws IOException {
+    String backup = "BACKUP DATABASE d TO Disk('sim', 'b')" + settings;
+    failAtTheManifest(backup);
+    for (String file : files("b").stream().filter(name -> !name.contains("/.")).limit(3).toList()) {
+      AtomicFile.write(disk, file, new byte[(int) disk.sizeBytes(file)]);
+    }
+    AtomicFile.write(disk, "b/notes.txt", new byte[1]);
+    insert("d.t", 10);
+    sql("ALTER TABLE d.t DROP PARTITION 1");
+    sql("ALTER TABLE d.t MODIFY COMMENT 'later'");
+    refused(
+        ErrorCode.BACKUP_ALREADY_EXISTS,
+        "BACKUP DATABASE d TO Disk('sim', 'b') SETTINGS coppice_resumable = 0");
+
+    sql(backup);
+    sql(backup.replace("'b'", "'fresh'"));
+    sql("RESTORE DATABASE d AS e FROM Disk('sim', 'b')");
+
+    assertThat(sql(ROWS + "e.t")).isEqualTo("10\t90\t15");
+    assertThat(sql(ROWS + "e.`a/ü`")).isEqualTo("10\t45\t10");
+    disk.delete("b/notes.txt");
+    assertThat(files("b").stream().map(name -> "fresh" + name.substring(1)))
+        .isEqualTo(files("fresh"));
+  }
+
+  @Test
+  void onlyItsOwnServerKnowsThatTheOwnerOfALockHasDied() throws IOException {
+    String backup = "BACKUP DATABASE d TO Disk('sim', 'b')";
+    failAtTheManifest(backup);
+    Unfinished attempt = Unfinished.read(new DirectoryStore(disk, "b", false)).orElseThrow();
+    AtomicFile.write(disk, "b/.lock", ByteText.bytes(attempt.attempt().toString()));
+    engine.close();
+    Files.delete(directory.resolve("data/uuid"));
+    open();
+
+    assertThat(refused(ErrorCode.BACKUP_ALREADY_EXISTS, backup)).contains("coppice_take_over");
+    sql(backup + " SETTINGS coppice_take_over = 1");
+    refused(ErrorCode.BACKUP_ALREADY_EXISTS, backup + " SETTINGS coppice_take_over = 1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, .{3}/.{29}", "0, .{32}", "31, .{31}/.", "40, .{32}"})
+  void filesCanBeNamedByTheirChecksums(int prefix, String pattern) throws IOException {
+    String settings =
+        "SETTINGS data_file_name_generator = 'checksum', data_file_name_prefix_length = " + prefix;
+    sql("BACKUP DATABASE d TO Disk('sim', '1') " + settings);
+    insert("d.t", 10);
+    sql("ALTER TABLE d.t MODIFY COMMENT 'more'");
+    sql("BACKUP DATABASE d TO Disk('sim', '2') " + settings + ", base_backup = Disk('sim', '1')");
+    sql("RESTORE DATABASE d AS e FROM Disk('sim', '2')");
+
+    assertThat(sql(ROWS + "e.t")).isEqualTo("20\t190\t30");
+    assertThat(files("1")).allMatch(name -> name.matches("1/(.backup|" + pattern + ")"));
+    assertThat(sql("SELECT num_entries + 1 FROM system.backups LIMIT 1"))
+        .isEqualTo("" + files("1").size());
+    refused(
+        ErrorCode.WRONG_BACKUP_SETTINGS,
+        "BACKUP ALL TO File('b') SETTINGS data_file_name_generator = 'x'");
   }
 
   @Test
@@ -391,7 +478,8 @@ class BackupStatementsTest {
     assertThat(directory.resolve("again/metadata/f/v.sql"))
         .content()
         .matches(
-            "CREATE VIEW f.v UUID '[-0-9a-f]+'\\s+\\(\\s*`k` UInt64\\s*\\)\\s+AS SELECT k\\s+FROM f.t");
+            "CREATE VIEW f.v UUID '[-0-9a-f]+'\\s+\\(\\s*`k` UInt64\\s*\\)\\s+AS SELECT k\\s+FROM"
+                + " f.t");
   }
 
   @Test
@@ -419,7 +507,8 @@ class BackupStatementsTest {
         .isEqualTo("a<b\tBACKUP_CREATED");
     assertThat(
             sql(
-                "SELECT num_files > num_entries, total_size > 0, error FROM system.backups WHERE id = 'a<b'"))
+                "SELECT num_files > num_entries, total_size > 0, error FROM system.backups WHERE id"
+                    + " = 'a<b'"))
         .isEqualTo("1\t1\t");
     sql("BACKUP ALL TO File('last') SETTINGS max_backup_bandwidth = 1 ASYNC"); // closing cancels it
   }

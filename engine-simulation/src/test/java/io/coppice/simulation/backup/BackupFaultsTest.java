@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A cluster's backup either fails and leaves no manifest, or restores to every row that was
- * acknowledged before it began, once. A restore that fails can be run again.
+ * acknowledged before it began, once. A backup or restore that fails can be run again.
  */
 @Tag("sweep")
 class BackupFaultsTest {
@@ -93,6 +93,9 @@ class BackupFaultsTest {
     }
     if (cluster.hasManifest()) {
       cluster.requireRestorable(before, when);
+    } else {
+      initiator.sql(BackupWorld.BACKUP + " SETTINGS coppice_take_over = 1");
+      cluster.requireRestorable(before, when + ", resumed");
     }
     return failure.isEmpty();
   }
@@ -247,7 +250,7 @@ class BackupFaultsTest {
                     .filter(op -> op.path().endsWith("/elections/0"))
                     .filter(op -> op.kind() == Op.Kind.CREATE)
                     .forEach(op -> session.multi(List.of(Op.create(op.path(), "nobody"))));
-                return session.pipeline(transactions);
+                return BackupWorld.lastOfBa281d02(session).pipeline(transactions);
               }
             };
     try (BackupWorld cluster =

@@ -6,9 +6,14 @@ import io.coppice.backup.BackupConfig;
 import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.hash.CityHash;
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.ForwardingCoordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.language.text.ByteText;
 import io.coppice.query.ClusterDdl;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
@@ -23,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Two shards of two replicas that form the cluster {@code grid}, and one destination for all. */
@@ -210,5 +216,27 @@ final class BackupWorld implements AutoCloseable {
   @Override
   public void close() {
     world.close();
+  }
+
+  /** Makes the last host vote as release ba281d02 does, which lacks the key {@code writing}. */
+  static Coordinator lastOfBa281d02(Coordinator session) {
+    String key = CityHash.cityHash128(ByteText.bytes("writing")).numberHex();
+    UnaryOperator<Op> asReleased =
+        op ->
+            op.kind() == Op.Kind.CREATE && op.path().endsWith("s2r2:9000|preparing")
+                ? Op.create(
+                    op.path(),
+                    ByteText.of(op.data())
+                        .lines()
+                        .filter(line -> !line.startsWith(key))
+                        .collect(Collectors.joining("\n")))
+                : op;
+    return new ForwardingCoordinator(session) {
+      @Override
+      public List<MultiResult> pipeline(List<List<Op>> transactions) {
+        return session.pipeline(
+            transactions.stream().map(ops -> ops.stream().map(asReleased).toList()).toList());
+      }
+    };
   }
 }

@@ -7,6 +7,7 @@ import io.coppice.backup.run.BackupSource;
 import io.coppice.backup.run.Operations;
 import io.coppice.backup.run.Request;
 import io.coppice.backup.run.RestoreTarget;
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
@@ -26,6 +27,7 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.ThreadScheduler;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.OnCluster;
+import io.coppice.language.text.ByteText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,9 +40,14 @@ import java.util.UUID;
 /** Gives BACKUP and RESTORE an engine's threads, disk, clusters and DDL queue. Thread-safe. */
 public final class EngineBackupHost implements BackupHost {
   /** ClickHouse also empties this directory of names that start with "tmp". */
-  private static final String TEMPORARY = "tmp";
+  static final String TEMPORARY = "tmp";
 
-  private static final String PREFIX = "tmp_backup_";
+  static final String PREFIX = "tmp_backup_";
+
+  /** The file in which ClickHouse keeps a server's UUID. */
+  private static final String SERVER_ID = "uuid";
+
+  private static final int SERVER_ID_LIMIT_BYTES = 64;
   private static final int COPY_THREADS = 16;
   private static final int WATCHER_THREADS = 2;
   private static final int ENTRY_VERSION = 6;
@@ -50,6 +57,7 @@ public final class EngineBackupHost implements BackupHost {
   private final EngineResources resources;
   private final TableRegistry registry;
   private final ThreadScheduler threads;
+  private final KeptParts kept;
 
   /** Deletes the temporary files of operations that a crash has ended. */
   public EngineBackupHost(Engine engine, EngineResources resources, TableRegistry registry)
@@ -57,6 +65,7 @@ public final class EngineBackupHost implements BackupHost {
     this.engine = engine;
     this.resources = resources;
     this.registry = registry;
+    this.kept = new KeptParts(resources);
     this.threads =
         new ThreadScheduler(
             time(),
@@ -76,10 +85,12 @@ public final class EngineBackupHost implements BackupHost {
     }
   }
 
-  private static void deleteScratches(Disk disk) throws IOException {
+  private void deleteScratches(Disk disk) throws IOException {
     if (disk.exists(TEMPORARY)) {
       for (Disk.Entry left : disk.list(TEMPORARY, name -> name.startsWith(PREFIX))) {
-        disk.deleteRecursively(TEMPORARY + "/" + left.name());
+        if (!kept.isFresh(left.name())) {
+          disk.deleteRecursively(TEMPORARY + "/" + left.name());
+        }
       }
     }
   }
@@ -105,6 +116,30 @@ public final class EngineBackupHost implements BackupHost {
   }
 
   @Override
+  public synchronized String serverId() {
+    Disk disk = resources.disk();
+    try {
+      if (!disk.exists(SERVER_ID)) {
+        if (resources.config().readOnly()) {
+          return "";
+        }
+        AtomicFile.write(disk, SERVER_ID, ByteText.bytes(newUuid().toString()));
+      }
+      return UUID.fromString(ByteText.of(disk.readAll(SERVER_ID, SERVER_ID_LIMIT_BYTES)).strip())
+          .toString();
+    } catch (IOException | EngineException | IllegalArgumentException e) {
+      // A full or damaged disk is a reason to make a backup.
+      System.getLogger(EngineBackupHost.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "can't use {0}, so resuming a killed backup needs coppice_take_over: {1}",
+              disk.describe(SERVER_ID),
+              e.getMessage());
+      return "";
+    }
+  }
+
+  @Override
   public Scratch newScratch() {
     return resources.config().readOnly()
         ? Scratch.temporary(UUID.randomUUID())
@@ -122,7 +157,7 @@ public final class EngineBackupHost implements BackupHost {
       throw new EngineException(
           ErrorCode.READONLY, "can't restore: the engine was opened read-only");
     }
-    return new TableRestores(engine, resources, registry);
+    return new TableRestores(engine, resources, registry, kept);
   }
 
   @Override

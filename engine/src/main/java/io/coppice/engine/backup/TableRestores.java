@@ -49,13 +49,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /** Creates and fills the tables of a RESTORE. Thread-safe. */
-record TableRestores(Engine engine, EngineResources resources, TableRegistry registry)
+record TableRestores(
+    Engine engine, EngineResources resources, TableRegistry registry, KeptParts kept)
     implements RestoreTarget {
   private static final int CREATE_ATTEMPTS = 5;
 
@@ -167,7 +169,8 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
     if (!holders.isEmpty() && !RestoreIds.exist(session, place.paths(), key)) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "the table would join the replicas %s at %s, which have rows. Restore AS another name; or join them with structure_only = 1; or, if they are gone, use SYSTEM DROP REPLICA",
+          "the table would join the replicas %s at %s, which have rows. Restore AS another name; or"
+              + " join them with structure_only = 1; or, if they are gone, use SYSTEM DROP REPLICA",
           holders,
           place.paths().root());
     }
@@ -216,7 +219,8 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
       }
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s has %d rows%s; restore AS another table, or add to them by SETTINGS allow_non_empty_tables = 1",
+          "table %s has %d rows%s; restore AS another table, or add to them by SETTINGS"
+              + " allow_non_empty_tables = 1",
           table.name().text(),
           rows,
           written.build().min().stream()
@@ -228,7 +232,7 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
 
   @Override
   public Staging staging(Scratch own) {
-    return new RestoreStaging(this, resources, own);
+    return new RestoreStaging(this, resources, own, kept);
   }
 
   private Optional<Table> existing(Wanted wanted) {
@@ -333,6 +337,12 @@ record TableRestores(Engine engine, EngineResources resources, TableRegistry reg
                 registry.lock().get().keepUnserved(name, text);
               }
             });
+  }
+
+  @Override
+  public Set<String> added(Wanted wanted) throws IOException {
+    Optional<Table> table = existing(wanted);
+    return table.isPresent() ? table.get().storage().restored(wanted.key()).added() : Set.of();
   }
 
   @Override

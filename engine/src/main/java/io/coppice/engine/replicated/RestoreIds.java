@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -61,6 +62,13 @@ public record RestoreIds(
   @Override
   public boolean any() {
     return recorded().containsValue(true);
+  }
+
+  @Override
+  public Set<String> added() {
+    Map<String, Boolean> recorded = recorded();
+    recorded.values().removeIf(present -> !present);
+    return recorded.keySet();
   }
 
   @Override

@@ -38,8 +38,8 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
         .toList();
   }
 
-  /** The names in the backup of the parts that the table has. */
-  private Set<String> added() throws IOException {
+  @Override
+  public Set<String> added() throws IOException {
     Set<String> added = new HashSet<>();
     for (String file : files(table, PREFIX + key)) {
       List<String> lines =

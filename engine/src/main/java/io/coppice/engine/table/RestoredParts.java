@@ -6,6 +6,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -21,6 +22,11 @@ public interface RestoredParts {
 
   /** Whether the table has parts of an earlier run. */
   boolean any() throws IOException;
+
+  /** The names in the backup of the parts that an earlier run has added, and that the table has. */
+  default Set<String> added() throws IOException {
+    return Set.of();
+  }
 
   /**
    * Adds the parts that no earlier run has added.

@@ -1,6 +1,7 @@
 package io.coppice.engine.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.backup.BackupConfig;
 import io.coppice.backup.BackupReader;
@@ -11,14 +12,17 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.EngineTest;
 import io.coppice.engine.Table;
 import io.coppice.fixtures.Sweep;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -131,7 +135,7 @@ class BackupCrashTest {
       try (Engine engine = open(after, backups)) {
         List<Long> rows = engine.tables().stream().map(Table::rowCount).toList();
         assertThat(rows).as("point %d", point).isSubsetOf(0L, 3L);
-        assertThat(after.exists("tmp") ? after.list("tmp") : List.of()).isEmpty();
+        assertThat(temporary(after)).allMatch(name -> name.startsWith("tmp_backup_kept1_"));
         if (!cut) {
           requireRestored(engine, point);
           assertThat(resumed).as("restores that found one table filled").isPositive();
@@ -140,6 +144,7 @@ class BackupCrashTest {
         resumed += rows.equals(List.of(3L, 0L)) ? 1 : 0;
         try {
           engine.backups().run(restore);
+          assertThat(temporary(after)).isEmpty();
         } catch (EngineException e) {
           // Only a restore that had been complete is refused.
           assertThat(e.code())
@@ -148,6 +153,75 @@ class BackupCrashTest {
         }
         requireRestored(engine, point);
       }
+    }
+  }
+
+  private static List<String> temporary(Disk disk) throws IOException {
+    return disk.exists("tmp")
+        ? disk.list("tmp").stream().map(Disk.Entry::name).toList()
+        : List.of();
+  }
+
+  /** The second attempt is cut too, so that the third finds what a resumed one leaves. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aBackupThatIsCutAtAnyPointIsFinishedByALaterAttempt(boolean power) throws IOException {
+    BackupLocation location = BackupLocation.disk("b", "monday");
+    Backup backup =
+        Backup.to(location, Backup.all())
+            .withSetting("coppice_take_over", Literal.IntegerLiteral.of(1));
+    try (Engine engine = filled(new SimDisk(0))) {
+      for (int point = 0, cuts = 1; cuts > 0; point += STRIDE) {
+        SimDisk disk = new SimDisk(SEED + point);
+        for (cuts = 0; !isBackup(location, disk, point); cuts++) {
+          assertThat(cuts).as("failures at point %d", point).isLessThan(3);
+          long at = cuts < 2 ? point : Integer.MAX_VALUE;
+          use(
+              engine,
+              power ? disk.crashAt(disk.operations() + at) : new FaultyDisk(disk).failAt(at));
+          try {
+            engine.backups().run(backup);
+            disk.crash();
+            assertThat(isBackup(location, disk.reboot(), point))
+                .as("point %d is durable", point)
+                .isTrue();
+            break;
+          } catch (EngineException e) {
+            assertThat(e.code())
+                .as("point %d: %s", point, e)
+                .isNotEqualTo(ErrorCode.BACKUP_ALREADY_EXISTS);
+          }
+          if (power) {
+            disk = disk.reboot();
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void stagedPartsThatNoRestoreResumesAreDeletedAfterADay() throws IOException {
+    FaultyDisk backups = new FaultyDisk(new SimDisk(0));
+    BackupLocation location = BackupLocation.disk("b", "monday");
+    try (Engine engine = filled(backups)) {
+      engine.backups().run(Backup.to(location, Backup.all()));
+    }
+    backups.delete(
+        "monday/data/default/t/"
+            + backups.list("monday/data/default/t").get(0).name()
+            + "/data.bin");
+    SimDisk disk = new SimDisk(1);
+    SimTime time = new SimTime(0);
+    EngineConfig config = EngineConfig.on(disk).withBackgroundThreads(0).withTime(time);
+    try (Engine engine = Engine.open(config)) {
+      use(engine, backups);
+      assertThatThrownBy(() -> engine.backups().run(Backup.restoreFrom(location, Backup.all())))
+          .hasMessageContaining("no such file");
+    }
+    for (boolean kept : List.of(true, false)) {
+      time.advance(Duration.ofHours(13));
+      Engine.open(config).close();
+      assertThat(temporary(disk)).hasSize(kept ? 1 : 0);
     }
   }
 }
