@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param doneFiles the files that this engine has copied so far
  * @param doneBytes their bytes
  * @param plannedBytes what {@code doneBytes} will reach, once that is known
- * @param warnings what a backup that succeeds has left out
+ * @param warnings what an operation that succeeds has left out
  */
 public record BackupState(
     String id,

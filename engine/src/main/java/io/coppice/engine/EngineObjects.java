@@ -161,7 +161,8 @@ public final class EngineObjects {
     tables.lock().change(what, change);
   }
 
-  private static boolean isBuiltIn(String name) {
+  /** Whether a name is that of a function which SQL cannot create. */
+  public static boolean isBuiltIn(String name) {
     return FunctionCatalog.names().contains(FunctionCatalog.canonicalName(name))
         || AddedFunctions.has(name)
         || AggregateFunctions.known(name);

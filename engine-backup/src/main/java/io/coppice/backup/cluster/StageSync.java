@@ -18,9 +18,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * One host's part in an ON CLUSTER operation: the claim, stage barriers with votes, and elections.
@@ -139,7 +141,8 @@ public final class StageSync {
     if (!operation.await(changed, context.hostTimeout(), () -> missing.get().isEmpty())) {
       throw EngineException.of(
           ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE,
-          "%s; start it, choose hosts with the settings shard_num and replica_num, or back up without it by coppice_allow_incomplete = 1",
+          "%s; start it, choose hosts with the settings shard_num and replica_num, or back up"
+              + " without it by coppice_allow_incomplete = 1",
           String.join(", ", missing.get()));
     }
   }
@@ -193,6 +196,28 @@ public final class StageSync {
                 .toList())
         .stream()
         .map(ByteText::of)
+        .toList();
+  }
+
+  /** The votes of the hosts that have completed a stage, by their positions. It waits for none. */
+  public Map<Integer, String> votesSoFar(String stage) {
+    List<Optional<String>> votes = votesOf(hosts.stream().map(Participant::id), stage);
+    Map<Integer, String> given = new TreeMap<>();
+    IntStream.range(0, votes.size())
+        .forEach(host -> votes.get(host).ifPresent(vote -> given.put(host, vote)));
+    return given;
+  }
+
+  /** The initiator's vote, if it has completed a stage. */
+  public Optional<String> initiatorsVote(String stage) {
+    return votesOf(Stream.of(OperationNodes.INITIATOR), stage).get(0);
+  }
+
+  private List<Optional<String>> votesOf(Stream<String> ids, String stage) {
+    List<Read> reads =
+        ids.map(id -> Read.data(nodes.inStage(OperationNodes.current(id, stage)))).toList();
+    return retrying(session -> session.read(reads)).stream()
+        .map(node -> node.map(one -> ByteText.of(one.data())))
         .toList();
   }
 

@@ -52,7 +52,8 @@ final class BackupContents implements Selection.Listing {
         && !settings.oneShard()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the backup has %d shards and the target has %d; restore ON CLUSTER with as many shards, or a shard at a time with the settings shard_num_in_backup and shard_num",
+          "the backup has %d shards and the target has %d; restore ON CLUSTER with as many shards,"
+              + " or a shard at a time with the settings shard_num_in_backup and shard_num",
           count,
           shards);
     }
@@ -172,6 +173,18 @@ final class BackupContents implements Selection.Listing {
 
   boolean hasData(TableName table) {
     return !chain.filesBelow(paths.data(table)).isEmpty();
+  }
+
+  /** The texts that a system table has in the backup. */
+  List<String> texts(SystemTable table) throws IOException {
+    String pattern = table.kind().isPresent() ? "access.*\\.txt" : ".*\\.sql";
+    List<String> texts = new ArrayList<>();
+    for (FileInfo file : chain.filesIn(paths.data(table.table()))) {
+      if (file.file().matches(pattern)) {
+        texts.add(ByteText.of(bytes(file)));
+      }
+    }
+    return texts;
   }
 
   /** The directories of a table's parts, in the order of their blocks. */

@@ -89,6 +89,7 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
 
   private Listed list(BackupSource.Snapshot snapshot, String root, BackupOutput output)
       throws IOException {
+    snapshot.warnings().forEach(operation::warn);
     LocalFiles files =
         new LocalFiles(snapshot, new BackupPaths(root), operation.transfer(), output.parallelism());
     if (baseLocation().isEmpty()) {
@@ -191,6 +192,7 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
         output.keepOnFailure();
         requireOneBase(sync, sync.votes(WRITING), base.map(Manifest.Base::uuid));
         Preparation.warnings(sync).forEach(operation::warn);
+        operation.collectWarnings(sync);
         exchange.clear();
         sync.decide();
         requireWritten(plan, shared);
@@ -259,6 +261,7 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
           }
         }
         output.flush();
+        operation.publishWarnings(sync);
         sync.reach(WRITING, listed.base().map(UUID::toString).orElse(""));
       }
     }

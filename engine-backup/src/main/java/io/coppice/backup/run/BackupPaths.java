@@ -13,6 +13,8 @@ import io.coppice.parts.name.FileNames;
  * data/DATABASE/TABLE/PART/FILE
  * data/DATABASE/TABLE/mutations/NNNNNNNNNN.txt
  * data/DATABASE/TABLE/mutations/coppice/producers.txt
+ * data/system/users/access01.txt          also for roles and the like; see SystemTable
+ * data/system/functions/FUNCTION.sql
  * </pre>
  *
  * @param root empty, or {@code shards/N/replicas/M} in the backup of a cluster

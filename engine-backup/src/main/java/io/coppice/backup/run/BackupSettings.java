@@ -41,6 +41,15 @@ public final class BackupSettings {
 
   static final String ALLOW_INCOMPLETE = "coppice_allow_incomplete";
 
+  /** Lists what the user of a RESTORE may not create: {@link #ACCESS} and {@link #FUNCTION}. */
+  public static final String WITHHELD = "coppice_withheld";
+
+  /** The setting for users, roles, row policies, profiles and quotas. */
+  public static final String ACCESS = "create_access";
+
+  /** The setting for SQL functions. */
+  public static final String FUNCTION = "create_function";
+
   private static final String RESUMABLE = "coppice_resumable";
   private static final String TAKE_OVER = "coppice_take_over";
   private static final String NAME_GENERATOR = "data_file_name_generator";
@@ -72,6 +81,9 @@ public final class BackupSettings {
           "allow_non_empty_tables",
           "create_table",
           "create_database",
+          ACCESS,
+          FUNCTION,
+          WITHHELD,
           "shard_num_in_backup",
           "replica_num_in_backup",
           "coppice_keep_replica_path",
@@ -208,6 +220,7 @@ public final class BackupSettings {
   Map<String, Literal> ofHosts(boolean restore) {
     Map<String, Literal> kept = new LinkedHashMap<>(values);
     kept.remove(TAKE_OVER);
+    kept.remove(WITHHELD);
     if (!restore) {
       kept.remove(RESUMABLE);
     }
@@ -304,6 +317,20 @@ public final class BackupSettings {
 
   boolean skipMutations() {
     return flag("coppice_skip_mutations", false);
+  }
+
+  String withheld() {
+    return text(WITHHELD).orElse("");
+  }
+
+  RestoreTarget.Existing existing(String name) {
+    String text = text(name).orElse("if not exists").toLowerCase(Locale.ROOT).replace('-', ' ');
+    return switch (text) {
+      case "1", "true", "create" -> RestoreTarget.Existing.REFUSE;
+      case "if not exists", "create if not exists" -> RestoreTarget.Existing.KEEP;
+      case "replace", "create or replace", "or replace" -> RestoreTarget.Existing.REPLACE;
+      default -> throw wrong(name + " must be 'create', 'if not exists' or 'replace'");
+    };
   }
 
   Creation creation(String name) {

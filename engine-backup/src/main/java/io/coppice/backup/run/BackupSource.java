@@ -91,6 +91,16 @@ public interface BackupSource {
 
     CreateDatabase database(String name);
 
+    /** The texts of the selected access entities and SQL functions, by the names of their files. */
+    default Map<SystemTable, Map<String, String>> systemFiles() {
+      return Map.of();
+    }
+
+    /** What is missing from the {@link #systemFiles}, or may be out of date. */
+    default List<String> warnings() {
+      return List.of();
+    }
+
     /** A selected table. Its parts may have to be rewritten first. */
     TableCopy table(TableName name) throws IOException;
   }

@@ -5,6 +5,9 @@ import java.io.IOException;
 
 /** The steps of a BACKUP or RESTORE, in each of the roles that an engine can have. */
 interface Job {
+  /** The initiator's stage before it starts a RESTORE. It votes what the user may not create. */
+  String CHECKING_RIGHTS = "checking access rights";
+
   /** Without ON CLUSTER. */
   void runAlone() throws IOException;
 

@@ -72,6 +72,15 @@ final class LocalFiles {
       groups.add(
           new FileList.Group(paths.data(name), replicaOf, data(table, paths.data(name), threads)));
     }
+    snapshot.systemFiles().forEach((table, files) -> addTexts(paths.data(table.table()), files));
+  }
+
+  /** An empty file shows that a statement has named a table that had nothing. */
+  private void addTexts(String directory, Map<String, String> byName) {
+    List<FileInfo> files = new ArrayList<>();
+    (byName.isEmpty() ? Map.of("none", "") : byName)
+        .forEach((name, text) -> files.add(text(directory + "/" + name, ByteText.bytes(text))));
+    groups.add(new FileList.Group(directory, "", files));
   }
 
   private List<FileInfo> data(BackupSource.TableCopy table, String directory, int threads)

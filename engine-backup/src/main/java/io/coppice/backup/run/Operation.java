@@ -26,9 +26,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 
 /** The state of one BACKUP or RESTORE in one role. Thread-safe. */
 final class Operation implements BackupOperation {
+  /** A stage that only a host with warnings completes. */
+  private static final String WARNING = "warning";
+
+  private static final int MAX_PUBLISHED_WARNINGS = 20;
+
   private final Request request;
   private final BackupSettings settings;
   private final BackupConfig config;
@@ -136,11 +142,25 @@ final class Operation implements BackupOperation {
             old.files(), old.bytes(), old.storedFiles(), storedBytes, compressedBytes);
   }
 
-  /** Notes and logs something that the backup lacks. */
+  /** Notes and logs something that the operation leaves out. */
   void warn(String warning) {
     warnings.add(warning);
     System.getLogger("io.coppice.backup")
         .log(System.Logger.Level.WARNING, "{0}: {1}", name(), warning);
+  }
+
+  /** For a host, before its last stage. */
+  void publishWarnings(StageSync sync) {
+    if (!warnings.isEmpty()) {
+      sync.reach(
+          WARNING,
+          warnings.stream().limit(MAX_PUBLISHED_WARNINGS).collect(Collectors.joining("; ")));
+    }
+  }
+
+  /** For the initiator, after the last stage. */
+  void collectWarnings(StageSync sync) {
+    sync.votesSoFar(WARNING).forEach((host, text) -> warn(sync.describe(host) + ": " + text));
   }
 
   void planned(long bytes) {

@@ -140,6 +140,9 @@ public final class Operations {
         () -> {
           List<Participant> hosts = choice.choose(forHosts);
           sync.claim(hosts, operation.uuid().toString(), operation.concurrent());
+          if (operation.statement().restore()) {
+            sync.reach(Job.CHECKING_RIGHTS, operation.settings().withheld());
+          }
           sync.launch(() -> host.launch(operation.request(), forHosts, hosts));
         };
     register(operation, true);

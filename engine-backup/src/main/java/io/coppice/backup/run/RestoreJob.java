@@ -61,6 +61,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   @Override
   public void runAsHost(StageSync sync) throws IOException {
     restore(Optional.of(sync));
+    operation.publishWarnings(sync);
     sync.reach(COMPLETED, "");
   }
 
@@ -71,6 +72,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     }
     launch.run();
     sync.await(COMPLETED);
+    operation.collectWarnings(sync);
     sync.decide();
   }
 
@@ -113,6 +115,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       Map<TableName, List<RestoreTarget.StagedPart>> staged,
       Consumer<String> barrier)
       throws IOException {
+    plan.systemSteps.forEach(Runnable::run); // so that no table is there without its policies
     target.copyRestrictions(plan.newNames());
     plan.databases.forEach(target::createDatabase);
     plan.tables.forEach(one -> target.createTable(one.table().create()));
@@ -179,7 +182,19 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       }
     }
     plan.check(name -> votes.stream().flatMap(vote -> vote.apply(name).stream()).findFirst());
+    plan.systemSteps.addAll(new SystemRestore(operation, target, contents, withheld(sync)).plan());
     return plan;
+  }
+
+  /**
+   * An initiator of an earlier release has not checked the user's grants, and so permits nothing.
+   */
+  private String withheld(Optional<StageSync> sync) {
+    return sync.isEmpty()
+        ? operation.settings().withheld()
+        : sync.get()
+            .initiatorsVote(Job.CHECKING_RIGHTS)
+            .orElse(BackupSettings.ACCESS + " " + BackupSettings.FUNCTION);
   }
 
   /** Shards of the backup that are restored into one replicated table each bring their rows. */

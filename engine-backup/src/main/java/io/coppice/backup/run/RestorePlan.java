@@ -40,6 +40,9 @@ final class RestorePlan {
   final List<CreateDatabase> databases = new ArrayList<>();
   final List<TablePlan> tables = new ArrayList<>();
 
+  /** They store the SQL functions and access entities. */
+  final List<Runnable> systemSteps = new ArrayList<>();
+
   /** The ATTACH statements of what the engine does not run. */
   final Map<TableName, String> others = new LinkedHashMap<>();
 

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** What RESTORE needs of an engine. The checks change nothing. */
@@ -94,6 +95,29 @@ public interface RestoreTarget {
   /** A definition with another storage policy, or with none for the empty name. */
   default CreateTable withStoragePolicy(CreateTable create, String policy) {
     throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "this engine has no storage policies");
+  }
+
+  /** What becomes of an access entity or function whose name is taken. */
+  enum Existing {
+    REFUSE,
+    KEEP,
+    REPLACE
+  }
+
+  /**
+   * Checks the files of access entities, and returns the step that stores them all or none.
+   *
+   * @param leftOut gets the reason for each thing that cannot be restored; it may throw
+   */
+  default Runnable planAccess(
+      List<String> texts, Existing existing, Consumer<EngineException> leftOut) {
+    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "users cannot be restored here");
+  }
+
+  /** As {@link #planAccess}, for the CREATE statements of SQL functions. */
+  default Runnable planFunctions(
+      List<String> texts, Existing existing, Consumer<EngineException> leftOut) {
+    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "functions cannot be restored here");
   }
 
   boolean hasDatabase(String name);

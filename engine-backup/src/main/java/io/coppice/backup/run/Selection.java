@@ -76,6 +76,9 @@ public record Selection(List<String> databases, List<Item> tables, Renaming rena
           }
         };
     for (Backup.Element element : elements) {
+      if (SystemTable.of(element).isPresent()) {
+        continue;
+      }
       if (element instanceof Backup.OfTable table) {
         source.require(table.name());
         rename(renaming.tables(), table.name(), table.as().orElse(table.name()), TableName::text);

@@ -6,6 +6,9 @@ import io.coppice.backup.run.Request;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
+import io.coppice.engine.access.AccessRules;
+import io.coppice.engine.access.Permissions;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupTable;
@@ -17,11 +20,13 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.Secrets;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** BACKUP and RESTORE as statements of a session. Stateless. */
 final class BackupStatements {
@@ -56,6 +61,9 @@ final class BackupStatements {
                 settings.put(name, value);
               }
             });
+    if (given.restore() && !withheld(context.access()).isEmpty()) {
+      settings.put(BackupSettings.WITHHELD, new Literal.StringLiteral(withheld(context.access())));
+    }
     Backup backup = given.withSettings(settings);
     Optional<String> cluster =
         statement instanceof OnCluster on ? Optional.of(on.cluster()) : Optional.empty();
@@ -90,6 +98,19 @@ final class BackupStatements {
         List.of("id", "status"),
         List.of(List.of(state.id(), state.status().name())),
         context.allocator());
+  }
+
+  /** What a user's RESTORE may not create. Only the backup shows whether that matters. */
+  private static String withheld(Permissions access) {
+    List<String> withheld = new ArrayList<>();
+    if (!access.user().map(AccessRules::mayRestore).orElse(true)) {
+      withheld.add(BackupSettings.ACCESS);
+    }
+    if (!Stream.of("CREATE FUNCTION", "DROP FUNCTION")
+        .allMatch(name -> access.has(Privilege.named(name), List.of()))) {
+      withheld.add(BackupSettings.FUNCTION);
+    }
+    return String.join(" ", withheld);
   }
 
   private static Request request(

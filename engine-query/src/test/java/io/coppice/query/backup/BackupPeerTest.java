@@ -184,6 +184,26 @@ class BackupPeerTest {
     }
   }
 
+  @Test
+  void usersAndFunctionsDoNotStopItFromRestoringAll() throws IOException {
+    try (Engine engine = Engine.open(directory.resolve("data"));
+        ChdbPeer peer = peer()) {
+      for (String sql :
+          List.of(
+              "CREATE DATABASE d",
+              "CREATE TABLE d.t ENGINE = MergeTree ORDER BY number AS SELECT * FROM numbers(9)",
+              "CREATE USER ann",
+              "CREATE FUNCTION f AS (x) -> x",
+              "BACKUP ALL EXCEPT DATABASES default TO File('" + directory + "/ours')")) {
+        new Session(engine).execute(sql).close();
+      }
+      peer.run("RESTORE ALL FROM File('" + directory + "/ours')");
+
+      assertThat(directory.resolve("ours/data/system/users/access01.txt")).exists();
+      assertThat(peer.text("SELECT sum(number) FROM d.t").strip()).isEqualTo("36");
+    }
+  }
+
   /** This build of 26.7 has no zip, so the JDK packs and unpacks for it. */
   @Test
   void aZipHoldsTheFilesOfADirectory() throws IOException {

@@ -231,11 +231,16 @@ final class BackupWorld implements AutoCloseable {
                         .filter(line -> !line.startsWith(key))
                         .collect(Collectors.joining("\n")))
                 : op;
+    return changing(session, asReleased);
+  }
+
+  /** A session that changes what it writes. */
+  static Coordinator changing(Coordinator session, UnaryOperator<Op> change) {
     return new ForwardingCoordinator(session) {
       @Override
       public List<MultiResult> pipeline(List<List<Op>> transactions) {
         return session.pipeline(
-            transactions.stream().map(ops -> ops.stream().map(asReleased).toList()).toList());
+            transactions.stream().map(ops -> ops.stream().map(change).toList()).toList());
       }
     };
   }

@@ -9,6 +9,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.simulation.SimReplica;
@@ -20,12 +21,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** BACKUP and RESTORE ON CLUSTER, one situation at a time. */
 class ClusterBackupTest {
@@ -81,6 +85,53 @@ class ClusterBackupTest {
       assertThat(other.znodes()).isEmpty();
       assertThat(other.world.keeper().paths())
           .noneMatch(path -> path.contains("coppice_restores_v1/"));
+    }
+  }
+
+  /** An initiator of ba281d02 does not say what its user may create. */
+  @ParameterizedTest
+  @ValueSource(strings = {"own users", "shared users", "initiator of ba281d02"})
+  void eachHostGetsItsUsersAndFunctionsBack(String how) {
+    first.sql("CREATE USER ann ON CLUSTER grid");
+    last.sql("CREATE USER bob");
+    last.sql("CREATE FUNCTION f AS (x) -> x + 1");
+    first.sql(BackupWorld.BACKUP.replace("DATABASE d", "ALL"));
+    boolean released = how.endsWith("ba281d02");
+    UnaryOperator<Coordinator> silent =
+        session ->
+            BackupWorld.changing(
+                session,
+                op ->
+                    op.kind() == Op.Kind.CREATE && op.path().endsWith("|checking access rights")
+                        ? Op.create(op.path() + " unseen", "")
+                        : op);
+
+    try (BackupWorld other =
+        new BackupWorld(SEED, cluster.destination, released ? silent : session -> session, 2, 2)) {
+      if (how.startsWith("shared")) {
+        other.machines.forEach(
+            one ->
+                one.call(
+                    Duration.ofMinutes(1),
+                    engine -> {
+                      engine.replicateAccess("/access");
+                      return engine;
+                    }));
+      }
+      String result = other.first().sql(BackupWorld.RESTORE.replace("DATABASE d", "ALL")).get(0);
+      other.world.run(Duration.ofSeconds(2));
+
+      other.requireRows(cluster.acknowledged(), how);
+      String users = "SELECT name FROM system.users WHERE name != 'default' ORDER BY name";
+      assertThat(result.contains("host s2r2:9000: SQL functions are not restored"))
+          .isEqualTo(released);
+      if (released) {
+        assertThat(other.last().sql(users)).isEmpty();
+      } else {
+        assertThat(other.last().sql(users)).containsExactly("ann", "bob");
+        assertThat(other.first().sql(users)).hasSize(how.startsWith("shared") ? 2 : 1);
+        assertThat(other.last().sql("SELECT f(1)")).containsExactly("2");
+      }
     }
   }
 
@@ -256,7 +307,8 @@ class ClusterBackupTest {
     last.sql(
         "CREATE TABLE d.wide (k Int64"
             + columns
-            + ") ENGINE = MergeTree PARTITION BY k ORDER BY k SETTINGS min_bytes_for_wide_part = 0");
+            + ") ENGINE = MergeTree PARTITION BY k ORDER BY k SETTINGS min_bytes_for_wide_part ="
+            + " 0");
     last.sql("INSERT INTO d.wide (k) SELECT number FROM numbers(70)");
     AtomicLong bytes = new AtomicLong();
     world
@@ -269,7 +321,8 @@ class ClusterBackupTest {
     assertThat(cluster.destination.list("one").stream().map(Disk.Entry::name))
         .containsExactly(".backup", "shards");
     last.sql(
-        "RESTORE TABLE d.wide AS d.copy FROM Disk('b', 'one') SETTINGS shard_num_in_backup = 2, replica_num_in_backup = 2");
+        "RESTORE TABLE d.wide AS d.copy FROM Disk('b', 'one') SETTINGS shard_num_in_backup = 2,"
+            + " replica_num_in_backup = 2");
     assertThat(last.sql("SELECT count() FROM d.copy")).containsExactly("70");
   }
 }

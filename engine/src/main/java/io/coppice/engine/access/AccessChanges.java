@@ -81,6 +81,12 @@ final class AccessChanges {
     return changes;
   }
 
+  /** The new entities of a RESTORE. */
+  Map<UUID, Optional<Entity>> of(AccessBackup backup, boolean replace) {
+    backup.changes(state, replace, ids).forEach(this::put);
+    return changes;
+  }
+
   /** A stored text that is not understood would stop all users, so it is read back first. */
   private void put(Entity entity) {
     String text = EntityText.of(entity);

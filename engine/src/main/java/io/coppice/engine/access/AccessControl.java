@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -301,6 +302,29 @@ public final class AccessControl {
   private Map<UUID, Optional<Entity>> changes(Restrictions restrictions, Stored stored) {
     return new AccessChanges(new AccessState(configured, stored, storage()), storage(), ids, random)
         .of(restrictions, replicated());
+  }
+
+  /**
+   * Reads the files of {@link AccessBackup}, and returns the step that stores their entities.
+   *
+   * @param onlyNew whether a name that is taken is refused now
+   * @param replace whether the step replaces the entity that has such a name
+   * @param leftOut gets the reason for what is not understood; it may throw
+   */
+  public Runnable planRestore(
+      List<String> files, boolean onlyNew, boolean replace, Consumer<EngineException> leftOut) {
+    AccessBackup backup = new AccessBackup(files, random, leftOut);
+    if (onlyNew) {
+      store.confirm();
+      backup.requireNew(state());
+    }
+    return () ->
+        store.change(
+            "restore users",
+            stored ->
+                new AccessChanges(
+                        new AccessState(configured, stored, storage()), storage(), ids, random)
+                    .of(backup, replace));
   }
 
   /** A statement with its passwords salted and hashed. */

@@ -42,6 +42,15 @@ public final class AccessRules {
     }
   }
 
+  /** A backup can give any user any grant, so only who could do that may restore users. */
+  public static boolean mayRestore(UserAccess user) {
+    return Rights.of(List.of(Right.of(Privilege.ALL)), false)
+        .minus(user.rights().grantable(true))
+        .entries()
+        .stream()
+        .allMatch(Rights.Entry::revoke);
+  }
+
   private static void require(UserAccess user, String verb, EntityKind kind, EntityName name) {
     Privilege privilege = Privilege.named(verb + " " + kind.text());
     user.permissions()

@@ -148,7 +148,12 @@ public final class EngineBackupHost implements BackupHost {
 
   @Override
   public BackupSource source() {
-    return new TableBackups(registry, engine.ddl().databases(), resources, scheduler());
+    return new TableBackups(
+        registry,
+        engine.ddl().databases(),
+        resources,
+        scheduler(),
+        new SystemObjects(engine.access(), engine.objects()));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.coppice.engine.backup;
 import io.coppice.backup.run.BackupSource;
 import io.coppice.backup.run.Definitions;
 import io.coppice.backup.run.Selection;
+import io.coppice.backup.run.SystemTable;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
@@ -36,6 +37,7 @@ import io.coppice.replicated.producer.PositionKey;
 import io.coppice.replicated.producer.PositionList;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -53,7 +55,8 @@ record TableBackups(
     TableRegistry registry,
     ReplicatedDatabases databases,
     EngineResources resources,
-    Scheduler scheduler)
+    Scheduler scheduler,
+    SystemObjects system)
     implements BackupSource {
   private Selection select(List<Backup.Element> elements) {
     return Selection.of(elements, new CatalogListing(registry.lock().get(), registry));
@@ -186,6 +189,8 @@ record TableBackups(
     private final Map<TableName, SortedMap<String, Position>> positions = new HashMap<>();
     private final Map<TableName, String> sourceIds = new HashMap<>();
     private Optional<String> unsynced = Optional.empty();
+    private final List<String> warnings = new ArrayList<>();
+    private Map<SystemTable, Map<String, String>> systemFiles = Map.of();
     private Selection selection;
 
     Taken(
@@ -200,6 +205,9 @@ record TableBackups(
     Taken take(boolean withData) throws IOException {
       Catalog catalog = registry.lock().get();
       selection = select(elements);
+      if (withData) {
+        systemFiles = system.files(elements, warnings::add);
+      }
       for (String name : selection.databases()) {
         databases.put(name, catalog.requireDatabase(name).create());
       }
@@ -217,7 +225,8 @@ record TableBackups(
             && memory.rowCount() > 0) {
           throw EngineException.of(
               ErrorCode.CANNOT_BACKUP_TABLE,
-              "the rows of the Memory table %s cannot be backed up; leave it out with EXCEPT TABLES",
+              "the rows of the Memory table %s cannot be backed up; leave it out with EXCEPT"
+                  + " TABLES",
               item.name().text());
         }
         if (storage.flatMap(Storage::table).isPresent()) {
@@ -357,6 +366,16 @@ record TableBackups(
       places.forEach(
           (name, place) -> versions.put(place, tables.get(name).schemaVersion().orElseThrow()));
       return versions;
+    }
+
+    @Override
+    public Map<SystemTable, Map<String, String>> systemFiles() {
+      return systemFiles;
+    }
+
+    @Override
+    public List<String> warnings() {
+      return warnings;
     }
 
     @Override

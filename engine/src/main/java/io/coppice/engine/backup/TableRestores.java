@@ -51,6 +51,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -60,6 +61,22 @@ record TableRestores(
     Engine engine, EngineResources resources, TableRegistry registry, KeptParts kept)
     implements RestoreTarget {
   private static final int CREATE_ATTEMPTS = 5;
+
+  private SystemObjects systemObjects() {
+    return new SystemObjects(engine.access(), engine.objects());
+  }
+
+  @Override
+  public Runnable planAccess(
+      List<String> texts, Existing existing, Consumer<EngineException> leftOut) {
+    return systemObjects().planAccess(texts, existing, leftOut);
+  }
+
+  @Override
+  public Runnable planFunctions(
+      List<String> texts, Existing existing, Consumer<EngineException> leftOut) {
+    return systemObjects().planFunctions(texts, existing, leftOut);
+  }
 
   @Override
   public boolean hasDatabase(String name) {
