@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +58,30 @@ class BackupCommandsTest {
     assertThat(ok("backup", "list", full.getParent()).lines()).hasSize(2);
     assertThat(ok("backup", "verify", more)).contains("0 faults");
     assertThat(Cli.run("backup", "create", full).status()).isEqualTo(ExitStatus.USAGE);
+  }
+
+  @Test
+  void pruneRemovesWhatNothingBuildsOnOrLinksTo() throws IOException {
+    Path data = directory.resolve("data");
+    Path backups = directory.resolve("backups");
+    ok("local", "--path", data, "-q", "CREATE TABLE t ORDER BY number AS SELECT * FROM numbers(9)");
+    for (String name : List.of("1", "2", "3")) {
+      ok("backup", "create", backups.resolve(name), "--path", data);
+    }
+    ok("backup", "create", backups.resolve("4"), "--path", data, "--base", backups.resolve("1"));
+    Files.createSymbolicLink(backups.resolve("good"), backups.resolve("3"));
+
+    assertThat(ok("backup", "prune", backups, "--keep", 1, "--keep-days", 1))
+        .doesNotContain("removed");
+    assertThat(ok("backup", "prune", backups, "--keep", 1, "--dry-run"))
+        .contains("2: would be removed");
+    assertThat(ok("backup", "prune", backups, "--keep", 1))
+        .contains("2: removed", "1: kept, because 4 builds on it");
+
+    assertThat(backups.toFile().list()).containsExactlyInAnyOrder("1", "3", "4", "good");
+    assertThat(Cli.run("backup", "prune", backups, "--keep", 0).err()).contains("at least 1");
+    assertThat(Cli.run("backup", "prune", backups.resolve("4"), "--keep", 1).err())
+        .contains("is a backup");
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 
@@ -137,6 +138,16 @@ final class S3Store implements FileStore {
         "",
         names -> {
           delete(names.stream().filter(unwanted).toList());
+          return true;
+        });
+  }
+
+  @Override
+  public void forEachFile(Consumer<String> action) {
+    list(
+        "",
+        names -> {
+          names.forEach(action);
           return true;
         });
   }

@@ -3,21 +3,32 @@ package io.coppice.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.backup.io.BackupTree;
+import io.coppice.backup.io.Locations;
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.manifest.RetentionRule;
+import io.coppice.backup.store.Destinations;
 import io.coppice.backup.store.FileStore;
 import io.coppice.backup.store.S3Endpoint;
 import io.coppice.backup.store.S3Retries;
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -132,6 +143,29 @@ class S3FaultsTest {
     assertThat(store.objects.keySet())
         .noneMatch(key -> key.matches(".*(gone.sql|/.unfinished|/.lock)"));
     assertThat(restoredRows("mon")).isEqualTo(100);
+  }
+
+  @Test
+  void anOldBackupIsRemovedFromABucket() throws IOException {
+    backUp("days/1", "");
+    backUp("days/2", "");
+    backUp("days/3", " SETTINGS base_backup = " + store.location("days/1"));
+    Locations locations =
+        new Locations(Destinations.NONE, false, new Scratch(new SimDisk(0), "tmp"));
+    BackupLocation days =
+        ((Backup) Parser.statement("BACKUP ALL TO " + store.location("days"))).location();
+
+    try (BackupTree tree = new BackupTree(locations, days)) {
+      for (RetentionRule.Verdict verdict :
+          new RetentionRule(1, Instant.MAX, path -> false).judge(tree, locations)) {
+        if (verdict.reason().isEmpty()) {
+          tree.remove(verdict.backup(), new UUID(0, 0));
+        }
+      }
+    }
+
+    assertThat(store.objects.keySet()).noneMatch(key -> key.startsWith("days/2"));
+    assertThat(restoredRows("days/3")).isEqualTo(100);
   }
 
   /** Regression: eight failures ended a backup, and a conflict was not retried at all. */

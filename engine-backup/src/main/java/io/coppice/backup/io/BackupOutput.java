@@ -56,12 +56,14 @@ public abstract class BackupOutput implements Closeable {
    * Who begins an attempt that can be resumed.
    *
    * @param server its id; empty if it has none
+   * @param base the last name in the path of the base backup; empty if there is none
    * @param running tells the attempts that this server is still working on
    * @param takeOver whether a lock is taken even if its owner may be alive
    * @param givenUp whether the backup is no longer wanted, so that a first attempt leaves nothing
    */
   public record Claimant(
       String server,
+      String base,
       Instant now,
       Predicate<UUID> running,
       boolean takeOver,

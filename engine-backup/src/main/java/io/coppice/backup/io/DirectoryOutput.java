@@ -30,7 +30,7 @@ final class DirectoryOutput extends BackupOutput {
   private static final Pattern OF_HOSTS = Pattern.compile("shards|\\.file_infos\\..*");
 
   private static final Pattern BY_NAME =
-      Pattern.compile("(shards|data|metadata)/.*|\\.file_infos\\..*");
+      Pattern.compile("(shards|data|metadata|temporary_tables)/.*|\\.file_infos\\..*");
   private static final String PARTIAL = ".partial-";
   private static final Pattern PARTIAL_BY_CHECKSUM =
       Pattern.compile("([0-9a-f]+/)?\\.partial-[0-9a-f-]{36}");
@@ -76,7 +76,7 @@ final class DirectoryOutput extends BackupOutput {
     }
     resumable = true;
     givenUp = claimant.givenUp();
-    new Unfinished(uuid, claimant.now(), claimant.server(), resumed).write(store);
+    new Unfinished(uuid, claimant.now(), claimant.server(), claimant.base(), resumed).write(store);
   }
 
   /** Deletes the lock of an attempt that has died. Only its own server knows that for certain. */
@@ -135,7 +135,8 @@ final class DirectoryOutput extends BackupOutput {
     }
   }
 
-  private static boolean isOfBackup(String name) {
+  /** Whether a file can be one that a manifest lists, or that a writer has left. */
+  static boolean isOfBackup(String name) {
     return BY_NAME.matcher(name).matches() || isByChecksum(name);
   }
 
@@ -190,7 +191,7 @@ final class DirectoryOutput extends BackupOutput {
     }
     deleteManifest();
     if (store.size(Unfinished.NAME).isEmpty()) {
-      new Unfinished(uuid, Instant.EPOCH, "", true).write(store);
+      new Unfinished(uuid, Instant.EPOCH, "", "", true).write(store);
     }
     return true;
   }

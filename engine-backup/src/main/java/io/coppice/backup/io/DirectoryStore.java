@@ -12,12 +12,15 @@ import io.coppice.base.object.ObjectRef;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** A directory of a {@link Disk}. Thread-safe. */
@@ -183,6 +186,18 @@ public final class DirectoryStore implements FileStore {
     }
   }
 
+  @Override
+  public void forEachFile(Consumer<String> action) throws IOException {
+    Deque<String> directories = new ArrayDeque<>(disk.exists(root) ? List.of("") : List.of());
+    while (!directories.isEmpty()) {
+      String directory = directories.pop();
+      for (Disk.Entry entry : disk.list(path(directory))) {
+        Consumer<String> taker = entry.directory() ? directories::push : action;
+        taker.accept(DiskPath.join(directory, entry.name()));
+      }
+    }
+  }
+
   /** Returns whether this has left the directory empty. */
   private boolean deleteFiles(String directory, Predicate<String> unwanted) throws IOException {
     List<Disk.Entry> entries = disk.list(path(directory));
@@ -198,6 +213,13 @@ public final class DirectoryStore implements FileStore {
       }
     }
     return emptied;
+  }
+
+  @Override
+  public void deleteEmptyDirectory(String name) throws IOException {
+    if (disk.exists(path(name)) && disk.list(path(name)).isEmpty()) {
+      delete(name);
+    }
   }
 
   @Override

@@ -65,6 +65,28 @@ public record Locations(
     return ArchiveKind.of(pathOf(location)).isPresent();
   }
 
+  /** The last name in a location's path. */
+  public static String lastName(BackupLocation location) {
+    return DiskPath.name(pathOf(location).replace(File.separatorChar, '/'));
+  }
+
+  /** A location below a directory or prefix. */
+  static BackupLocation below(BackupLocation directory, String path) {
+    List<String> arguments = new ArrayList<>(directory.arguments());
+    arguments.set(
+        directory.engine().equals("Disk") ? 1 : 0, DiskPath.join(pathOf(directory), path));
+    return new BackupLocation(directory.engine(), arguments);
+  }
+
+  /** Opens a directory or prefix for durable changes. The caller closes the result. */
+  FileStore directory(BackupLocation location) throws IOException {
+    if (isArchive(location)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s names an archive, and not a directory", location);
+    }
+    return place(location, true).store();
+  }
+
   private static String pathOf(BackupLocation location) {
     List<String> arguments = location.arguments();
     boolean fits =

@@ -24,21 +24,23 @@ import java.util.regex.Pattern;
  * the UUID of the attempt
  * when it began, in milliseconds since 1970
  * the id of the server that began it; may be empty
+ * the last name in the path of its base backup; may be empty
  * 1 if it found the files of an earlier attempt, else 0
  * </pre>
  */
-public record Unfinished(UUID attempt, Instant started, String server, boolean resumed) {
+public record Unfinished(
+    UUID attempt, Instant started, String server, String base, boolean resumed) {
   public static final String NAME = ".unfinished";
 
   private static final String HEADER = "coppice unfinished 1";
-  private static final int LIMIT_BYTES = 1024;
+  private static final int LIMIT_BYTES = 4096;
   private static final Pattern TEXT =
       Pattern.compile(
           HEADER
               + "\n"
               + "(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})\n"
               + "(-?\\d{1,18})\n"
-              + "(.*)\n"
+              + "([^\n]*)\n([^\n]*)\n"
               + "([01])\n");
 
   /**
@@ -64,7 +66,8 @@ public record Unfinished(UUID attempt, Instant started, String server, boolean r
               UUID.fromString(lines.group(1)),
               Instant.ofEpochMilli(Long.parseLong(lines.group(2))),
               lines.group(3),
-              lines.group(4).equals("1")));
+              lines.group(4),
+              lines.group(5).equals("1")));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }
@@ -79,6 +82,7 @@ public record Unfinished(UUID attempt, Instant started, String server, boolean r
                 attempt.toString(),
                 Long.toString(started.toEpochMilli()),
                 server,
+                base,
                 resumed ? "1" : "0",
                 "")
             .getBytes(StandardCharsets.UTF_8);

@@ -115,6 +115,7 @@ public final class Operations {
   private BackupOutput.Claimant claimant(Operation operation) {
     return new BackupOutput.Claimant(
         host.serverId(),
+        operation.statement().base().map(Locations::lastName).orElse(""),
         Instant.ofEpochMilli(host.time().wallMillis()),
         this::isRunning,
         operation.settings().takeOver(),

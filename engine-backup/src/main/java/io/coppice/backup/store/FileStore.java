@@ -1,9 +1,12 @@
 package io.coppice.backup.store;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.object.ObjectRef;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -72,6 +75,9 @@ public interface FileStore extends FileSource {
   /** Removes the directory if this store has made it, and it is empty. */
   default void deleteIfEmpty() throws IOException {}
 
+  /** Removes a directory below this one if it is empty. */
+  default void deleteEmptyDirectory(String name) throws IOException {}
+
   /** Deletes a file if it exists. */
   void delete(String name) throws IOException;
 
@@ -97,4 +103,9 @@ public interface FileStore extends FileSource {
    * @param unwanted tests a file's path
    */
   default void deleteFiles(Predicate<String> unwanted) throws IOException {}
+
+  /** Passes the path of each file at any depth. */
+  default void forEachFile(Consumer<String> action) throws IOException {
+    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, describe("") + " cannot be listed");
+  }
 }

@@ -2,6 +2,11 @@ package io.coppice.cli.admin;
 
 import io.coppice.backup.BackupFile;
 import io.coppice.backup.BackupReader;
+import io.coppice.backup.io.BackupTree;
+import io.coppice.backup.io.Locations;
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.io.Unfinished;
+import io.coppice.backup.manifest.RetentionRule;
 import io.coppice.backup.store.Destinations;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -18,6 +23,8 @@ import io.coppice.server.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -34,10 +42,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code coppice backup}: the commands that only read backups. */
+/** {@code coppice backup}: the commands that need no engine. */
 @Command(
     name = "backup",
-    description = "Creates, restores, lists and checks backups of Coppice and ClickHouse.",
+    description = "Creates, restores, lists, checks and removes backups of Coppice and ClickHouse.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND")
 public final class BackupCommand {
@@ -65,9 +73,76 @@ public final class BackupCommand {
     return new BackupReader(
         location(location),
         Optional.ofNullable(base).map(BackupCommand::location),
-        config == null
-            ? Destinations.NONE
-            : BackupsSection.read(ServerConfig.read(config)).destinations());
+        destinations(config));
+  }
+
+  private static Destinations destinations(Path config) throws IOException {
+    return config == null
+        ? Destinations.NONE
+        : BackupsSection.read(ServerConfig.read(config)).destinations();
+  }
+
+  @Command(
+      name = "prune",
+      description =
+          "Removes the old backups in and below a directory, but none that another builds on.",
+      mixinStandardHelpOptions = true)
+  int prune(
+      @Parameters(
+              paramLabel = "DIRECTORY",
+              description = "A directory or an S3 URL that has all increments of its backups.")
+          String directory,
+      @Option(
+              names = "--keep",
+              paramLabel = "N",
+              required = true,
+              description = "How many of the newest stay in each directory; at least 1.")
+          int newest,
+      @Option(names = "--keep-days", paramLabel = "DAYS", description = "Younger backups stay too.")
+          Integer days,
+      @Option(names = "--dry-run", description = "Only shows what would be removed.")
+          boolean dryRun,
+      @Option(
+              names = "--config",
+              paramLabel = "FILE",
+              description = "A server's configuration, for its S3 keys.")
+          Path config)
+      throws IOException {
+    if (newest < 1 || days != null && days < 0) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "--keep must be at least 1, and --keep-days at least 0");
+    }
+    boolean local = location(directory).engine().equals("File");
+    Path root = local ? Path.of(directory).toRealPath() : Path.of("");
+    RetentionRule retention =
+        new RetentionRule(
+            newest,
+            days == null ? Instant.MAX : Instant.now().minus(Duration.ofDays(days)),
+            path -> local && isBehindLink(root, root.resolve(path)));
+    try (Scratch scratch = Scratch.temporary(UUID.randomUUID())) {
+      Locations locations = new Locations(destinations(config), false, scratch);
+      try (BackupTree tree =
+          new BackupTree(locations, location(local ? root.toString() : directory))) {
+        for (RetentionRule.Verdict verdict : retention.judge(tree, locations)) {
+          if (verdict.reason().isEmpty() && !dryRun) {
+            tree.remove(verdict.backup(), UUID.randomUUID());
+          }
+          shell.line(
+              verdict.backup().path()
+                  + ": "
+                  + verdict
+                      .reason()
+                      .map(why -> "kept, because " + why)
+                      .orElse(dryRun ? "would be removed" : "removed"));
+        }
+      }
+    }
+    return 0;
+  }
+
+  private static boolean isBehindLink(Path root, Path path) {
+    return !path.equals(root)
+        && (Files.isSymbolicLink(path) || isBehindLink(root, path.getParent()));
   }
 
   @Command(
@@ -123,7 +198,7 @@ public final class BackupCommand {
   /** Whether a path is a directory that is neither a backup nor the remains of one. */
   private static boolean mayHoldBackups(Path path) {
     return Files.isDirectory(path)
-        && Stream.of(".backup", ".lock", "metadata", "shards")
+        && Stream.of(".backup", ".lock", Unfinished.NAME, "metadata", "shards")
             .map(path::resolve)
             .noneMatch(Files::exists);
   }

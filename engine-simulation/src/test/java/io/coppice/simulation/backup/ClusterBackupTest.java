@@ -130,7 +130,7 @@ class ClusterBackupTest {
       } else {
         assertThat(other.last().sql(users)).containsExactly("ann", "bob");
         assertThat(other.first().sql(users)).hasSize(how.startsWith("shared") ? 2 : 1);
-        assertThat(other.last().sql("SELECT f(1)")).containsExactly("2");
+        assertThat(other.last().sql("SELECT toString(f(1))")).containsExactly("2");
       }
     }
   }

@@ -1,0 +1,175 @@
+package io.coppice.query.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.backup.BackupConfig;
+import io.coppice.backup.BackupReader;
+import io.coppice.backup.io.BackupTree;
+import io.coppice.backup.io.DirectoryStore;
+import io.coppice.backup.io.Locations;
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.io.Unfinished;
+import io.coppice.backup.manifest.RetentionRule;
+import io.coppice.backup.store.Destinations;
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.SimTime;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Removing old backups never breaks a chain. */
+class RetentionRuleTest {
+  private static final BackupLocation ROOT = BackupLocation.disk("b", "");
+
+  private final SimTime time = new SimTime(1_800_000_000_000L);
+  private final Engine engine =
+      Engine.open(EngineConfig.on(new SimDisk(0)).withBackgroundThreads(0).withTime(time));
+  private SimDisk disk;
+
+  @BeforeEach
+  void create() throws IOException {
+    new Session(engine)
+        .execute("CREATE TABLE t ORDER BY number AS SELECT * FROM numbers(9)")
+        .close();
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private Destinations destinations() {
+    return Destinations.NONE.withDisk("b", disk);
+  }
+
+  /** Makes a backup a day. Each is a path, or a path and that of its base. */
+  private void make(String... backups) {
+    disk = new SimDisk(Seeds.seed());
+    engine.backups().configure(BackupConfig.DEFAULT.withDestinations(destinations()));
+    for (String backup : backups) {
+      String[] paths = backup.split(" on ");
+      Backup statement = Backup.to(BackupLocation.disk("b", paths[0]), Backup.all());
+      time.advance(Duration.ofDays(1));
+      engine
+          .backups()
+          .run(
+              paths.length == 1
+                  ? statement
+                  : statement.withBase(BackupLocation.disk("b", paths[1])));
+    }
+  }
+
+  private List<String> prune(int newest, Instant since) throws IOException {
+    try (Scratch scratch = new Scratch(new SimDisk(0), "tmp")) {
+      Locations locations = new Locations(destinations(), false, scratch);
+      try (BackupTree tree = new BackupTree(locations, ROOT)) {
+        for (RetentionRule.Verdict verdict :
+            new RetentionRule(newest, since, path -> false).judge(tree, locations)) {
+          if (verdict.reason().isEmpty()) {
+            tree.remove(verdict.backup(), new UUID(0, 0));
+          }
+        }
+        return tree.list().stream().map(BackupTree.Found::path).toList();
+      }
+    }
+  }
+
+  private void requireWhole(List<String> paths) throws IOException {
+    for (String path : paths) {
+      try (BackupReader reader =
+          new BackupReader(BackupLocation.disk("b", path), Optional.empty(), destinations())) {
+        assertThat(reader.faults("")).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void theNewestOfEachDirectoryStayWithAllTheirBases() throws IOException {
+    make(
+        "full/0.tar",
+        "full/1",
+        "full/2",
+        "more/3 on full/1",
+        "more/4 on more/3",
+        "full/5",
+        "more/6 on more/3");
+    AtomicFile.write(disk, "full/2/notes.txt", new byte[1]);
+
+    assertThat(prune(1, Instant.ofEpochMilli(time.wallMillis()).minus(Duration.ofDays(2))))
+        .containsExactly("full/1", "full/5", "more/3", "more/4", "more/6");
+    List<String> left = prune(1, Instant.MAX);
+
+    assertThat(left).containsExactly("full/1", "full/5", "more/3", "more/6");
+    requireWhole(left);
+    assertThat(disk.list("full/2")).extracting(Disk.Entry::name).containsExactly("notes.txt");
+    assertThat(disk.exists("more/4")).isFalse();
+  }
+
+  private void unfinished(String path, Instant started, String base) throws IOException {
+    new Unfinished(new UUID(0, 1), started, "", base, false)
+        .write(new DirectoryStore(disk, path, true));
+  }
+
+  @Test
+  void anUnfinishedBackupKeepsItsBaseUntilANewerOneIsComplete() throws IOException {
+    make("1", "2", "3", "4", "5");
+    unfinished("given-up", Instant.EPOCH, "1");
+    unfinished("running", Instant.EPOCH, "2");
+    AtomicFile.write(disk, "running/.lock", new byte[1]);
+    unfinished("failed", Instant.ofEpochMilli(time.wallMillis() + 1000), "3");
+
+    assertThat(prune(1, Instant.MAX)).containsExactly("2", "3", "5", "failed", "running");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"3.tar.lock", "2/.backup"})
+  void nothingIsRemovedWhileTheBaseOfABackupIsUnknown(String file) throws IOException {
+    make("1", "2 on 1", "4");
+    AtomicFile.write(disk, file, new byte[1]);
+
+    assertThatThrownBy(() -> prune(1, Instant.MAX)).hasMessageContaining(file.substring(0, 3));
+    requireWhole(List.of("1"));
+  }
+
+  @Test
+  void aPowerCutLeavesEveryManifestWithItsFilesAndItsBase() throws IOException {
+    boolean cut = true;
+    for (int point = 0; cut; point += 11) {
+      make("1", "2 on 1", "3");
+      disk.crashAt(disk.operations() + point);
+      try {
+        assertThat(prune(1, Instant.MAX)).containsExactly("3");
+      } catch (IOException | EngineException e) {
+        assertThat(disk.crashed()).as("%s", e).isTrue();
+      }
+      cut = disk.crashed();
+      disk.crash();
+      disk = disk.reboot();
+      for (String path : List.of("1", "2", "3")) {
+        requireWhole(disk.exists(path + "/.backup") ? List.of(path) : List.of());
+      }
+      // A cut just behind the taking of a lock leaves that lock to the operator.
+      for (String path : prune(1, Instant.MAX)) {
+        assertThat(disk.exists(path + "/.backup")).as("%s at %d", path, point).isTrue();
+      }
+    }
+  }
+}
