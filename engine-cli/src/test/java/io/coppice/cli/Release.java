@@ -85,6 +85,7 @@ enum Release {
     command.set(
         command.indexOf("-cp") + 1,
         "%1$s/*:%1$s/lib/*".formatted(home().resolve("engine-cli/target")));
+    command.add(1, "--add-opens=java.base/java.nio=ALL-UNNAMED"); // these releases need it
     if (this == R60FA973E) {
       command.remove("--no-warm-up"); // it has none
     }

@@ -13,10 +13,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -61,7 +63,7 @@ public record RetentionRule(int newest, Instant since, Predicate<String> linked)
     }
     Map<String, String> reasons = new HashMap<>();
     Map<String, Integer> counts = new HashMap<>();
-    Map<String, Instant> latest = new HashMap<>();
+    Set<String> completed = new HashSet<>();
     List<BackupTree.Found> newestFirst = new ArrayList<>(all);
     newestFirst.sort(
         Comparator.comparing((BackupTree.Found one) -> time(one, manifests))
@@ -72,17 +74,17 @@ public record RetentionRule(int newest, Instant since, Predicate<String> linked)
       Instant time = time(one, manifests);
       boolean counting = one.complete() && !linked.test(one.path());
       if (counting) {
-        latest.putIfAbsent(directory, time);
+        completed.add(directory);
       }
-      if (!counting && linked.test(one.path())) {
+      if (linked.test(one.path())) {
         reasons.put(one.path(), "it is behind a symbolic link");
-      } else if (BackupTree.isHalfRemoved(one.unfinished()) && !one.complete()) {
-        continue;
       } else if (counting && counts.merge(directory, 1, Integer::sum) <= newest) {
         reasons.put(one.path(), "it is among the newest");
       } else if (one.locked()) {
         reasons.put(one.path(), "it has a lock");
-      } else if (counting ? !time.isBefore(since) : !latest.containsKey(directory)) {
+      } else if (counting
+          ? !time.isBefore(since)
+          : !completed.contains(directory) && !BackupTree.isHalfRemoved(one.unfinished())) {
         reasons.put(one.path(), counting ? "it is young enough" : "it can be resumed");
       }
     }

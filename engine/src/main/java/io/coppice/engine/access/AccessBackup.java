@@ -127,7 +127,11 @@ public final class AccessBackup {
   private Optional<String> read(
       Iterator<String> lines, RandomGenerator random, Consumer<EngineException> leftOut) {
     boolean onlyNames = false;
-    for (String line; lines.hasNext() && !(line = lines.next()).equals(DEPENDENTS); ) {
+    while (lines.hasNext()) {
+      String line = lines.next();
+      if (line.equals(DEPENDENTS)) {
+        break;
+      }
       onlyNames |= line.equals(DEPENDENCIES);
       if (line.isEmpty() || line.equals(DEPENDENCIES)) {
         continue;
@@ -148,12 +152,8 @@ public final class AccessBackup {
         dependencies.put(id, new Name(kind.get(), EntityName.of(unescaped(fields[2]))));
         continue;
       }
-      StringBuilder text = new StringBuilder();
-      for (String next; lines.hasNext() && !(next = lines.next()).isEmpty(); ) {
-        text.append(next).append('\n');
-      }
       try {
-        entities.put(id, EntityText.parse(id, text.toString(), random));
+        entities.put(id, EntityText.parse(id, paragraph(lines), random));
       } catch (EngineException e) {
         String what = kind.get().noun() + " " + fields[2];
         if (kind.get() != EntityKind.USER) {
@@ -163,6 +163,13 @@ public final class AccessBackup {
       }
     }
     return Optional.empty();
+  }
+
+  /** Takes the lines up to an empty one. */
+  private static String paragraph(Iterator<String> lines) {
+    return Stream.generate(() -> lines.hasNext() ? lines.next() : "")
+        .takeWhile(line -> !line.isEmpty())
+        .collect(Collectors.joining("\n"));
   }
 
   /** Throws ACCESS_ENTITY_ALREADY_EXISTS if one of the names is taken. */
