@@ -116,7 +116,8 @@ final class Findings {
         FindingKind.FAILING_STORES,
         Fact.error(
             "The store of disk %s fails: %s.".formatted(disk, failure),
-            "Inserts, moves and queries that need it fail. Check the store, the network and the keys. SYSTEM RELOAD CONFIG applies new keys."));
+            "Inserts, moves and queries that need it fail. Check the store, the network and the"
+                + " keys. SYSTEM RELOAD CONFIG applies new keys."));
   }
 
   void ofLostObjects(Table table, List<LostObject> lost) {
@@ -134,7 +135,9 @@ final class Findings {
                     first.key(),
                     first.part().map(part -> "of part " + part).orElse("which is its marker")),
             first.part().isPresent()
-                ? "Check the disk's endpoint, and restore the object if the bucket keeps versions. Otherwise drop the part, and restore its rows. CHECK TABLE names all such parts."
+                ? "Check the disk's endpoint, and restore the object if the bucket keeps versions."
+                    + " Otherwise drop the part, and restore its rows. CHECK TABLE names all such"
+                    + " parts."
                 : "Check the disk's endpoint. If it is right, upload any file with that key."));
   }
 
@@ -162,7 +165,8 @@ final class Findings {
             FindingKind.MISSED_STATEMENTS,
             Fact.error(
                 "T" + lag.reason().substring(1) + ".",
-                "Inserts into the tables concerned wait or fail until it has. Send them to another replica meanwhile."));
+                "Inserts into the tables concerned wait or fail until it has. Send them to another"
+                    + " replica meanwhile."));
       }
     }
   }
@@ -172,7 +176,8 @@ final class Findings {
         FindingKind.STALE_ACCESS,
         Fact.error(
             "T" + reason.substring(1) + ".",
-            "Bring ZooKeeper back. The users that it stores cannot work on this server meanwhile, unless a grace period is configured."));
+            "Bring ZooKeeper back. The users that it stores cannot work on this server meanwhile,"
+                + " unless a grace period is configured."));
   }
 
   void ofSetAside(TableName table) {
@@ -181,7 +186,8 @@ final class Findings {
         Fact.error(
             "Table %s was set aside with its rows, because it did not fit the definitions of its Replicated database."
                 .formatted(table.text()),
-            "Copy the rows that you need with INSERT SELECT. Then drop it, or move it to another database."));
+            "Copy the rows that you need with INSERT SELECT. Then drop it, or move it to another"
+                + " database."));
   }
 
   void ofLeaving(LeavingReplicas.Status replica) {
@@ -258,7 +264,8 @@ final class Findings {
                 parts.get(0),
                 replicated ? "The table may lack those rows." : "The table lacks those rows.");
     String next =
-        "The log says why, and system.detached_parts lists them. Attach or restore what is missing, and remove the rest with DROP DETACHED PART.";
+        "The log says why, and system.detached_parts lists them. Attach or restore what is missing,"
+            + " and remove the rest with DROP DETACHED PART.";
     add(
         FindingKind.SET_ASIDE_PARTS,
         replicated ? Fact.warning(problem, next) : Fact.error(problem, next));
@@ -271,7 +278,8 @@ final class Findings {
           FindingKind.UNAVAILABLE_TABLES,
           Fact.error(
               problem,
-              "Its data is kept. Remove the cause. Unless it only waits for its store, then restart the server."));
+              "Its data is kept. Remove the cause. Unless it only waits for its store, then restart"
+                  + " the server."));
     } else {
       add(
           FindingKind.UNSUPPORTED_TABLES,
@@ -319,7 +327,8 @@ final class Findings {
             Fact.error(
                 "Table %s does not know which rows it has of %s, such as '%s', and refuses their inserts."
                     .formatted(name, count(unknown.size(), "producer"), unknown.get(0)),
-                "State each position with SYSTEM SET PRODUCER, or forget it with SYSTEM DROP PRODUCER."));
+                "State each position with SYSTEM SET PRODUCER, or forget it with SYSTEM DROP"
+                    + " PRODUCER."));
       }
     } catch (EngineException e) {
       add(
@@ -378,7 +387,8 @@ final class Findings {
                       .map(why -> ": " + why)
                       .orElse(""));
       String next =
-          "Read system.replication_queue on this server, and check that it reaches the other replicas.";
+          "Read system.replication_queue on this server, and check that it reaches the other"
+              + " replicas.";
       add(
           FindingKind.DELAYED_REPLICAS,
           figures.delaySeconds() >= DELAY_ERROR_SECONDS
@@ -402,7 +412,8 @@ final class Findings {
                 FindingKind.INACTIVE_REPLICAS,
                 Fact.warning(
                     "Replica %s of table %s is not active.".formatted(replica, table.name().text()),
-                    "If its server runs, read that server's findings; otherwise start it. Only if it is gone for good, run SYSTEM DROP REPLICA."));
+                    "If its server runs, read that server's findings; otherwise start it. Only if"
+                        + " it is gone for good, run SYSTEM DROP REPLICA."));
           }
         });
   }
@@ -460,12 +471,18 @@ final class Findings {
 
   void ofLastBackup(BackupState last) {
     if (last.error().isEmpty() && !last.warnings().isEmpty()) {
+      boolean restore = last.status() == BackupState.Status.RESTORED;
       add(
           FindingKind.INCOMPLETE_BACKUPS,
           Fact.warning(
-              "The last backup, %s, is incomplete: %s."
-                  .formatted(last.name(), String.join("; ", last.warnings())),
-              "Remove the cause and back up again."));
+              "The last %s, %s, is incomplete: %s."
+                  .formatted(
+                      restore ? "restore" : "backup",
+                      last.name(),
+                      String.join("; ", last.warnings())),
+              restore
+                  ? "Remove the cause and restore what is missing."
+                  : "Remove the cause and back up again."));
     }
     last.error()
         .filter(error -> last.status().name().endsWith("FAILED"))
