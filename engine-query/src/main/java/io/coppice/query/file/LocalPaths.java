@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.runtime.DirectoryLock;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.parts.text.FileStream;
 import java.io.BufferedInputStream;
@@ -56,10 +57,24 @@ public final class LocalPaths {
   /** The file of a path that is no pattern. */
   public Path named(String path) throws IOException {
     try {
-      return confined(root.isPresent() ? root.get().resolve(path) : Path.of(path));
+      Path file = confined(root.isPresent() ? root.get().resolve(path) : Path.of(path));
+      if (isLock(file)) {
+        throw EngineException.of(
+            ErrorCode.DATABASE_ACCESS_DENIED, "%s is the lock of a data directory", path);
+      }
+      return file;
     } catch (InvalidPathException e) {
       throw new EngineException(
           ErrorCode.INCORRECT_FILE_NAME, "'" + path + "' is not the name of a file", e);
+    }
+  }
+
+  /** Opening and closing the lock file of its own data directory would end a process's lock. */
+  private static boolean isLock(Path file) {
+    try {
+      return (Files.isSymbolicLink(file) ? file.toRealPath() : file).endsWith(DirectoryLock.FILE);
+    } catch (IOException e) {
+      return false; // a broken link, or one to a pipe
     }
   }
 
@@ -153,7 +168,7 @@ public final class LocalPaths {
       throws IOException {
     Cancellation.current().check();
     if (names.isEmpty()) {
-      if (Files.isRegularFile(path)) {
+      if (Files.isRegularFile(path) && !isLock(path)) {
         Heap.taking(ENTRY_BYTES);
         found.add(confined(path));
       }

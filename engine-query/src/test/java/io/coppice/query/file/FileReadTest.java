@@ -217,4 +217,15 @@ class FileReadTest extends FileStatements {
       return false;
     }
   }
+
+  /** Regression: closing the file released the lock, so a second process could write the tables. */
+  @Test
+  void theLockOfADataDirectoryIsNeverOpened() throws IOException {
+    assertThat(root.resolve("data/coppice.lock")).isNotEmptyFile();
+    assertThat(rows("SELECT count() FROM file('DIR/../*/*.lock', TSVRaw, 's String')"))
+        .isEqualTo("0");
+    String call = "file('DIR/../data/coppice.lock', TSVRaw, 's String')";
+    refuses(ErrorCode.DATABASE_ACCESS_DENIED, "SELECT * FROM " + call);
+    refuses(ErrorCode.DATABASE_ACCESS_DENIED, "INSERT INTO FUNCTION " + call + " SELECT 'a'");
+  }
 }

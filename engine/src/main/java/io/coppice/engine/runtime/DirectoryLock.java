@@ -26,7 +26,9 @@ import java.util.Optional;
  * which is recognised where the system tells (Linux).
  */
 public final class DirectoryLock implements AutoCloseable {
-  private static final String FILE = "coppice.lock";
+  /** The name of the file. No other code of the process may open it, as {@link #HELD} explains. */
+  public static final String FILE = "coppice.lock";
+
   private static final String CLICKHOUSE_FILE = "status";
   private static final int LIMIT_BYTES = 4096;
 
