@@ -12,7 +12,6 @@ import io.coppice.base.object.BucketFiles;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.setting.ServerKeys;
-import io.coppice.parts.text.DataFormat;
 import io.coppice.query.context.Context;
 import io.coppice.rowformat.columnar.ByteRanges;
 import java.io.IOException;
@@ -247,7 +246,7 @@ final class BucketLocation implements FileLocation {
   }
 
   @Override
-  public StagedFile begin(String path, DataFormat format) throws IOException {
+  public StagedFile begin(String path, AppendedRows rows) throws IOException {
     requirePlain(path);
     if (path.isEmpty() || path.endsWith("/")) {
       throw EngineException.of(

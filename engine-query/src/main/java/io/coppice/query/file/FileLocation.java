@@ -1,6 +1,5 @@
 package io.coppice.query.file;
 
-import io.coppice.parts.text.DataFormat;
 import io.coppice.query.context.Context;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,7 +27,7 @@ interface FileLocation extends Closeable {
   String targetPath();
 
   /** Begins to write a file. The caller closes the result. */
-  StagedFile begin(String path, DataFormat format) throws IOException;
+  StagedFile begin(String path, AppendedRows rows) throws IOException;
 
   /** The name that an insert takes for its file if so many are taken: {@code data.1.csv.gz}. */
   static String numbered(String path, int number) {

@@ -258,7 +258,10 @@ public final class FileWriters implements AutoCloseable {
             ErrorCode.TOO_MANY_PARTS, "the insert has more than %d partitions", MAX_FILES);
       }
       Heap.taking(WRITER_BYTES);
-      target = new Target(location.begin(pathOf(partition), format));
+      target =
+          new Target(
+              location.begin(
+                  pathOf(partition), new AppendedRows(context, format, compression, schema)));
       targets.put(partition, target);
       target.open();
     }

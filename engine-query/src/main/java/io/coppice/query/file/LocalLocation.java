@@ -96,7 +96,8 @@ final class LocalLocation implements FileLocation {
   }
 
   @Override
-  public StagedFile begin(String path, DataFormat format) throws IOException {
+  public StagedFile begin(String path, AppendedRows rows) throws IOException {
+    DataFormat format = rows.format();
     Path file = paths.named(path);
     if (Files.isDirectory(file)
         || (paths.isConfined() && Files.exists(file) && !Files.isRegularFile(file))) {
@@ -104,7 +105,7 @@ final class LocalLocation implements FileLocation {
           ErrorCode.INCORRECT_FILE_NAME, "%s is a directory or a device, expected a file", path);
     }
     if (FileKeys.ENGINE_FILE_TRUNCATE_ON_INSERT.in(settings)) {
-      return new StagedLocalFile(file, StagedLocalFile.Mode.REPLACE);
+      return new StagedLocalFile(file, StagedLocalFile.Mode.REPLACE, rows);
     }
     if (FileWriters.canAppend(format)) {
       boolean headed = format != FileWriters.withoutHeader(format);
@@ -112,7 +113,8 @@ final class LocalLocation implements FileLocation {
           file,
           headed && !StagedLocalFile.hasBytes(file)
               ? StagedLocalFile.Mode.CREATE
-              : StagedLocalFile.Mode.APPEND);
+              : StagedLocalFile.Mode.APPEND,
+          rows);
     }
     for (int number = 1; StagedLocalFile.hasBytes(file); number++) {
       if (!FileKeys.ENGINE_FILE_ALLOW_CREATE_MULTIPLE_FILES.in(settings)) {
@@ -126,6 +128,6 @@ final class LocalLocation implements FileLocation {
       }
       file = paths.named(FileLocation.numbered(path, number));
     }
-    return new StagedLocalFile(file, StagedLocalFile.Mode.CREATE);
+    return new StagedLocalFile(file, StagedLocalFile.Mode.CREATE, rows);
   }
 }

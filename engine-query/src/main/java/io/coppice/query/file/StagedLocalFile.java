@@ -36,6 +36,7 @@ final class StagedLocalFile implements StagedFile {
 
   private final Path file;
   private final Mode mode;
+  private final AppendedRows rows;
   private final Path content;
 
   /** Whether the file is a pipe or a device, which only takes bytes. */
@@ -53,10 +54,11 @@ final class StagedLocalFile implements StagedFile {
 
   private long sizeAfter;
 
-  StagedLocalFile(Path named, Mode mode) throws IOException {
+  StagedLocalFile(Path named, Mode mode, AppendedRows rows) throws IOException {
     this.stream = Files.exists(named) && !Files.isRegularFile(named);
     this.file = stream ? named : LocalPaths.real(named).orElse(named.toAbsolutePath());
     this.mode = mode;
+    this.rows = rows;
     this.hadBytes = hasBytes(file);
     // Its directory is made only when it is published, and the nearest is on the same disk.
     Path near = file.toAbsolutePath().getParent();
@@ -136,13 +138,18 @@ final class StagedLocalFile implements StagedFile {
   }
 
   private void append() throws IOException {
+    ByteBuffer joint = ByteBuffer.wrap(sizeBefore > 0 ? rows.joint(file) : new byte[0]);
+    long start = sizeBefore + joint.remaining();
     try (UninterruptibleFile from = UninterruptibleFile.open(content, StandardOpenOption.READ);
         UninterruptibleFile to = UninterruptibleFile.open(file, StandardOpenOption.WRITE)) {
       try {
+        while (joint.hasRemaining()) {
+          to.write(joint, start - joint.remaining());
+        }
         ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
         for (long done = 0; from.read(chunk.clear(), done) >= 0; ) {
           for (chunk.flip(); chunk.hasRemaining(); ) {
-            done += to.write(chunk, sizeBefore + done);
+            done += to.write(chunk, start + done);
           }
         }
         to.sync();

@@ -8,7 +8,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.text.ByteText;
-import io.coppice.parts.text.DataFormat;
 import io.coppice.query.context.Context;
 import io.coppice.rowformat.columnar.ByteRanges;
 import java.io.IOException;
@@ -375,7 +374,7 @@ final class WebLocation implements FileLocation {
   }
 
   @Override
-  public StagedFile begin(String path, DataFormat format) {
+  public StagedFile begin(String path, AppendedRows rows) {
     throw readOnly();
   }
 

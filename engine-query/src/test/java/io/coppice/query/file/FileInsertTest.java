@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.util.Collections;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
 /** INSERT INTO FUNCTION file(…), and {@code input()}. */
@@ -178,5 +180,62 @@ class FileInsertTest extends FileStatements {
             + " FROM w FORMAT Values (1)");
     refuses(ErrorCode.CANNOT_PARSE_NUMBER, insert + "FORMAT CSV\n1\nx");
     assertThat(rows("SELECT a FROM t ORDER BY a")).isEqualTo("5|8|10|14|40|100");
+  }
+
+  private void writeZipped(String name, String text) throws IOException {
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(directory.resolve(name)))) {
+      out.write(text.getBytes(UTF_8));
+    }
+  }
+
+  /** Regression: the first new row continued the file's last line. */
+  @Test
+  void appendedRowsBeginOnALineOfTheirOwn() throws IOException {
+    write("a.csv", "1\n2");
+    write("a.tsv", "1\n2");
+    write("a.jsonl", "{\"n\":1}\n{\"n\":2}");
+    writeZipped("a.csv.gz", "1\n2");
+    for (String name : List.of("a.csv", "a.tsv", "a.jsonl", "a.csv.gz")) {
+      String call = "file('DIR/" + name + "', structure = 'n Int32')";
+      run(
+          "INSERT INTO FUNCTION " + call + " SELECT 3",
+          "INSERT INTO FUNCTION " + call + " SELECT 4");
+      assertThat(rows("SELECT * FROM " + call)).as(name).isEqualTo("1|2|3|4");
+    }
+  }
+
+  /** Regression: the first row was read as the header. */
+  @Test
+  void aCompressedFileWithoutContentGetsTheHeader() throws IOException {
+    writeZipped("a.csv.gz", "");
+    String call = "file('DIR/a.csv.gz', CSVWithNames)";
+    run(
+        "INSERT INTO FUNCTION " + call + " SELECT 1 AS n",
+        "INSERT INTO FUNCTION " + call + " SELECT 2 AS n");
+    assertThat(rows("SELECT n FROM " + call)).isEqualTo("1|2");
+  }
+
+  @Test
+  void rowsAreNotAppendedUnderTheHeaderOfOtherColumns() throws IOException {
+    for (String format :
+        List.of(
+            "CSVWithNames",
+            "TSVWithNamesAndTypes",
+            "JSONCompactEachRowWithNames",
+            "RowBinaryWithNamesAndTypes")) {
+      String call = "file('DIR/%s', %s)".formatted(format, format);
+      String insert = "INSERT INTO FUNCTION " + call + " SELECT ";
+      run(insert + "1 AS a, 2 AS b", insert + "3, 4");
+      refuses(ErrorCode.INCOMPATIBLE_COLUMNS, insert + "6 AS b, 5 AS a");
+      refuses(ErrorCode.INCOMPATIBLE_COLUMNS, insert + "5 AS a");
+      assertThat(rows("SELECT a, b FROM " + call)).as(format).isEqualTo("1 2|3 4");
+    }
+    refuses(
+        ErrorCode.INCOMPATIBLE_COLUMNS,
+        "INSERT INTO FUNCTION file('DIR/RowBinaryWithNamesAndTypes', RowBinaryWithNamesAndTypes)"
+            + " SELECT 256 AS a, 1 AS b");
+    String tuples = "INSERT INTO FUNCTION file('DIR/t.csv', CSVWithNames) SELECT (1, 2) AS t";
+    run(tuples, tuples);
+    assertThat(text("t.csv")).endsWith("|1,2|1,2|");
   }
 }
