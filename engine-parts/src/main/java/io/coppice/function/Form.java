@@ -16,7 +16,7 @@ enum Form {
   DAYS,
   /** {@link Texts}, or its builder. */
   TEXTS,
-  /** An {@code Object[]}. */
+  /** An {@code Object[]}, or {@link Result.Copies}. */
   OBJECTS;
 
   private static final Set<Class<?>> INTEGERS =
@@ -62,15 +62,11 @@ enum Form {
           case LONGS -> MethodHandles.arrayElementSetter(long[].class);
           case DOUBLES -> MethodHandles.arrayElementSetter(double[].class);
           case TEXTS -> method(Texts.Builder.class, "set", int.class, String.class);
-          case OBJECTS -> MethodHandles.arrayElementSetter(Object[].class);
-          case DAYS ->
-              throw new AssertionError("a day is returned as an object, whose range is checked");
+          case DAYS, OBJECTS -> throw new AssertionError("Result copies days and other objects");
         };
-    if (this != OBJECTS) {
-      set =
-          MethodHandles.explicitCastArguments(
-              set, set.type().changeParameterType(2, primitive(type)));
-    }
+    set =
+        MethodHandles.explicitCastArguments(
+            set, set.type().changeParameterType(2, primitive(type)));
     return ofColumn(set.asType(set.type().changeParameterType(2, type)), column);
   }
 

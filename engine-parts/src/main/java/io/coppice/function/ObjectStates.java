@@ -113,15 +113,15 @@ final class ObjectStates implements AddedFunctions.States {
 
   @Override
   public Values results(int groups) {
-    Object[] results = new Object[groups];
+    Result.Copies results = of.result().copies(ZoneOffset.UTC);
     try {
       for (int group = 0; group < groups; group++) {
-        results[group] = (Object) of.fold().result().handle().invoke(states[group]);
+        results.set(group, (Object) of.fold().result().handle().invoke(states[group]));
       }
     } catch (Throwable e) {
       throw failed(e);
     }
-    return of.result().column(results, groups, null, ZoneOffset.UTC);
+    return results.column(groups);
   }
 
   @Override

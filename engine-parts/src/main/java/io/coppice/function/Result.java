@@ -50,8 +50,12 @@ final class Result {
 
   /** {@code (Object[] columns, int row, value)}, which sets a result. */
   MethodHandle setter(int column, Class<?> returned) {
+    if (form == Form.OBJECTS) {
+      MethodHandle copy = Form.method(Copies.class, "set", int.class, Object.class);
+      return Form.ofColumn(copy.asType(copy.type().changeParameterType(2, returned)), column);
+    }
     MethodHandle set = form.setter(column, returned);
-    if (form == Form.OBJECTS || returned.isPrimitive()) {
+    if (returned.isPrimitive()) {
       return set;
     }
     MethodHandle check = Form.method(Result.class, "required", Object.class).bindTo(this);
@@ -69,12 +73,12 @@ final class Result {
     return value;
   }
 
-  Object newArray(int rows) {
+  Object newArray(int rows, ZoneId zone) {
     return switch (form) {
       case LONGS -> ScratchArrays.longs(rows);
       case DOUBLES -> ScratchArrays.doubles(rows);
       case TEXTS -> new Texts.Builder(rows);
-      case DAYS, OBJECTS -> new Object[rows];
+      case DAYS, OBJECTS -> copies(zone);
     };
   }
 
@@ -83,7 +87,7 @@ final class Result {
    *
    * @param skipped the rows that have no result, and get the type's default; null if there are none
    */
-  Values column(Object array, int rows, boolean[] skipped, ZoneId zone) {
+  Values column(Object array, int rows, boolean[] skipped) {
     if (array instanceof Texts.Builder texts) {
       return texts.build(rows);
     } else if (array instanceof long[] numbers) {
@@ -97,21 +101,56 @@ final class Result {
       }
       return new Values.Doubles(numbers, false, null);
     }
-    Object[] objects = (Object[]) array;
-    ColumnValues column = ColumnValues.of(type, zone);
-    try {
-      for (int row = 0; row < rows; row++) {
-        if (skipped != null && skipped[row]) {
-          column.setMissing(row);
-        } else {
-          column.set(row, type.holdsNull() ? objects[row] : required(objects[row]));
+    return ((Copies) array).column(rows);
+  }
+
+  Copies copies(ZoneId zone) {
+    return new Copies(ColumnValues.of(type, zone));
+  }
+
+  /**
+   * Results that are objects. Each is copied at once, because the function may use its array or
+   * list again for the next row. Confined to one thread.
+   */
+  final class Copies {
+    private final ColumnValues column;
+    private int count;
+
+    /**
+     * Why a result could not be copied; or null. It is kept apart from the function's own errors.
+     */
+    private EngineException refusal;
+
+    private Copies(ColumnValues column) {
+      this.column = column;
+    }
+
+    /** Rows come in ascending order. Those left out get the type's default. */
+    void set(int row, Object value) {
+      if (refusal == null) {
+        fillTo(row);
+        try {
+          column.set(count++, type.holdsNull() ? value : required(value));
+        } catch (EngineException e) {
+          refusal = e;
         }
       }
-    } catch (EngineException e) {
-      throw e.within("the result of function " + function);
     }
-    try (FieldVector vector = column.toVector("result", rows, Parameter.VECTORS)) {
-      return Values.of(vector, type);
+
+    private void fillTo(int rows) {
+      while (count < rows) {
+        column.setMissing(count++);
+      }
+    }
+
+    Values column(int rows) {
+      if (refusal != null) {
+        throw refusal.within("the result of function " + function);
+      }
+      fillTo(rows);
+      try (FieldVector vector = column.toVector("result", rows, Parameter.VECTORS)) {
+        return Values.of(vector, type);
+      }
     }
   }
 }

@@ -64,9 +64,9 @@ final class ScalarCalls implements Function {
             columns[one.index()] =
                 one.read(args[one.index()], types.get(one.index()), count, skipped, zone);
           }
-          columns[args.length] = result.newArray(count);
+          columns[args.length] = result.newArray(count, zone);
           steps.run(columns, skipped, count);
-          Values values = result.column(columns[args.length], count, skipped, zone);
+          Values values = result.column(columns[args.length], count, skipped);
           if (skipped != null && type.nullable()) {
             values = values.withNulls(NullFlags.either(skipped, NullFlags.of(values, count)));
           }

@@ -18,6 +18,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.LocalDate;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
@@ -413,5 +414,38 @@ class JavaFunctionsTest {
     db.answers("SELECT * FROM v", "6");
     db.answers("CHECK TABLE t SETTINGS check_query_single_value_result = 1", "1");
     db.answers("SELECT count() FROM system.detached_parts", "0");
+  }
+
+  /** Regression: all rows of a batch got the result of its last row. */
+  @Test
+  void aFunctionMayReturnTheSameBufferForEachRow() throws Exception {
+    ThreadLocal<byte[]> bytes = ThreadLocal.withInitial(() -> new byte[1]);
+    ThreadLocal<List<Long>> list = ThreadLocal.withInitial(() -> Arrays.asList(0L));
+    JavaFunction.Of1<Long, List<Long>> listed =
+        (Long n) -> {
+          list.get().set(0, n);
+          return list.get();
+        };
+    db.register(
+        JavaFunction.of(
+            "letter",
+            (Long n) -> {
+              bytes.get()[0] = (byte) ('a' + n);
+              return bytes.get();
+            }),
+        JavaFunction.of("listed", listed).returning("Array(Int64)"),
+        JavaFunction.aggregate(
+                "listed_sum",
+                () -> new long[1],
+                (long[] sum, Long n) -> sum[0] += n,
+                (long[] sum, long[] other) -> sum[0] += other[0],
+                (long[] sum) -> listed.apply(sum[0]))
+            .returning("Array(Int64)"));
+    db.answers(
+        "SELECT groupArray((letter(nullIf(number % 3, 1)), listed(number))) FROM numbers(5)",
+        "[('a',[0]),(NULL,[1]),('c',[2]),('a',[3]),(NULL,[4])]");
+    db.answers(
+        "SELECT listed_sum(number) AS s FROM numbers(4) GROUP BY number % 2 ORDER BY s",
+        "[2]\n[4]");
   }
 }
