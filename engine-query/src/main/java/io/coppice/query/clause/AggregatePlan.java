@@ -149,11 +149,25 @@ public final class AggregatePlan {
     if (AggregateFunctions.known(call.name())) {
       return Identifier.of(aggregate(call));
     }
-    return new FunctionCall(
-        call.name(),
-        call.parameters(),
-        call.arguments().stream().map(this::rewrite).toList(),
-        false);
+    try {
+      return new FunctionCall(
+          call.name(),
+          call.parameters(),
+          call.arguments().stream().map(this::rewrite).toList(),
+          false);
+    } catch (EngineException e) {
+      throw e.code() == ErrorCode.NOT_AN_AGGREGATE ? unknownFunction(call).orElse(e) : e;
+    }
+  }
+
+  /** The error for a call of an unknown name, which may be meant as an aggregate function. */
+  private Optional<EngineException> unknownFunction(FunctionCall call) {
+    try {
+      compiler.compile(FunctionCall.of(call.name()));
+      return Optional.empty();
+    } catch (EngineException e) {
+      return Optional.of(e).filter(error -> error.code() == ErrorCode.UNKNOWN_FUNCTION);
+    }
   }
 
   /** A call as an aggregate function over the rows. */

@@ -145,4 +145,13 @@ class JavaAggregatesTest {
     assertThatThrownBy(() -> db.register(JavaFunction.of("countUpIf", () -> 1)))
         .hasMessageContaining("already exists");
   }
+
+  /** Regression: the error blamed its argument for not being in GROUP BY. */
+  @Test
+  void aFunctionThatIsNotRegisteredIsNamedInTheError() {
+    String query = "SELECT 1 + %s(number) FROM numbers(4) GROUP BY number %% 2";
+    assertThat(db.refuses(ErrorCode.UNKNOWN_FUNCTION, query.formatted("not_there")))
+        .hasMessageContaining("not_there");
+    db.refuses(ErrorCode.NOT_AN_AGGREGATE, query.formatted("abs"));
+  }
 }
