@@ -301,4 +301,37 @@ class HibernateTest {
     open("update").close();
     open("validate").close();
   }
+
+  /** Regression: an entity with {@code Instant.now()} was refused on Linux. */
+  @Test
+  void timesKeepTheirFractions() {
+    Book book = book("a", 1, null);
+    book.added = Instant.parse("2024-03-01T10:00:00.123456789Z");
+    book.edited = LocalDateTime.of(2024, 2, 29, 23, 30, 1, 123_456_789);
+    book.opens = LocalTime.of(9, 30, 1, 123_000_000);
+    persist(book);
+    assertThat(
+            select(
+                Object[].class,
+                "select added, edited, opens from Book where added = ?1 and edited = datetime"
+                    + " 2024-02-29 23:30:01.123456789",
+                book.added))
+        .containsExactly(new Object[] {book.added, book.edited, book.opens});
+  }
+
+  /** Regression: these functions counted bytes, and cut characters apart. */
+  @Test
+  void functionsOfTextsTakeWholeCharacters() {
+    persist(book("ÄÄÖ.Ä", 1, null));
+    assertThat(
+            select(
+                Object[].class,
+                """
+                select left(title, 1), right(title, 2), pad(title with 6 leading '*'), pad(title with 6 trailing),
+                  trim(leading 'Ä' from title), trim(trailing 'Ä' from title), trim(both 'Ä' from title),
+                  trim(both '.' from title), reverse(title) from Book
+                """))
+        .containsExactly(
+            new Object[] {"Ä", ".Ä", "*ÄÄÖ.Ä", "ÄÄÖ.Ä ", "Ö.Ä", "ÄÄÖ.", "Ö.", "ÄÄÖ.Ä", "Ä.ÖÄÄ"});
+  }
 }

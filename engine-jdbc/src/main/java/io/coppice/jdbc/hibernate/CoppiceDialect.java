@@ -74,7 +74,8 @@ public class CoppiceDialect extends Dialect {
       case SqlTypes.FLOAT, SqlTypes.DOUBLE -> "Float64";
       case SqlTypes.NUMERIC, SqlTypes.DECIMAL -> "Decimal($p, $s)";
       case SqlTypes.DATE -> "Date32";
-      case SqlTypes.TIME, SqlTypes.TIME_WITH_TIMEZONE, SqlTypes.TIME_UTC -> "Time64($p)";
+      // Hibernate asks for whole seconds, but sends fractions.
+      case SqlTypes.TIME, SqlTypes.TIME_WITH_TIMEZONE, SqlTypes.TIME_UTC -> "Time64(9)";
       case SqlTypes.TIMESTAMP, SqlTypes.TIMESTAMP_WITH_TIMEZONE, SqlTypes.TIMESTAMP_UTC ->
           "DateTime64($p)";
       default -> isString(code) ? "String" : super.columnType(code);
@@ -103,6 +104,12 @@ public class CoppiceDialect extends Dialect {
     registry.addDescriptor(UUIDJdbcType.INSTANCE);
     registry.addDescriptor(SqlTypes.CLOB, ClobJdbcType.MATERIALIZED);
     registry.addDescriptor(SqlTypes.BLOB, BlobJdbcType.MATERIALIZED);
+  }
+
+  /** The engine rounds no time, and {@code Instant.now()} has nanoseconds on Linux. */
+  @Override
+  public int getDefaultTimestampPrecision() {
+    return 9;
   }
 
   /** The driver reports every String as VARCHAR, and times of day and UUIDs as OTHER. */
@@ -296,15 +303,17 @@ public class CoppiceDialect extends Dialect {
     return "now64(6)";
   }
 
+  /** The trim functions take each byte of a character by itself, so they serve only for spaces. */
   @Override
   public String trimPattern(TrimSpec side, boolean ofSpaces) {
-    String function =
-        switch (side) {
-          case BOTH -> "trimBoth";
-          case LEADING -> "trimLeft";
-          case TRAILING -> "trimRight";
-        };
-    return function + (ofSpaces ? "(?1)" : "(?1, ?2)");
+    String leading = "'^(', regexpQuoteMeta(?2), ')+'";
+    String trailing = "'(', regexpQuoteMeta(?2), ')+$'";
+    String without = "replaceRegexpAll(?1, concat(%s), '')";
+    return switch (side) {
+      case BOTH -> ofSpaces ? "trimBoth(?1)" : without.formatted(leading + ", '|', " + trailing);
+      case LEADING -> ofSpaces ? "trimLeft(?1)" : without.formatted(leading);
+      case TRAILING -> ofSpaces ? "trimRight(?1)" : without.formatted(trailing);
+    };
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.coppice.jdbc.hibernate;
 
 import java.util.List;
+import java.util.Map;
 import org.hibernate.boot.model.FunctionContributions;
 import org.hibernate.query.sqm.function.AbstractSqmFunctionDescriptor;
 import org.hibernate.query.sqm.function.SqmFunctionRegistry;
@@ -26,7 +27,7 @@ final class StandardFunctions {
     }
     // The plain ones count bytes, and know only ASCII.
     BasicTypeRegistry types = functions.getTypeConfiguration().getBasicTypeRegistry();
-    for (String name : List.of("lower", "upper", "substring")) {
+    for (String name : List.of("lower", "upper", "substring", "left", "right", "reverse")) {
       registry
           .namedDescriptorBuilder(name, name + "UTF8")
           .setInvariantType(types.resolve(StandardBasicTypes.STRING))
@@ -38,6 +39,14 @@ final class StandardFunctions {
         .setExactArgumentCount(1)
         .register();
     registry.registerAlternateKey("length", "character_length");
+    Map.of("lpad", "leftPadUTF8", "rpad", "rightPadUTF8")
+        .forEach(
+            (name, own) ->
+                registry
+                    .namedDescriptorBuilder(name, own)
+                    .setInvariantType(types.resolve(StandardBasicTypes.STRING))
+                    .setArgumentCountBetween(2, 3)
+                    .register());
     registry.registerBinaryTernaryPattern(
         "locate",
         types.resolve(StandardBasicTypes.INTEGER),

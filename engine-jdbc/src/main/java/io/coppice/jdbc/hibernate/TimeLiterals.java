@@ -9,6 +9,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoField;
+import java.time.temporal.ChronoUnit;
 import java.time.temporal.TemporalAccessor;
 import java.util.Date;
 import java.util.TimeZone;
@@ -33,9 +34,14 @@ final class TimeLiterals {
                 value.isSupported(ChronoField.INSTANT_SECONDS)
                     ? Instant.from(value)
                     : LocalDateTime.from(value).atZone(orDefault(zone)).toInstant();
-            yield "fromUnixTimestamp64Micro(toInt64("
-                + (instant.getEpochSecond() * 1_000_000 + instant.getNano() / 1000)
-                + "))";
+            // Microseconds reach later years than nanoseconds do.
+            yield instant.getNano() % 1000 == 0
+                ? "fromUnixTimestamp64Micro(toInt64("
+                    + (instant.getEpochSecond() * 1_000_000 + instant.getNano() / 1000)
+                    + "))"
+                : "fromUnixTimestamp64Nano(toInt64("
+                    + ChronoUnit.NANOS.between(Instant.EPOCH, instant)
+                    + "))";
           }
         });
   }
