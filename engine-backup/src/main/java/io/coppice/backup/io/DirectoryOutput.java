@@ -68,11 +68,13 @@ final class DirectoryOutput extends BackupOutput {
       breakLock(earlier, claimant);
       keeping = true;
       reclaim();
+      flush();
       store.delete(Unfinished.NAME);
       resumed = !store.isEmptyExcept(LOCK);
       keeping = resumed;
     } else {
       claim();
+      flush(); // a power cut must not leave a file without the lock
     }
     resumable = true;
     givenUp = claimant.givenUp();
@@ -98,6 +100,7 @@ final class DirectoryOutput extends BackupOutput {
               + " began it, or with coppice_take_over = 1",
           describe());
     }
+    requireMark(); // files with neither a lock nor this mark would be taken for somebody else's
     store.delete(LOCK);
   }
 
@@ -190,10 +193,14 @@ final class DirectoryOutput extends BackupOutput {
       return false;
     }
     deleteManifest();
+    requireMark();
+    return true;
+  }
+
+  private void requireMark() throws IOException {
     if (store.size(Unfinished.NAME).isEmpty()) {
       new Unfinished(uuid, Instant.EPOCH, "", "", true).write(store);
     }
-    return true;
   }
 
   @Override
