@@ -71,7 +71,8 @@ class PartitionDedupStoriesTest extends TwoReplicas {
   void groupedInsertsAreKnownByPartitionAndKnowEarlierInserts() {
     create("max_replicated_merges_in_queue = 0");
     assertThat(stored(a, "VALUES (2, 99, 0), (1, 10, 0), (1, 11, 0)")).isEqualTo(3);
-    // The other inserts arrive while the first commit waits.
+    // The other inserts arrive while the first commits wait. Two can be under way at once.
+    a.ensemble().beforeNext(COMMIT, () -> seconds(1));
     a.ensemble().beforeNext(COMMIT, () -> seconds(1));
     List<Long> rows =
         IntStream.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 7)
@@ -216,7 +217,8 @@ class PartitionDedupStoriesTest extends TwoReplicas {
   void equalBlocksOfOneInsertAreAllStoredOnce() {
     create();
     String blocks =
-        "SETTINGS max_insert_block_size = 1, min_insert_block_size_rows = 0, min_insert_block_size_bytes = 0 VALUES (1, 2, 0), (1, 1, 0), (1, 1, 0)";
+        "SETTINGS max_insert_block_size = 1, min_insert_block_size_rows = 0,"
+            + " min_insert_block_size_bytes = 0 VALUES (1, 2, 0), (1, 1, 0), (1, 1, 0)";
     assertThat(List.of(stored(a, blocks), stored(b, blocks))).containsExactly(3L, 0L);
     assertThat(stored(b, "VALUES (1, 1, 0)")).isZero();
     endsWith(1, 1, 2);
