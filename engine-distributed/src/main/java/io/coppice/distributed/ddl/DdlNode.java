@@ -168,8 +168,18 @@ public final class DdlNode {
    * @throws EngineException KEEPER_EXCEPTION if ZooKeeper stays unreachable
    */
   public String submit(DdlEntry entry, Consumer<String> notes) {
+    return submit(entry, false, notes);
+  }
+
+  /**
+   * As {@link #submit(DdlEntry, Consumer)}.
+   *
+   * @param secret whether the statement has a password or a key. It then gets no summary, because
+   *     {@code system.zookeeper} hides those only in entries
+   */
+  public String submit(DdlEntry entry, boolean secret, Consumer<String> notes) {
     worker.requireAccepted();
-    String name = submitting.take(() -> append(entry, "coppice 1 " + uuids.get()));
+    String name = submitting.take(() -> append(entry, secret, "coppice 1 " + uuids.get()));
     try {
       context.createStatusDirectories(context.ensemble().session(), name, Optional.of(entry));
     } catch (SessionLostException e) {
@@ -189,7 +199,7 @@ public final class DdlNode {
    * Each attempt also sets the host's znode, on the condition of the version that it read. So at
    * most one attempt commits, however late a request arrives, and the token tells whether one has.
    */
-  private String append(DdlEntry entry, String token) {
+  private String append(DdlEntry entry, boolean secret, String token) {
     byte[] data = entry.bytes();
     String own = context.host(self());
     Signal never = context.scheduler().signal();
@@ -204,7 +214,9 @@ public final class DdlNode {
         List<Op> ops = new ArrayList<>();
         ops.add(Op.set(own, token, node.map(Znode::version).orElse(0)));
         ops.add(new Op(Op.Kind.CREATE_SEQUENTIAL, context.entry(DdlContext.PREFIX), data, Op.ANY));
-        ops.addAll(EntrySummaries.announce(context, session, entry));
+        if (!secret) {
+          ops.addAll(EntrySummaries.announce(context, session, entry));
+        }
         sent = true;
         MultiResult result = DdlContext.answered(session.multi(ops));
         if (result instanceof MultiResult.Committed committed) {

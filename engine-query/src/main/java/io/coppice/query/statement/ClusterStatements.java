@@ -32,6 +32,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.context.DefinerLimits;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
+import io.coppice.query.system.Secrets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -202,6 +203,7 @@ final class ClusterStatements {
             context.client().map(Caller::queryId).orElseGet(() -> uuid().toString()),
             context.userName(),
             context.client().map(Caller::trace).orElse(TraceContext.NONE)),
+        !Secrets.mask(query).equals(query) || !Secrets.maskDefinition(query).equals(query),
         this::note);
   }
 

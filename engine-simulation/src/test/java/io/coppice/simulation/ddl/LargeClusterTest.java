@@ -202,6 +202,24 @@ class LargeClusterTest {
   }
 
   @Test
+  void aStatementWithAKeyHasNoSummary() {
+    start(SEED, host -> Kind.CURRENT, config -> config);
+    String shown =
+        "SELECT value FROM system.zookeeper WHERE path IN ('/clickhouse/task_queue', '"
+            + DdlWorld.QUEUE
+            + "')";
+    assertThat(
+            DdlWorld.sql(
+                hosts.get(0),
+                Duration.ofMinutes(5),
+                "CREATE VIEW v ON CLUSTER wide AS SELECT encrypt('aes-128-ecb', 'text', 'the key of"
+                    + " 16 by') AS e",
+                shown))
+        .anyMatch(line -> line.contains("[HIDDEN]"))
+        .noneMatch(line -> line.contains("the key of"));
+  }
+
+  @Test
   void anOfflineHostIsAwaitedOrNamedAndKeepsItsEntries() {
     UnaryOperator<DdlConfig> small =
         config -> config.withCleanup(1, Duration.ofDays(7), Duration.ofMinutes(1));
