@@ -133,6 +133,9 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
         plan = plan(List.of(listed.files().list()));
         output.expect(operation.state().plannedBytes());
         output.keepOnFailure();
+        if (output.isResumed()) {
+          deleteUnused(output, plan); // frees their space, and their names
+        }
         listed.files().write(plan.stored(), output, operation.settings().copyInside());
       }
       commit(
@@ -146,6 +149,11 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
     }
   }
 
+  private static void deleteUnused(BackupOutput output, BackupPlan plan) throws IOException {
+    output.deleteUnused(
+        plan.stored().stream().map(FileInfo::storedName).collect(Collectors.toSet()));
+  }
+
   private void commit(BackupOutput output, BackupPlan plan, Optional<Manifest.Base> base)
       throws IOException {
     boolean usesBase = plan.entries().stream().anyMatch(file -> file.base().sizeBytes() > 0);
@@ -157,8 +165,17 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
             operation.settings().deduplicate(),
             base.filter(any -> usesBase));
     if (output.isResumed()) {
-      output.deleteUnused(
-          plan.stored().stream().map(FileInfo::storedName).collect(Collectors.toSet()));
+      deleteUnused(output, plan);
+      // Where case is ignored, a file may have lain under the spelling of an earlier attempt.
+      requireWritten(plan, output.shared().orElseThrow());
+    }
+    // An archive would have to be unpacked again.
+    if (usesBase
+        && !Locations.isArchive(baseLocation().orElseThrow())
+        && !base().map(Manifest.Base::uuid).equals(base.map(Manifest.Base::uuid))) {
+      throw new EngineException(
+          ErrorCode.WRONG_BASE_BACKUP,
+          "the base backup was replaced while the increment was written");
     }
     operation.cancellation().check();
     long manifestBytes;
