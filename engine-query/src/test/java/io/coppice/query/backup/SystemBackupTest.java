@@ -155,6 +155,21 @@ class SystemBackupTest {
   }
 
   @Test
+  void aUserWhoComesBackIsUnderThePolicyThatWasForAll() throws IOException {
+    sql(
+        old,
+        "CREATE ROLE free, chief",
+        "GRANT free TO chief",
+        "CREATE USER bob IDENTIFIED BY 'secret' DEFAULT ROLE chief",
+        "GRANT SELECT ON t TO bob",
+        "ALTER ROW POLICY few ON t TO ALL EXCEPT free",
+        "BACKUP ALL TO Disk('b', 'wide')");
+    sql(fresh, "CREATE ROW POLICY few ON t USING number < 2", "RESTORE ALL FROM Disk('b', 'wide')");
+    assertThat(as("ann", "SELECT count() FROM t")).isEqualTo("2");
+    assertThat(as("bob", "SELECT count() FROM t")).isEqualTo("10");
+  }
+
+  @Test
   void onlyWhoCanGrantEverythingRestoresUsers() throws IOException {
     sql(
         fresh,

@@ -191,6 +191,7 @@ public final class AccessBackup {
     dependencies.forEach(
         (id, name) -> state.find(name.kind(), name.name()).ifPresent(one -> ids.put(id, one.id())));
     Set<Ref> created = new HashSet<>();
+    List<Entity> newUsers = new ArrayList<>();
     for (Entity entity : entities.values()) {
       Optional<Entity> old = state.find(entity.kind(), entity.name());
       UUID id =
@@ -199,6 +200,9 @@ public final class AccessBackup {
       ids.put(entity.id(), id);
       if (old.isEmpty()) {
         created.add(new Ref.Id(id));
+        if (entity.kind() == EntityKind.USER) {
+          newUsers.add(entity);
+        }
       }
     }
     List<Entity> changes = new ArrayList<>();
@@ -208,11 +212,29 @@ public final class AccessBackup {
       if (old.isEmpty() || replace && !state.isConfigured(old.get())) {
         changes.add(entity);
       } else if (!state.isConfigured(old.get())) {
-        changes.add(
-            alsoFor(old.get(), entity.appliesTo().listed().stream().filter(created::contains)));
+        Stream<Ref> back =
+            entity.appliesTo().all()
+                ? newUsers.stream()
+                    .filter(user -> isAmong(user, stored.appliesTo()))
+                    .map(user -> new Ref.Id(ids.get(user.id())))
+                : entity.appliesTo().listed().stream().filter(created::contains);
+        changes.add(alsoFor(old.get(), back));
       }
     }
     return changes;
+  }
+
+  /** Whether a set holds a user of the backup, who has the roles that the backup grants. */
+  private boolean isAmong(Entity user, Members members) {
+    Set<UUID> own = new HashSet<>();
+    addWithRoles(user.id(), own);
+    return members.holds(own);
+  }
+
+  private void addWithRoles(UUID id, Set<UUID> found) {
+    if (found.add(id) && entities.containsKey(id)) {
+      entities.get(id).roles().keySet().forEach(role -> addWithRoles(role, found));
+    }
   }
 
   /**
