@@ -58,6 +58,7 @@ final class DirectSends {
     private final AtomicBoolean claimed = new AtomicBoolean();
     private volatile Optional<EngineException> failure = Optional.empty();
     private volatile boolean acknowledged;
+    private volatile boolean anyBlockStored;
     private volatile boolean done;
 
     Send(Destination destination) {
@@ -82,10 +83,15 @@ final class DirectSends {
         for (Block block : blocks) {
           Cancellation.current().check();
           delivery.send(reader, block.open(reader), overrides);
+          anyBlockStored = true;
         }
       } catch (IOException e) {
         throw SendErrors.typed(e);
       }
+    }
+
+    boolean mayHaveStored() {
+      return anyBlockStored || failure.filter(SendErrors::leavesNoRows).isEmpty();
     }
 
     void runUnlessAborted() {
@@ -133,9 +139,13 @@ final class DirectSends {
               .get(0)
               .failure
               .orElseGet(() -> new EngineException(ErrorCode.LOGICAL_ERROR, "a send broke off"));
-      throw sends.size() == 1
-          ? first
-          : new EngineException(first.code(), first.getMessage() + "; " + progress(), first);
+      EngineException error =
+          sends.size() == 1
+              ? first
+              : new EngineException(first.code(), first.getMessage() + "; " + progress(), first);
+      throw sends.values().stream().anyMatch(Send::mayHaveStored)
+          ? SendErrors.afterStoring(error)
+          : error;
     }
   }
 

@@ -7,6 +7,7 @@ import io.coppice.distributed.spool.Destination;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.apache.arrow.memory.OutOfMemoryException;
 
 /** What an error of a send means for its files. Any error not listed here is retried. Stateless. */
@@ -44,6 +45,13 @@ public final class SendErrors {
           ErrorCode.TOO_MANY_PARTITIONS,
           ErrorCode.DISTRIBUTED_TOO_MANY_PENDING_BYTES);
 
+  /** Ends the message of a refusal that has come after a part of the insert was stored. */
+  private static final String PARTLY_STORED = "; other tables or shards may have stored the rows";
+
+  /** Also matches what ClickHouse and earlier releases say then. */
+  private static final Pattern LEAVES_ROWS =
+      Pattern.compile(PARTLY_STORED + "|while pushing to view|; acknowledged by (?!none)");
+
   private SendErrors() {}
 
   static boolean refusesRows(EngineException error) {
@@ -51,13 +59,21 @@ public final class SendErrors {
   }
 
   /**
-   * Whether the shard has refused the rows and has stored none. ClickHouse stores them before a
-   * view fails, so each retry could add them again.
+   * Whether the shard has refused the rows and has stored none, so that no retry adds any twice.
    */
-  static boolean leavesNoRows(EngineException error) {
+  public static boolean leavesNoRows(EngineException error) {
     return refusesRows(error)
         && error.code() != ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH
-        && !error.getMessage().contains("while pushing to view");
+        && !LEAVES_ROWS.matcher(error.getMessage()).find();
+  }
+
+  /**
+   * The error of an insert that may have stored some rows. A refusal then says so to its sender.
+   */
+  public static EngineException afterStoring(EngineException error) {
+    return leavesNoRows(error)
+        ? new EngineException(error.code(), error.getMessage() + PARTLY_STORED, error)
+        : error;
   }
 
   /** Whether the shard's table no longer has the columns of a file. */

@@ -100,7 +100,7 @@ record BrokenRowsFunction(Context context, DistributedStorage table, List<List<S
             context,
             all,
             table.definition(),
-            new Blocks(context, virtual, table.brokenFiles().iterator()),
+            new Blocks(context, virtual, table.readBrokenFiles().iterator()),
             InputStream.nullInputStream());
     try (RowsSource source =
         new RowsSource(context, new CountedRows(rows, context.read()), Optional.empty())) {

@@ -24,6 +24,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rows of a Distributed table that its shard has not taken. The shard is the same engine. */
 class UnsentRowsTest {
@@ -48,11 +50,12 @@ class UnsentRowsTest {
             .withDisk(DiskConfig.of("first", first))
             .withDisk(DiskConfig.of("second", second))
             .withPolicy(StoragePolicy.of("spools", Volume.of("both", "first", "second")));
+    Cluster.Shard here = Cluster.Shard.of(Cluster.Replica.thisEngine());
     engine =
         Engine.open(
             EngineConfig.on(data)
                 .withStorage(withDisks ? storage : StorageConfig.NONE)
-                .withClusters(Cluster.of("c", Cluster.Shard.of(Cluster.Replica.thisEngine()))));
+                .withClusters(Cluster.of("c", here), Cluster.of("two", here, here)));
     session = new Session(engine);
   }
 
@@ -205,5 +208,52 @@ class UnsentRowsTest {
     for (Disk disk : List.of(data, first, second)) {
       assertThat(disk.exists(store)).isFalse();
     }
+  }
+
+  @Test
+  void aColumnIsNotRenamedWhileTheyHaveIt() throws IOException {
+    create("default");
+    breakFile("(20, 'b')");
+    refuses(ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES, "ALTER TABLE d RENAME COLUMN s TO text");
+    assertThat(sql("SELECT s FROM brokenRows(d)")).isEqualTo("b");
+    sql("SYSTEM DROP BROKEN ROWS d", "ALTER TABLE d RENAME COLUMN s TO text");
+  }
+
+  @Test
+  void rowsThatBrokeAfterTheReadAreNotDroppedUnseen() throws IOException {
+    create("default");
+    breakFile("(20, 'b')");
+    assertThat(sql("SELECT sum(k) FROM brokenRows(d)")).isEqualTo("20");
+    breakFile("(30, 'c')");
+    refuses(ErrorCode.BAD_ARGUMENTS, "SYSTEM DROP BROKEN ROWS d");
+    assertThat(sql("SELECT sum(k) FROM brokenRows(d)")).isEqualTo("50");
+    assertThat(sql("SYSTEM DROP BROKEN ROWS d", BROKEN)).isEqualTo("0");
+  }
+
+  /** In each case {@code entry} leads to a table that stores rows before {@code t} refuses some. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE TABLE entry AS kept ENGINE = Distributed(two, default, t, k)",
+        "CREATE TABLE entry (k Int64, s String) ORDER BY k; CREATE MATERIALIZED VIEW first TO kept"
+            + " AS SELECT * FROM entry; CREATE MATERIALIZED VIEW late TO t AS SELECT * FROM kept"
+            + " WHERE k IN (SELECT k FROM entry)",
+        "CREATE TABLE entry (k Int64, s String) ORDER BY k; CREATE TABLE to_kept AS kept ENGINE ="
+            + " Distributed(c, default, kept); CREATE TABLE to_t AS kept ENGINE = Distributed(c,"
+            + " default, t); CREATE MATERIALIZED VIEW a TO to_kept AS SELECT * FROM entry; CREATE"
+            + " MATERIALIZED VIEW b TO to_t AS SELECT * FROM entry"
+      })
+  void aFileOfWhichTheShardHasStoredRowsIsNotSentAgain(String tables) throws IOException {
+    sql("CREATE TABLE kept (k Int64, s String) ORDER BY k");
+    sql(tables.split("; "));
+    sql(
+        "CREATE TABLE d AS kept ENGINE = Distributed(c, default, entry)",
+        "SYSTEM STOP DISTRIBUTED SENDS d");
+    breakFile("(2, 'a'), (21, 'b')");
+    String count = "SELECT count() FROM merge('default', '^(t|kept)$')";
+    String stored = sql(count);
+    assertThat(stored).isNotEqualTo("0");
+    assertThat(sql("SYSTEM FLUSH DISTRIBUTED d", count)).isEqualTo(stored);
+    assertThat(sql("SELECT sum(k) FROM brokenRows(d)")).isEqualTo("23");
   }
 }

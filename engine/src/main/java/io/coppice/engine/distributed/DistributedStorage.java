@@ -52,7 +52,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** A Distributed table and its spool. Thread-safe. */
@@ -75,6 +77,9 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
 
   /** One for each of the disks. */
   private final List<Spool> spools = new ArrayList<>();
+
+  /** The paths of the broken files that the last query has seen. */
+  private volatile Optional<Set<String>> lastRead = Optional.empty();
 
   // Written under the catalog lock.
   private volatile TableEntry entry;
@@ -324,6 +329,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
 
   @Override
   public void stopSends(boolean stop) {
+    lastRead = Optional.empty();
     if (!config.readOnly()) {
       spools.forEach(spool -> spool.setStopped(stop));
     }
@@ -334,8 +340,19 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     return spools.stream().flatMap(spool -> spool.status().stream()).toList();
   }
 
+  /** The {@link #brokenFiles} for a query. Until the next stop of sends, no others are dropped. */
+  public List<BrokenFile> readBrokenFiles() throws IOException {
+    List<BrokenFile> files = brokenFiles();
+    lastRead = Optional.of(paths(files));
+    return files;
+  }
+
+  private static Set<String> paths(List<BrokenFile> files) {
+    return files.stream().map(BrokenFile::path).collect(Collectors.toSet());
+  }
+
   /** The broken files whose rows can be read. */
-  public List<BrokenFile> brokenFiles() throws IOException {
+  private List<BrokenFile> brokenFiles() throws IOException {
     List<BrokenFile> files = new ArrayList<>();
     for (Spool spool : spools) {
       files.addAll(spool.brokenFiles());
@@ -347,6 +364,13 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   public void dropBrokenRows() {
     requireWritable("drop the broken rows of");
     try {
+      Optional<Set<String>> read = lastRead;
+      // A flush also sends while sends are stopped, and a cluster's BACKUP runs one.
+      if (read.isPresent() && !read.get().containsAll(paths(brokenFiles()))) {
+        throw new EngineException(
+            ErrorCode.BAD_ARGUMENTS,
+            "more files have broken since brokenRows has read them; read them too");
+      }
       for (Spool spool : spools) {
         spool.dropBrokenRows();
       }
@@ -366,6 +390,9 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     if (alter.commands().stream().anyMatch(command -> ViewRules.removed(command).isPresent())) {
       requireSent("drop or rename a column of");
     }
+    if (alter.commands().stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
+      requireNoBrokenRows();
+    }
     ColumnRenames renames = context.alters().renames(this, alter.commands());
     context
         .catalog()
@@ -377,6 +404,21 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
               become(context.alters().store(entry, altered, Map.of(), renames));
             });
     awaitStart(); // a setting may have turned retries on
+  }
+
+  /** A file keeps its names, so after a rename its values would be lost or reach another column. */
+  private void requireNoBrokenRows() {
+    try {
+      if (!brokenFiles().isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES,
+            "can't rename a column of %s while its spool has broken rows; repair them, or delete"
+                + " them with SYSTEM DROP BROKEN ROWS",
+            name().text());
+      }
+    } catch (IOException e) {
+      throw SendErrors.typed(e);
+    }
   }
 
   @Override

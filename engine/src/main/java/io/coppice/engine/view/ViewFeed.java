@@ -5,6 +5,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.send.SendErrors;
 import io.coppice.engine.FeedingInsert;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
@@ -90,6 +91,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
   private long blockBytes;
   private boolean isEnding;
   private boolean targetsFirst;
+  private boolean anyCommitted;
   private InsertOptions options;
   private UnaryOperator<String> origins = UnaryOperator.identity();
 
@@ -526,6 +528,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
         commit(Optional.empty(), committed);
       }
       return result;
+    } catch (EngineException e) {
+      throw anyCommitted ? SendErrors.afterStoring(e) : e;
     }
   }
 
@@ -558,6 +562,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     Optional<InsertResult> result = Optional.empty();
     if (root.isPresent() && localRoot.isEmpty()) {
       result = Optional.of(root.get().commitOwn());
+      anyCommitted = true;
     }
     List<Delivery> local = new ArrayList<>();
     for (Delivery delivery : tree()) {
@@ -581,6 +586,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     try (JointCommits.Intent intent = table.context().jointCommits().begin(staged)) {
       if (localRoot.isPresent()) {
         result = Optional.of(localRoot.get().commitOwn());
+        anyCommitted = true;
       }
       for (Delivery delivery : local) {
         commit(delivery, committed);
@@ -603,6 +609,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
         () -> {
           delivery.insert().commitOwn();
           committed.add(delivery.insert());
+          anyCommitted = true;
         });
   }
 
