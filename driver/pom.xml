@@ -122,7 +122,7 @@
                   </excludes>
                 </filter>
               </filters>
-              <!-- zstd-jni and lz4-java keep their packages, which their native code names. -->
+              <!-- zstd-jni, lz4-java and snappy-java keep their packages, which their native code names. -->
               <relocations>
                 <relocation>
                   <pattern>com.fasterxml.jackson.</pattern>
