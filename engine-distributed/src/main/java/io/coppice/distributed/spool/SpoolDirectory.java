@@ -30,6 +30,7 @@ import java.util.stream.Collectors;
  *   broken/N.bin        a file that cannot be delivered
  *   broken/N.reason     why, as text; ClickHouse does not write it. If its last line is
  *                       "retry: version 1", the shard refused the file, which is tried again
+ *   broken/N.retry      empty; says the same as that line, if the disk was too full for it
  * </pre>
  *
  * <p>The list of waiting files in memory is a cache: {@link #scan} adds what the directory has, and
@@ -108,8 +109,9 @@ public final class SpoolDirectory {
     List<Long> marked = new ArrayList<>();
     for (Entry entry : aside) {
       if (text(reasonPath(entry.number()))
-          .filter(text -> text.strip().endsWith(RETRY_LINE))
-          .isPresent()) {
+              .filter(text -> text.strip().endsWith(RETRY_LINE))
+              .isPresent()
+          || disk.exists(retryPath(entry.number()))) {
         marked.add(entry.number());
       }
     }
@@ -284,6 +286,7 @@ public final class SpoolDirectory {
       free++;
     }
     long sizeBytes = disk.sizeBytes(fileName(number));
+    deleteIfExists(retryPath(free));
     try {
       write(reasonPath(free), reasonText(reason, again));
     } catch (IOException e) {
@@ -291,7 +294,11 @@ public final class SpoolDirectory {
       LOG.log(
           System.Logger.Level.WARNING,
           Destination.masked("can't write the reason: " + IoFailures.describe(e)));
+      if (again) {
+        write(retryPath(free), new byte[0]);
+      }
     }
+    sync(BROKEN); // first, because a file without its reason would not be tried again
     disk.rename(fileName(number), brokenPath(free));
     forget(number);
     synchronized (this) {
@@ -332,6 +339,7 @@ public final class SpoolDirectory {
     synchronized (this) {
       refused.remove(number);
     }
+    deleteIfExists(retryPath(number));
     write(reasonPath(number), reasonText(reason, false));
     sync(BROKEN);
   }
@@ -349,6 +357,7 @@ public final class SpoolDirectory {
     if (there) {
       sync(BROKEN); // first, because a file without its reason would not be tried again
       deleteIfExists(reasonPath(number));
+      deleteIfExists(retryPath(number));
     }
   }
 
@@ -361,6 +370,7 @@ public final class SpoolDirectory {
     disk.rename(brokenPath(number), fileName(free));
     sync("");
     deleteIfExists(reasonPath(number));
+    deleteIfExists(retryPath(number));
     sync(BROKEN);
     return free;
   }
@@ -381,6 +391,11 @@ public final class SpoolDirectory {
   /** The path of a file in {@code broken/}. */
   public static String brokenPath(long number) {
     return BROKEN + "/" + fileName(number);
+  }
+
+  /** An empty file that stands for {@link #RETRY_LINE} where a full disk has taken no reason. */
+  private static String retryPath(long number) {
+    return BROKEN + "/" + number + ".retry";
   }
 
   private static String reasonPath(long number) {

@@ -100,6 +100,15 @@ class SpoolSimulationTest {
     assertThat(refusedFiles).isPositive();
   }
 
+  /** In these seeds the disk is full, or the power fails, while a file moves to broken/. */
+  @Test
+  @Tag("kept")
+  void aFileIsSentAgainWhateverFailsWhileItIsSetAside() {
+    refusals(150_005, UnaryOperator.identity());
+    refusals(150_033, UnaryOperator.identity());
+    assertThat(refusedFiles).isPositive();
+  }
+
   @Test
   void aSenderThatMissesTheChangeOfATableIsCaught() {
     UnaryOperator<ShardConnector> blind =
