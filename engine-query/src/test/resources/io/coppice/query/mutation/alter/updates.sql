@@ -33,11 +33,8 @@ UPDATE t SET s = '1' WHERE a = 3 SETTINGS enable_lightweight_update = 0;
 DELETE FROM t WHERE a IN (3, 4) SETTINGS lightweight_delete_mode = 'nope';
 CREATE TABLE u (a Int64, b Int64) ENGINE = MergeTree ORDER BY a;
 INSERT INTO u VALUES (1, 2), (3, 4);
-UPDATE u SET b = 1 WHERE 1;
+-- 26.7 refuses an UPDATE of such a table, which runs as a mutation here; ChangedRowsTest has that.
 DELETE FROM u WHERE a = 1 SETTINGS lightweight_delete_mode = 'lightweight_update_force';
-CREATE TABLE w (a Int64, b Int64) ENGINE = MergeTree ORDER BY a SETTINGS enable_block_number_column = 1;
-INSERT INTO w VALUES (1, 2), (3, 4);
-UPDATE w SET b = 1 WHERE 1;
 CREATE TABLE r (a Int64, v UInt32, w Int64) ENGINE = ReplacingMergeTree(v) ORDER BY a SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1;
 INSERT INTO r VALUES (1, 2, 3);
 UPDATE r SET w = 4 WHERE 1;
