@@ -440,13 +440,20 @@ class ColumnFormsTest {
       Schema schema = Batches.schema(List.of(new OutputColumn("result", function.type())));
       try (FieldVector results = states.finish("result", 3, memory.allocator())) {
         VectorSchemaRoot batch = Batches.of(schema, List.of(results), 3);
-        return new String(
-            bytes(DataFormat.TSV, schema, memory, writer -> writer.write(batch)),
-            StandardCharsets.ISO_8859_1);
+        byte[] text = bytes(DataFormat.TSV, schema, memory, writer -> writer.write(batch));
+        return withPositiveNaNs(new String(text, StandardCharsets.ISO_8859_1));
       }
     } catch (EngineException e) {
       return e.code().toString();
     }
+  }
+
+  /**
+   * Clears the sign of each NaN in the escaped bytes of states. Java leaves the sign of a sum of
+   * two NaNs open, and it changes when a loop is compiled.
+   */
+  private static String withPositiveNaNs(String text) {
+    return text.replaceAll("((?:\\\\0){6}\\xF8|(?:\\\\0){2}\\xC0)\\xFF", "$1\177");
   }
 
   @Test
