@@ -27,6 +27,9 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Users, roles, policies, profiles, quotas and SQL functions in backups. */
 class SystemBackupTest {
@@ -167,6 +170,75 @@ class SystemBackupTest {
     sql(fresh, "CREATE ROW POLICY few ON t USING number < 2", "RESTORE ALL FROM Disk('b', 'wide')");
     assertThat(as("ann", "SELECT count() FROM t")).isEqualTo("2");
     assertThat(as("bob", "SELECT count() FROM t")).isEqualTo("10");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ann, bob", "ann, late", "ALL EXCEPT eve"})
+  void aReplacedPolicyStillAppliesToThoseWhomTheBackupDoesNotKnow(String to) throws IOException {
+    sql(
+        fresh,
+        RESTORE,
+        "CREATE ROLE late",
+        "CREATE USER bob IDENTIFIED BY 'secret' DEFAULT ROLE late",
+        "CREATE USER eve IDENTIFIED BY 'secret'",
+        "GRANT SELECT ON t TO bob, eve",
+        "ALTER ROW POLICY few ON t USING number < 5 TO " + to,
+        "ALTER QUOTA hourly TO ALL EXCEPT eve",
+        RESTORE.replace("ALL", "ALL EXCEPT TABLES t") + " SETTINGS create_access = 'replace'");
+    assertThat(as("ann", "SELECT count() FROM t")).isEqualTo("3");
+    assertThat(as("bob", "SELECT count() FROM t")).isEqualTo("3");
+    assertThat(as("eve", "SELECT count() FROM t")).isEqualTo("10");
+    assertThat(sql(fresh, "SHOW CREATE QUOTA hourly")).endsWith("TO ALL EXCEPT ann, eve");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ALL", "NONE"})
+  void aUserWhoStaysGetsTheRolesAndProfilesThatComeBack(String defaultRoles) throws IOException {
+    sql(
+        old,
+        "CREATE ROLE limited, spare, revoked",
+        "CREATE SETTINGS PROFILE tiny SETTINGS max_block_size = 3",
+        "CREATE USER bob IDENTIFIED BY 'secret' DEFAULT ROLE limited SETTINGS PROFILE tiny",
+        "GRANT spare, revoked TO bob",
+        "CREATE ROW POLICY one ON t USING number = 1 TO limited",
+        "BACKUP ALL TO Disk('b', 'roles')");
+    sql(
+        fresh,
+        "CREATE ROLE revoked",
+        "CREATE USER bob IDENTIFIED BY 'secret' DEFAULT ROLE " + defaultRoles,
+        "GRANT SELECT ON t TO bob",
+        "RESTORE ALL FROM Disk('b', 'roles')");
+    assertThat(as("bob", "SELECT count(), currentRoles(), getSetting('max_block_size') FROM t"))
+        .isEqualTo("1\t['limited']\t3");
+    assertThat(as("bob", "SHOW GRANTS")).endsWith("GRANT limited, spare TO bob");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DATABASE default AS e, e.t", "TABLE t AS u, u"})
+  void policiesAndRevokesFollowTheNamesThatABackupGives(String element, String table)
+      throws IOException {
+    sql(
+        old,
+        "CREATE USER bob IDENTIFIED BY 'secret'",
+        "GRANT SELECT ON *.* TO ann, bob",
+        "REVOKE SELECT ON t FROM bob");
+    String before = sql(old, "SHOW ACCESS");
+    sql(
+        old,
+        "BACKUP " + element + ", TABLE system.users, TABLE system.row_policies TO Disk('b', 'as')");
+    assertThat(sql(old, "SHOW ACCESS")).isEqualTo(before);
+    sql(fresh, "RESTORE ALL FROM Disk('b', 'as')");
+    assertThat(as("ann", "SELECT count() FROM " + table)).isEqualTo("3");
+    refused(ErrorCode.ACCESS_DENIED, () -> as("bob", "SELECT count() FROM " + table));
+  }
+
+  @Test
+  void usersAreNotBackedUpIfTheirPoliciesCannotFollowANewName() throws IOException {
+    sql(old, "CREATE ROW POLICY other ON u USING number > 7 TO ann");
+    refused(
+        ErrorCode.CANNOT_BACKUP_TABLE,
+        () -> sql(old, "BACKUP TABLE t AS u, TABLE system.users TO Disk('b', 'as')"));
+    assertThat(sql(old, "BACKUP TABLE t AS u TO Disk('b', 'as')")).endsWith("BACKUP_CREATED");
   }
 
   @Test

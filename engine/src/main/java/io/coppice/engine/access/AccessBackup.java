@@ -6,8 +6,11 @@ import io.coppice.language.access.Clause;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
 import io.coppice.language.access.Members;
+import io.coppice.language.access.ProfileElement;
 import io.coppice.language.access.Ref;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -19,6 +22,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
@@ -205,12 +210,15 @@ public final class AccessBackup {
         }
       }
     }
+    Set<UUID> known = new HashSet<>(ids.values());
     List<Entity> changes = new ArrayList<>();
     for (Entity stored : entities.values()) {
       Entity entity = withIds(stored, id -> ids.getOrDefault(id, id));
       Optional<Entity> old = state.find(entity.kind(), entity.name());
-      if (old.isEmpty() || replace && !state.isConfigured(old.get())) {
+      if (old.isEmpty()) {
         changes.add(entity);
+      } else if (replace && !state.isConfigured(old.get())) {
+        changes.add(sameForOthers(entity, old.get().appliesTo(), known, state));
       } else if (!state.isConfigured(old.get())) {
         Stream<Ref> back =
             entity.appliesTo().all()
@@ -218,23 +226,87 @@ public final class AccessBackup {
                     .filter(user -> isAmong(user, stored.appliesTo()))
                     .map(user -> new Ref.Id(ids.get(user.id())))
                 : entity.appliesTo().listed().stream().filter(created::contains);
-        changes.add(alsoFor(old.get(), back));
+        changes.add(alsoWith(alsoFor(old.get(), back), entity, created));
       }
     }
     return changes;
   }
 
-  /** Whether a set holds a user of the backup, who has the roles that the backup grants. */
-  private boolean isAmong(Entity user, Members members) {
-    Set<UUID> own = new HashSet<>();
-    addWithRoles(user.id(), own);
-    return members.holds(own);
+  /**
+   * A policy, profile or quota that is replaced stays as it was for the users and roles that the
+   * backup does not know.
+   */
+  private static Entity sameForOthers(
+      Entity entity, Members before, Set<UUID> known, AccessState state) {
+    Predicate<Ref> unknown = ref -> ref instanceof Ref.Id id && !known.contains(id.id());
+    Stream<Ref> under =
+        before.all()
+            ? state.all(EntityKind.USER).stream()
+                .filter(user -> before.holds(withRoles(user.id(), state::find)))
+                .map(user -> new Ref.Id(user.id()))
+            : before.listed().stream();
+    Members to = entity.appliesTo();
+    return entity.with(
+        new Clause.To(
+            new Members(
+                to.all(),
+                joined(to.listed(), under.filter(unknown)),
+                joined(to.except(), before.except().stream().filter(unknown)))));
   }
 
-  private void addWithRoles(UUID id, Set<UUID> found) {
-    if (found.add(id) && entities.containsKey(id)) {
-      entities.get(id).roles().keySet().forEach(role -> addWithRoles(role, found));
+  /** A user, role or profile that stays gets the roles and profiles back that come back. */
+  private static Entity alsoWith(Entity kept, Entity stored, Set<Ref> created) {
+    Map<UUID, Boolean> roles = new HashMap<>(stored.roles());
+    roles.keySet().removeIf(role -> !created.contains(new Ref.Id(role)));
+    Members defaults = kept.defaultRoles();
+    Map<Boolean, List<Ref>> byDefault =
+        roles.keySet().stream()
+            .sorted()
+            .collect(
+                Collectors.partitioningBy(
+                    role -> stored.defaultRoles().holds(Set.of(role)),
+                    Collectors.mapping(Ref.Id::new, Collectors.toList())));
+    roles.putAll(kept.roles());
+    List<ProfileElement> profiles =
+        stored.settings().stream()
+            .filter(
+                one ->
+                    one instanceof ProfileElement.Parent parent
+                        && created.contains(parent.profile())
+                        && !kept.settings().contains(one))
+            .toList();
+    return kept.withGrants(kept.rights(), roles)
+        .with(new Clause.Settings(Clause.Edit.ADD, profiles))
+        .with(
+            new Clause.DefaultRoles(
+                new Members(
+                    defaults.all(),
+                    joined(defaults.listed(), byDefault.get(true).stream()),
+                    joined(
+                        defaults.except(),
+                        byDefault.get(false).stream()
+                            .filter(any -> defaults.all() && kept.kind() == EntityKind.USER)))));
+  }
+
+  private static List<Ref> joined(List<Ref> first, Stream<Ref> more) {
+    return Stream.concat(first.stream(), more).distinct().toList();
+  }
+
+  /** Whether a set holds a user of the backup, who has the roles that the backup grants. */
+  private boolean isAmong(Entity user, Members members) {
+    return members.holds(withRoles(user.id(), id -> Optional.ofNullable(entities.get(id))));
+  }
+
+  /** The ids of a user and of all its roles. */
+  private static Set<UUID> withRoles(UUID user, Function<UUID, Optional<Entity>> find) {
+    Set<UUID> found = new HashSet<>();
+    for (Deque<UUID> open = new ArrayDeque<>(List.of(user)); !open.isEmpty(); ) {
+      UUID id = open.remove();
+      if (found.add(id)) {
+        find.apply(id).ifPresent(one -> open.addAll(one.roles().keySet()));
+      }
     }
+    return found;
   }
 
   /**
@@ -242,12 +314,7 @@ public final class AccessBackup {
    */
   private static Entity alsoFor(Entity kept, Stream<Ref> more) {
     Members to = kept.appliesTo();
-    return kept.with(
-        new Clause.To(
-            new Members(
-                to.all(),
-                Stream.concat(to.listed().stream(), more).distinct().toList(),
-                to.except())));
+    return kept.with(new Clause.To(new Members(to.all(), joined(to.listed(), more), to.except())));
   }
 
   /** An entity with other ids for itself and for all that it names. */

@@ -294,6 +294,12 @@ public final class AccessControl {
     renames.incrementAndGet();
   }
 
+  /** The entities as they would be after restrictions have followed. Nothing is stored. */
+  public AccessState stateAfter(Restrictions restrictions) {
+    Stored stored = store.current();
+    return new AccessState(configured, stored.with(changes(restrictions, stored)), storage());
+  }
+
   /** Refuses a change that restrictions could not follow. */
   public void check(Restrictions restrictions) {
     changes(restrictions, store.current());

@@ -8,6 +8,7 @@ import io.coppice.engine.EngineObjects;
 import io.coppice.engine.access.AccessBackup;
 import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.AccessState;
+import io.coppice.engine.access.Restrictions;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateFunction;
@@ -27,9 +28,11 @@ record SystemObjects(AccessControl access, EngineObjects objects) {
   /**
    * The files of the selected system tables that have any, or that the statement names. The caller
    * holds the {@code CatalogLock}, so that policies and tables have the same names.
+   *
+   * @param renamed the restrictions of the tables that the backup gives other names
    */
   Map<SystemTable, Map<String, String>> files(
-      List<Backup.Element> elements, Consumer<String> warnings) {
+      List<Backup.Element> elements, Restrictions renamed, Consumer<String> warnings) {
     List<SystemTable> selected = SystemTable.selected(elements);
     List<SystemTable> ofAccess = selected.stream().filter(one -> one.kind().isPresent()).toList();
     Map<SystemTable, Map<String, String>> files = new EnumMap<>(SystemTable.class);
@@ -42,9 +45,15 @@ record SystemObjects(AccessControl access, EngineObjects objects) {
     }
     if (!ofAccess.isEmpty()) {
       AccessState state = access.state();
-      Optional<String> obstacle =
-          AccessBackup.obstacle(state)
-              .map(why -> "users, roles, policies, profiles and quotas are not backed up: " + why);
+      Optional<String> obstacle = AccessBackup.obstacle(state);
+      try {
+        state = access.stateAfter(renamed);
+      } catch (EngineException e) {
+        obstacle = obstacle.or(() -> Optional.of(e.getMessage()));
+      }
+      obstacle =
+          obstacle.map(
+              why -> "users, roles, policies, profiles and quotas are not backed up: " + why);
       if (obstacle.isEmpty()) {
         state.problems().forEach(problem -> warnings.accept("the backup lacks a user: " + problem));
         access

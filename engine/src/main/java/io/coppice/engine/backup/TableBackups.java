@@ -206,7 +206,11 @@ record TableBackups(
       Catalog catalog = registry.lock().get();
       selection = select(elements);
       if (withData) {
-        systemFiles = system.files(elements, warnings::add);
+        Map<TableName, TableName> names = new LinkedHashMap<>();
+        selection
+            .tables()
+            .forEach(one -> names.put(one.name(), selection.renaming().of(one.name())));
+        systemFiles = system.files(elements, registry.dependents().copiedTo(names), warnings::add);
       }
       for (String name : selection.databases()) {
         databases.put(name, catalog.requireDatabase(name).create());

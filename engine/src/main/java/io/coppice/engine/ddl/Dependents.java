@@ -209,7 +209,12 @@ public record Dependents(
 
   /** Restricts the tables that a RESTORE creates as those that they are copies of. */
   public void restoredAs(Map<TableName, TableName> names) {
-    access.change(new MovedRestrictions(names, Optional.empty(), Set.of(), this::columns));
+    access.change(copiedTo(names));
+  }
+
+  /** The restrictions that copies of tables need under their new names. */
+  public Restrictions copiedTo(Map<TableName, TableName> names) {
+    return new MovedRestrictions(names, Optional.empty(), Set.of(), this::columns);
   }
 
   /** Refuses to drop dictionaries and Join tables that the tables which stay look up. */
