@@ -172,6 +172,15 @@ class DistributedInsertPeerTest {
       assertThat(ours.sql("SELECT v FROM r ORDER BY v")).isEqualTo("10\ntext\n");
       assertThat(new Session(front).query(String.class, "SELECT v FROM brokenRows(d)"))
           .containsExactly("10", "10");
+      // ClickHouse does not say which shards of its own Distributed table have stored rows.
+      classic.run("CREATE TABLE spread (k UInt8, v UInt8) ENGINE = Distributed(one, default, r)");
+      run(
+          front,
+          "CREATE TABLE e AS d ENGINE = Distributed(c, default, spread, k)",
+          "SYSTEM STOP DISTRIBUTED SENDS",
+          "INSERT INTO e VALUES (0, 'text')");
+      assertThatThrownBy(() -> run(front, "SYSTEM FLUSH DISTRIBUTED e"))
+          .hasMessageContaining("may have stored the rows");
     }
   }
 

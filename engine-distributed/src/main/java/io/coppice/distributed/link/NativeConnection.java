@@ -65,11 +65,37 @@ final class NativeConnection implements ShardConnection {
 
   @Override
   public String definitions(TableName table) {
+    return answer(
+        """
+        SELECT toString(sum(cityHash64(create_table_query))) FROM system.tables
+        WHERE engine = 'MaterializedView' OR %s OR name LIKE '.inner%%' OR position((
+          SELECT arrayStringConcat(groupArray(create_table_query)) FROM system.tables
+          WHERE engine IN ('MaterializedView', 'Distributed', 'Buffer')), name) > 0
+        """
+            .formatted(is(table)));
+  }
+
+  /**
+   * Release ba281d02, which lacks {@code brokenRows}, never tells. ClickHouse tells only of its
+   * views.
+   */
+  @Override
+  public boolean tellsOfStoredRows(TableName table) {
     String query =
-        "SELECT toString(sum(cityHash64(create_table_query))) FROM system.tables WHERE engine = 'MaterializedView' OR database = %s AND name = %s"
-            .formatted(
-                table.database().map(Identifiers::quoteString).orElse("currentDatabase()"),
-                Identifiers.quoteString(table.table()));
+        coppice()
+            ? "system.table_functions WHERE name = 'brokenRows'"
+            : "system.tables WHERE engine != 'Distributed' AND " + is(table);
+    return answer("SELECT toString(count()) FROM " + query).equals("1");
+  }
+
+  private static String is(TableName table) {
+    return "database = %s AND name = %s"
+        .formatted(
+            table.database().map(Identifiers::quoteString).orElse("currentDatabase()"),
+            Identifiers.quoteString(table.table()));
+  }
+
+  private String answer(String query) {
     StringBuilder text = new StringBuilder();
     try (RemoteResult result = client.query(QueryPacket.of(query))) {
       for (Optional<VectorSchemaRoot> next = result.next();

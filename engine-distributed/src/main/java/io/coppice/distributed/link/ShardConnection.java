@@ -44,12 +44,20 @@ public interface ShardConnection extends AutoCloseable {
   boolean coppice();
 
   /**
-   * A text that changes with the definitions of a table on the replica and of the replica's
-   * materialized views. It is asked in place of an INSERT. It is empty if the connection cannot
-   * tell.
+   * A text that changes with the definitions of a table on the replica, of the replica's
+   * materialized views, and of the tables that rows are passed on to. It is asked in place of an
+   * INSERT. It is empty if the connection cannot tell.
    */
   default String definitions(TableName table) {
     return "";
+  }
+
+  /**
+   * Whether a refusal of rows for a table says so if other tables have stored them. It is asked in
+   * place of an INSERT.
+   */
+  default boolean tellsOfStoredRows(TableName table) {
+    return true;
   }
 
   /** Starts the INSERT, and returns the columns that its blocks must have. */

@@ -8,6 +8,8 @@ import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnector;
 import io.coppice.distributed.spool.SpoolFile;
 import io.coppice.distributed.spool.SpoolReader;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -60,14 +63,15 @@ public final class Delivery {
     for (Replica replica : route.candidates()) {
       requireNotAborted();
       boolean writing = false;
+      boolean coppice = false;
       try (ShardConnection connection = connector.connect(replica)) {
         open = Optional.of(connection);
         requireNotAborted();
-        if (!batch.fitsOneInsert(connection.coppice()) || !prepared.getAsBoolean()) {
+        coppice = connection.coppice();
+        if (!batch.fitsOneInsert(coppice) || !prepared.getAsBoolean()) {
           return false;
         }
-        List<ShardConnection.Column> wanted =
-            connection.begin(batch.request(connection.coppice(), overrides));
+        List<ShardConnection.Column> wanted = connection.begin(batch.request(coppice, overrides));
         writing = true;
         write(reader, batch, wanted, connection);
         connection.finish();
@@ -78,7 +82,10 @@ public final class Delivery {
           route.failed(replica);
         }
         if (writing && e.code() != ErrorCode.TABLE_IS_READ_ONLY) {
-          throw named;
+          boolean doubtful = SendErrors.leavesNoRows(e) && (!coppice || SendErrors.ofOtherTable(e));
+          throw doubtful && !tellsOfStoredRows(replica, batch)
+              ? SendErrors.afterStoring(named)
+              : named;
         }
         failures.add(named);
       } finally {
@@ -95,17 +102,43 @@ public final class Delivery {
   Optional<String> definitions(TableName table) {
     for (Replica replica : route.candidates()) {
       requireNotAborted();
-      try (ShardConnection connection = connector.connect(replica)) {
-        open = Optional.of(connection);
-        requireNotAborted();
-        return Optional.of(connection.definitions(table));
-      } catch (EngineException e) {
-        Cancellation.current().check(); // otherwise the next replica may know
-      } finally {
-        open = Optional.empty();
+      Optional<String> answer = ask(replica, connection -> connection.definitions(table));
+      if (answer.isPresent()) {
+        return answer;
       }
+      Cancellation.current().check();
     }
     return Optional.empty();
+  }
+
+  /** False if the replica does not answer. */
+  private boolean tellsOfStoredRows(Replica replica, Batch batch) {
+    return tableOf(batch.files().get(0))
+        .flatMap(table -> ask(replica, connection -> connection.tellsOfStoredRows(table)))
+        .orElse(false);
+  }
+
+  /** The shard's table that a file is for. */
+  static Optional<TableName> tableOf(SpoolFile file) {
+    try {
+      return Parser.statement(file.header().query()) instanceof Insert insert
+          ? insert.table()
+          : Optional.empty();
+    } catch (EngineException e) {
+      return Optional.empty(); // ClickHouse may have written what only it understands
+    }
+  }
+
+  private <T> Optional<T> ask(Replica replica, Function<ShardConnection, T> question) {
+    try (ShardConnection connection = connector.connect(replica)) {
+      open = Optional.of(connection);
+      requireNotAborted();
+      return Optional.of(question.apply(connection));
+    } catch (EngineException e) {
+      return Optional.empty();
+    } finally {
+      open = Optional.empty();
+    }
   }
 
   private void write(

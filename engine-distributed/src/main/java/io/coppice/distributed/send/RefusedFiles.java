@@ -6,8 +6,6 @@ import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.SpoolDirectory;
 import io.coppice.distributed.spool.SpoolFile;
 import io.coppice.distributed.spool.SpoolReader;
-import io.coppice.language.parse.Parser;
-import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -75,9 +73,7 @@ final class RefusedFiles {
 
   private Optional<TableName> tableOf(long number) {
     try (SpoolReader reader = new SpoolReader(services.allocator())) {
-      return Parser.statement(open(reader, number).header().query()) instanceof Insert insert
-          ? insert.table()
-          : Optional.empty();
+      return Delivery.tableOf(open(reader, number));
     } catch (IOException | EngineException e) {
       return Optional.empty(); // sending it reports that
     }

@@ -27,12 +27,25 @@ public final class SendErrors {
           ErrorCode.CANNOT_PARSE_DATETIME,
           ErrorCode.CANNOT_PARSE_UUID,
           ErrorCode.CANNOT_PARSE_BOOL,
+          ErrorCode.CANNOT_PARSE_IPV4,
+          ErrorCode.CANNOT_PARSE_IPV6,
+          ErrorCode.CANNOT_PARSE_QUOTED_STRING,
+          ErrorCode.CANNOT_PARSE_ESCAPE_SEQUENCE,
           ErrorCode.CANNOT_PARSE_INPUT_ASSERTION_FAILED,
+          ErrorCode.CANNOT_READ_ARRAY_FROM_TEXT,
+          ErrorCode.UNEXPECTED_DATA_AFTER_PARSED_VALUE,
+          ErrorCode.CANNOT_COMPILE_REGEXP,
+          ErrorCode.CANNOT_NORMALIZE_STRING,
+          ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO,
+          ErrorCode.TOO_LARGE_ARRAY_SIZE,
           ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
           ErrorCode.DECIMAL_OVERFLOW,
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
           ErrorCode.TOO_LARGE_STRING_SIZE,
           ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH);
+
+  /** An expression names the row for which it has no value, whatever the code of its error. */
+  private static final Pattern NAMES_ROW = Pattern.compile(" in row \\d+ of \\d+: ");
 
   /** The batch as a whole may be too much, where its files one by one are not. */
   private static final Set<ErrorCode> TOO_MUCH =
@@ -48,14 +61,25 @@ public final class SendErrors {
   /** Ends the message of a refusal that has come after a part of the insert was stored. */
   private static final String PARTLY_STORED = "; other tables or shards may have stored the rows";
 
-  /** Also matches what ClickHouse and earlier releases say then. */
+  /** Also matches what ClickHouse says of its views, and what ba281d02 says of several shards. */
   private static final Pattern LEAVES_ROWS =
       Pattern.compile(PARTLY_STORED + "|while pushing to view|; acknowledged by (?!none)");
 
+  /** How Coppice names the view or the Distributed table that has passed rows on. */
+  private static final Pattern PASSED_ON = Pattern.compile("materialized view |insert into ");
+
   private SendErrors() {}
 
+  /** Whether an error of Coppice is from another table than the one that the rows were sent to. */
+  static boolean ofOtherTable(EngineException error) {
+    return PASSED_ON.matcher(error.getMessage()).find();
+  }
+
   static boolean refusesRows(EngineException error) {
-    return REFUSED_ROWS.contains(error.code());
+    return REFUSED_ROWS.contains(error.code())
+        || (error.code().kind() == ErrorCode.Kind.USAGE
+            && error.code().retry() == ErrorCode.Retry.NEVER
+            && NAMES_ROW.matcher(error.getMessage()).find());
   }
 
   /**

@@ -141,6 +141,80 @@ class UnsentRowsTest {
     assertThat(sql(BROKEN)).isEqualTo("0");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "throwIf(s = '(')",
+        "toIPv4(s)",
+        "toIPv6(s)",
+        "toUUID(s)",
+        "toDate(s)",
+        "toDecimal32(s, 1)",
+        "toUInt8(s)",
+        "toBool(s)",
+        "match('a', s)",
+        "CAST(s AS Array(Int8))",
+        "CAST(s AS Tuple(Int8))",
+        "CAST(s AS Enum('a'))",
+        "CAST(s AS JSON)",
+        "toFixedString(concat(s, s), 1)",
+        "range(k * 1000000000)",
+        "repeat(s, k * 1000000000)",
+        "parseDateTime(s, '%Y')",
+        "parseDateTimeBestEffort(s)",
+        "base64Decode(s)",
+        "IPv4StringToNum(s)",
+        "parseReadableSize(s)",
+        "toDecimalString(1, k * 100)",
+        "CAST(k * 300 AS Enum('a'))"
+      })
+  void aValueThatAFunctionRefusesDoesNotHoldUpTheQueue(String call) throws IOException {
+    create("default");
+    sql(
+        "CREATE MATERIALIZED VIEW v ORDER BY () AS SELECT toString(%s) AS q FROM t WHERE k = 1"
+            .formatted(call));
+    spool("(1, '(')");
+    breakFile("(2, 'b')");
+    assertThat(sql("SELECT k FROM t")).isEqualTo("2");
+    assertThat(sql("DROP VIEW v", "SYSTEM FLUSH DISTRIBUTED d", "SELECT k FROM t ORDER BY k"))
+        .isEqualTo("1\n2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE TABLE entry (k Int64, s String) ENGINE = Distributed(c, default, t)",
+        "CREATE TABLE entry (k Int64, s String) ORDER BY k; CREATE MATERIALIZED VIEW v TO t AS"
+            + " SELECT * FROM entry"
+      })
+  void aChangeOfTheTableThatRowsArePassedOnToIsNoticed(String tables) throws IOException {
+    sql(tables.split("; "));
+    sql(
+        "CREATE TABLE d AS entry ENGINE = Distributed(c, default, entry)",
+        "SYSTEM STOP DISTRIBUTED SENDS d");
+    breakFile("(20, 'b')");
+    assertThat(sql("SYSTEM FLUSH DISTRIBUTED d", BROKEN)).isEqualTo("1");
+    assertThat(
+            sql(
+                "ALTER TABLE t DROP CONSTRAINT small",
+                "SYSTEM FLUSH DISTRIBUTED d",
+                "SELECT k FROM t"))
+        .isEqualTo("20");
+  }
+
+  @Test
+  void undropNeedsTheFormerNameOfTheDatabase() throws IOException {
+    sql(
+        "CREATE DATABASE a",
+            "CREATE TABLE a.d (k Int64, s String) ENGINE = Distributed(c, default, t)",
+        "SYSTEM STOP DISTRIBUTED SENDS a.d",
+            "INSERT INTO a.d SETTINGS prefer_localhost_replica = 0 VALUES (20, 'b')",
+        "DROP TABLE a.d", "RENAME DATABASE a TO b");
+    refuses(ErrorCode.UNKNOWN_TABLE, "UNDROP TABLE b.d");
+    assertThat(sql("CREATE DATABASE a", "UNDROP TABLE a.d", "SELECT k FROM brokenRows(a.d)"))
+        .isEqualTo("20");
+  }
+
   @Test
   void onlyAUserWhoMayReadAllSeesThemAndOnlyOneWhoMayTruncateDropsThem() throws IOException {
     create("default");

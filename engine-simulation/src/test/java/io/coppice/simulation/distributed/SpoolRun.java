@@ -73,7 +73,7 @@ final class SpoolRun {
             "c",
             Shard.of(Replica.at("a1", 9000).withLocal(name.equals("a1")), Replica.at("a2", 9000))
                 .withInternalReplication(true),
-            Shard.of(Replica.at("b", 9000)));
+            Shard.of(Replica.at("b", 9000).withLocal(name.equals("b"))));
     return config
         .withDistribution(
             config
@@ -141,6 +141,47 @@ final class SpoolRun {
         .isTrue();
     check();
     return broken;
+  }
+
+  /**
+   * One view of shard b stores each row before another refuses it, and the table {@code t} refuses
+   * rows itself. Only the latter may be sent again.
+   */
+  void playPartlyStored() {
+    SimReplica front = initiators.get(0);
+    SimReplica shard = machines.get(3);
+    List.of(
+            "ALTER TABLE t ADD CONSTRAINT picky CHECK k < 0",
+            "CREATE TABLE entry (k Int64) ORDER BY k",
+            "CREATE TABLE kept AS entry",
+            "CREATE TABLE to_kept AS entry ENGINE = Distributed(c, default, kept, k)",
+            "CREATE TABLE to_t AS entry ENGINE = Distributed(c, default, t, k)",
+            "CREATE MATERIALIZED VIEW first TO to_kept AS SELECT k FROM entry",
+            "CREATE MATERIALIZED VIEW second TO to_t AS SELECT k FROM entry")
+        .forEach(shard::sql);
+    front.sql("CREATE TABLE e (k Int64) ENGINE = Distributed(c, default, entry, k)");
+    front.sql("ALTER TABLE d MODIFY SETTING background_insert_split_batch_on_failure = 1");
+    int inserts = random.nextInt(1, 6);
+    for (long key = 1; key < 4L * inserts; key += 4) {
+      front.sql("INSERT INTO d VALUES (" + key + ")");
+      front.sql(
+          "INSERT INTO e SETTINGS distributed_foreground_insert = 0 VALUES (" + (key + 2) + ")");
+      acknowledged.add(key);
+      world.run(Duration.ofSeconds(random.nextInt(5, 100)));
+      if (random.nextBoolean()) {
+        front.crash();
+        front.start();
+      }
+    }
+    shard.sql("ALTER TABLE t DROP CONSTRAINT picky");
+    world.run(Duration.ofMinutes(3));
+    assertThat(shard.sql("SELECT k FROM kept"))
+        .as("doubled rows")
+        .doesNotHaveDuplicates()
+        .hasSize(inserts);
+    assertThat(shard.sql("SELECT k FROM t").stream().map(Long::valueOf))
+        .containsExactlyInAnyOrderElementsOf(acknowledged);
+    assertThat(front.sql("SELECT k FROM brokenRows(e)")).hasSize(inserts);
   }
 
   private long refusedRows() {

@@ -124,6 +124,45 @@ class SpoolSimulationTest {
         .hasMessageContaining("refused files are delivered");
   }
 
+  @Test
+  void aShardOfBa281d02GetsOnlyTheFilesAgainOfWhichItHasStoredNothing() {
+    LongStream.range(FIRST, FIRST + Math.min(SEEDS, 10))
+        .forEach(seed -> besideBa281d02(seed, false));
+  }
+
+  @Test
+  void trustingTheRefusalsOfBa281d02IsCaught() {
+    assertThatThrownBy(() -> besideBa281d02(FIRST, true)).hasMessageContaining("doubled rows");
+  }
+
+  /** A shard of that release does not say that other tables have stored the rows. */
+  private static void besideBa281d02(long seed, boolean trusted) {
+    UnaryOperator<ShardConnector> released =
+        sound ->
+            replica ->
+                new Flawed(sound.connect(replica)) {
+                  @Override
+                  public boolean tellsOfStoredRows(TableName table) {
+                    return trusted;
+                  }
+
+                  @Override
+                  public void finish() {
+                    try {
+                      super.finish();
+                    } catch (EngineException e) {
+                      throw new EngineException(
+                          e.code(), e.getMessage().replaceAll("; other tables.*", ""), e);
+                    }
+                  }
+                };
+    try (SimWorld world = new SimWorld(seed)) {
+      new SpoolRun(world, released).playPartlyStored();
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError("-Dcoppice.seed=" + seed + ": " + e.getMessage(), e);
+    }
+  }
+
   private void refusals(long seed, UnaryOperator<ShardConnector> flaw) {
     try (SimWorld world = new SimWorld(seed)) {
       refusedFiles += new SpoolRun(world, flaw).playRefusals();

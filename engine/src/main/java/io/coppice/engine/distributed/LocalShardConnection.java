@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -53,16 +54,26 @@ public final class LocalShardConnection implements ShardConnection {
 
   @Override
   public String definitions(TableName table) {
-    TableName full = table.in(database);
-    return tables.open().stream()
-            .map(ManagedStorage::create)
+    List<CreateTable> all = tables.open().stream().map(ManagedStorage::create).toList();
+    String passing =
+        all.stream()
+            .filter(LocalShardConnection::passesRowsOn)
+            .map(CreateTable::text)
+            .collect(Collectors.joining());
+    return all.stream()
             .filter(
                 one ->
-                    one.name().equals(full)
-                        || one.view().filter(CreateTable.Source.View::materialized).isPresent())
+                    one.name().equals(table.in(database))
+                        || one.name().table().startsWith(".inner")
+                        || passing.contains(one.name().table()))
             .mapToLong(one -> one.text().hashCode())
             .sum()
         + "";
+  }
+
+  private static boolean passesRowsOn(CreateTable table) {
+    return table.view().filter(CreateTable.Source.View::materialized).isPresent()
+        || table.engine().filter(engine -> engine.name().matches("Distributed|Buffer")).isPresent();
   }
 
   @Override
