@@ -19,7 +19,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -111,31 +110,8 @@ class ClusterBackupProcessTest {
   }
 
   private void startKeepers(List<Integer> ports) throws IOException {
-    String peers =
-        IntStream.range(0, 3)
-            .mapToObj(i -> (i + 1) + "=127.0.0.1:" + ports.get(3 + i))
-            .collect(Collectors.joining(","));
     for (int i = 0; i < 3; i++) {
-      keepers.add(
-          Cli.process(
-                  directory,
-                  "keeper",
-                  "--path",
-                  directory.resolve("keeper" + i),
-                  "--listen-host",
-                  "127.0.0.1",
-                  "--port",
-                  ports.get(i),
-                  "--id",
-                  i + 1,
-                  "--peers",
-                  peers,
-                  "--set",
-                  "secret=shared")
-              .redirectErrorStream(true)
-              .redirectOutput(
-                  ProcessBuilder.Redirect.appendTo(directory.resolve("keepers.log").toFile()))
-              .start());
+      keepers.add(KeeperCommands.onLoopback(directory, i, ports, "secret=shared").start());
     }
   }
 

@@ -30,13 +30,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +44,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Three {@code coppice keeper} processes under load, which are killed, stopped and cut off. {@code
@@ -66,6 +68,9 @@ class KilledKeeperTest {
 
   /** For each acknowledged create, its path and the data that was sent. */
   private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
+
+  /** The members that run release ba281d02. */
+  private Set<Integer> released = Set.of();
 
   private volatile boolean writing = true;
   private volatile Duration pause = Duration.ofMillis(10);
@@ -96,10 +101,7 @@ class KilledKeeperTest {
           pause = Duration.ofSeconds(2);
           int victim = (leader() + 1) % 3;
           Path home = directory.resolve("keeper" + victim);
-          await(
-              () ->
-                  Stream.of(home.resolve("snapshots").toFile().list())
-                      .anyMatch(name -> name.endsWith(".snapshot")));
+          await(() -> hasSnapshot(victim, ".snapshot"));
           keepers[victim].destroyForcibly().waitFor();
           // As after a flipped bit in memory: each snapshot has another tree, and that tree's
           // digest.
@@ -131,6 +133,31 @@ class KilledKeeperTest {
               .contains("/zookeeper/quota: data (1 and 0 bytes)");
           pause = brisk;
         });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("slow")
+  void aMemberCatchesUpWithALeaderOfTheOtherRelease(boolean laggingIsReleased) throws Exception {
+    Release.BA281D02.build();
+    released = laggingIsReleased ? Set.of(2) : Set.of(0, 1);
+    whileWriting(
+        () -> {
+          // With over half of the znodes, a member of this version would take the differences.
+          await(() -> acknowledged.size() > 9000 && hasSnapshot(2, ".snapshot"));
+          keepers[2].destroyForcibly().waitFor();
+          int wanted = acknowledged.size() + 7000; // more than the log that a leader sends
+          await(() -> acknowledged.size() > wanted);
+          if (laggingIsReleased) {
+            int leader = leader();
+            await(() -> hasSnapshot(leader, ".changes"));
+          }
+          start(2);
+          await(() -> srvr(2).contains("Mode: "));
+        });
+    if (!laggingIsReleased) { // the release logs no transfer
+      assertThat(log(2)).contains("fetched the snapshot").doesNotContain("fetched the differences");
+    }
   }
 
   /** Run it in a network namespace of its own, as by {@code unshare -rn mvn -o ...}. */
@@ -251,34 +278,25 @@ class KilledKeeperTest {
   }
 
   private void start(int i) throws IOException {
-    String peers =
-        IntStream.range(0, 3)
-            .mapToObj(each -> (each + 1) + "=" + hosts[each] + ":" + ports.get(3 + each))
-            .collect(Collectors.joining(","));
-    ProcessBuilder builder =
-        Cli.process(
-            directory,
-            "keeper",
-            "--path",
-            directory.resolve("keeper" + i),
-            "--listen-host",
-            hosts[i],
-            "--port",
-            ports.get(i),
-            "--id",
-            i + 1,
-            "--peers",
-            peers,
-            "--set",
-            "secret=shared",
-            "--set",
-            "snapshot_distance=5000");
-    keepers[i] =
-        builder
-            .command(Stream.concat(prefixes.get(i).stream(), builder.command().stream()).toList())
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()))
-            .start();
+    ProcessBuilder command =
+        KeeperCommands.of(
+            directory, i, List.of(hosts), ports, "secret=shared", "snapshot_distance=5000");
+    if (released.contains(i)) {
+      Release.BA281D02.of(command);
+    } else if (!released.isEmpty()) {
+      command.command().addAll(List.of("--set", "snapshot_changed_percent=100"));
+    }
+    command.command().addAll(0, prefixes.get(i));
+    keepers[i] = command.start();
+  }
+
+  private String log(int i) throws IOException {
+    return Files.readString(directory.resolve("keeper" + i + ".log"));
+  }
+
+  private boolean hasSnapshot(int i, String suffix) {
+    return Stream.of(directory.resolve("keeper" + i + "/snapshots").toFile().list())
+        .anyMatch(name -> name.endsWith(suffix));
   }
 
   private String srvr(int i) {
@@ -308,8 +326,7 @@ class KilledKeeperTest {
         !condition.getAsBoolean();
         time.pause(Duration.ofMillis(20))) {
       if (time.monotonicNanos() - start > Duration.ofMinutes(3).toNanos()) {
-        throw new AssertionError(
-            "no progress; the keepers logged:\n" + Files.readString(directory.resolve("log")));
+        throw new AssertionError("no progress; the keepers logged:\n" + log(0) + log(1) + log(2));
       }
     }
   }

@@ -25,7 +25,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -76,31 +75,11 @@ class UpgradeTest {
   }
 
   private void startKeeper(int id, UnaryOperator<ProcessBuilder> release) throws IOException {
-    String peers =
-        IntStream.rangeClosed(1, KEEPERS)
-            .mapToObj(each -> each + "=127.0.0.1:" + keeperPorts.get(KEEPERS + each - 1))
-            .collect(Collectors.joining(","));
-    ProcessBuilder command =
-        Cli.process(
-            directory,
-            "keeper",
-            "--path",
-            directory.resolve("k" + id),
-            "--port",
-            keeperPorts.get(id - 1),
-            "--id",
-            id,
-            "--peers",
-            peers,
-            "--set",
-            "snapshot_distance=300");
     keepers.put(
         id,
         release
-            .apply(command)
-            .redirectErrorStream(true)
-            .redirectOutput(
-                ProcessBuilder.Redirect.appendTo(directory.resolve("k" + id + ".log").toFile()))
+            .apply(
+                KeeperCommands.onLoopback(directory, id - 1, keeperPorts, "snapshot_distance=300"))
             .start());
   }
 
@@ -225,7 +204,7 @@ class UpgradeTest {
     try {
       upgrade(release);
     } catch (Exception | AssertionError e) {
-      for (String name : List.of("k1", "k2", "k3", "a", "b", "c")) {
+      for (String name : List.of("keeper0", "keeper1", "keeper2", "a", "b", "c")) {
         Path log = directory.resolve(name + ".log");
         List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();
         lines.stream()
