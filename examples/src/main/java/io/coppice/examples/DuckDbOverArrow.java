@@ -21,7 +21,8 @@ import org.duckdb.DuckDBConnection;
 
 /**
  * Lets DuckDB query a Coppice table through Arrow's C stream interface. It needs {@code
- * io.coppice:engine}, {@code org.apache.arrow:arrow-c-data} and {@code org.duckdb:duckdb_jdbc}. The
+ * io.coppice:engine}, {@code org.apache.arrow:arrow-c-data} and {@code org.duckdb:duckdb_jdbc}.
+ * Arrow's C interface needs the JVM option {@code --add-opens=java.base/java.nio=ALL-UNNAMED}. The
  * argument is a new data directory.
  */
 public final class DuckDbOverArrow {
@@ -34,8 +35,8 @@ public final class DuckDbOverArrow {
     try (Engine engine = Engine.open(Path.of(arguments[0]))) {
       Table tickets =
           engine.createTable(
-              "CREATE TABLE tickets (id UInt32, state Enum8('open' = 1, 'done' = 2), changed DateTime)"
-                  + " ENGINE = ReplacingMergeTree(changed) ORDER BY id");
+              "CREATE TABLE tickets (id UInt32, state Enum8('open' = 1, 'done' = 2), changed"
+                  + " DateTime) ENGINE = ReplacingMergeTree(changed) ORDER BY id");
       try (Appender appender = tickets.appender()) {
         for (int id = 0; id < 1000; id++) {
           appender.append(id, "open", Instant.parse("2025-06-01T12:00:00Z"));

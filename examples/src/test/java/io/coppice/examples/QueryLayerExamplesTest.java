@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.fixtures.ForkedJvm;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +22,8 @@ class QueryLayerExamplesTest {
 
   @Test
   void duckDbReadsTheLatestRowsThroughArrow() throws Exception {
-    assertThat(ForkedJvm.run(DuckDbOverArrow.class, 256, 128, directory.toString()))
+    List<String> flags = List.of("--add-opens=java.base/java.nio=ALL-UNNAMED");
+    assertThat(ForkedJvm.run(flags, DuckDbOverArrow.class, 256, 128, directory.toString()))
         .containsSubsequence("done 25 2026", "open 75 2025");
   }
 }

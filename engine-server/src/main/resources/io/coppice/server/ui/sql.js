@@ -122,7 +122,7 @@ function create() {
 
 /** Where a syntax error is, or the first use of an unknown name; -1 if the message tells neither. */
 function position(message, sql) {
-  const [, line, column] = message.match(/at line (\d+), column (\d+)/) ?? [];
+  const [, line, column] = message.match(/at (?:position )?line (\d+), column (\d+)/) ?? [];
   const lines = sql.split('\n');
   if (line <= lines.length) {
     return [...lines.slice(0, line - 1), [...lines[line - 1]].slice(0, column - 1).join('')].join('\n').length;
