@@ -207,7 +207,15 @@ final class PartDirectory {
     Queue<PartName> remote = new ConcurrentLinkedQueue<>();
     Optional<Executor> requests = Optional.empty();
     for (PartName name : names) {
-      Optional<Executor> threads = disk.within(name.text()).requestThreads();
+      Disk files = disk.within(name.text());
+      // A store without threads must be called by its user's thread.
+      Optional<Executor> threads =
+          files
+              .requestThreads()
+              .or(
+                  () ->
+                      Optional.<Executor>of(Runnable::run)
+                          .filter(any -> files instanceof ObjectDisk));
       requests = requests.or(() -> threads);
       (threads.isPresent() ? remote : local).add(name);
     }
