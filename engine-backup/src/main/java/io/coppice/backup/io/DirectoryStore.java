@@ -267,8 +267,11 @@ public final class DirectoryStore implements FileStore {
     public void close() throws IOException {
       if (!finished) {
         finished = true;
-        file.close();
-        disk.delete(path);
+        try {
+          file.close();
+        } finally {
+          disk.delete(path); // also a file whose upload has failed, which would block its directory
+        }
       }
     }
   }

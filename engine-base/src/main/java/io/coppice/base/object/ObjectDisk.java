@@ -541,7 +541,8 @@ public final class ObjectDisk implements Disk {
   @Override
   public void delete(String path) throws IOException {
     String full = below(path);
-    if (shared.metadataFiles().isDirectory(full)) {
+    // A failed upload is forgotten even if the local disk fails, or it would block its directory.
+    if (!shared.uploads().has(full) && shared.metadataFiles().isDirectory(full)) {
       shared.root().delete(full);
     } else {
       delete(full, false);

@@ -88,6 +88,11 @@ final class Uploads {
     return found;
   }
 
+  /** Whether a file is being sent, or has failed. */
+  boolean has(String path) {
+    return pending.containsKey(path);
+  }
+
   /** Waits for a file, or for all files below a directory, and throws their failures. */
   void await(String path) throws IOException {
     for (Map.Entry<String, Pending> upload : below(path)) {
