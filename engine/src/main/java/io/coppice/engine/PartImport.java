@@ -94,7 +94,8 @@ public final class PartImport implements AutoCloseable {
     if (!views.isEmpty() && !settings.withoutViews()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "can't import parts into %s: the materialized view %s would not get their rows; insert the rows instead",
+          "can't import parts into %s: the materialized view %s would not get their rows; insert"
+              + " the rows instead",
           storage.name().text(),
           views.get(0).name().text());
     }
@@ -391,9 +392,7 @@ public final class PartImport implements AutoCloseable {
   @Override
   public void close() throws IOException {
     ended = true;
-    for (WrittenPart part : parts) {
-      table.directory().deleteRecursively(path(part.name()));
-    }
+    parts.forEach(part -> table.deleteTemporary(path(part.name())));
     parts.clear();
   }
 }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.parts.row.RowBuffer;
@@ -17,8 +19,10 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,6 +92,37 @@ class PartImportTest {
     try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0))) {
       appendAndReplace(engine, engine.createTable(CREATE));
     }
+  }
+
+  @Test
+  void aReplacementIsWholeOrNothingWhileRenamesFail() throws IOException {
+    Set<List<Long>> outcomes = new HashSet<>();
+    for (long at = 0; ; at++) {
+      FaultyDisk disk = new FaultyDisk(new SimDisk(1));
+      EngineConfig config = EngineConfig.on(disk).withBackgroundThreads(0);
+      boolean failed = false;
+      try (Engine engine = Engine.open(config)) {
+        Table table = engine.createTable(CREATE);
+        appendAndReplace(engine, table);
+        try (PartImport parts = table.importParts(InsertSettings.DEFAULT)) {
+          parts.add(build(engine, parts, 4));
+          parts.add(build(engine, parts, 5));
+          disk.failRenamesFrom(disk.operationCount() + at);
+          parts.replaceAll();
+        } catch (EngineException | IOException e) {
+          failed = true;
+        }
+        disk.heal();
+      }
+      try (Engine engine = Engine.open(config)) {
+        assertThat(ids(engine)).as("from operation %d", at).isIn(List.of(3L), List.of(4L, 5L));
+        if (!failed) {
+          break;
+        }
+        outcomes.add(ids(engine));
+      }
+    }
+    assertThat(outcomes).as("a failure has come after the commit").contains(List.of(4L, 5L));
   }
 
   @Test

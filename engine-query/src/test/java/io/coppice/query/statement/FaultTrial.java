@@ -49,7 +49,14 @@ final class FaultTrial {
     FULL_DISK,
     /** Every operation fails until the statement has ended. */
     DEAD_DISK,
-    POWER_CUT
+    /** Every rename fails until the statement has ended. What cleans up still works. */
+    STUCK_RENAMES,
+    POWER_CUT;
+
+    /** Whether it may keep a statement from undoing its steps. */
+    boolean lasts() {
+      return this == DEAD_DISK || this == STUCK_RENAMES;
+    }
   }
 
   /** The errors that say that a statement may have taken effect, or will. */
@@ -197,9 +204,7 @@ final class FaultTrial {
     Optional<ErrorCode> open = failure.flatMap(FaultTrial::code).filter(OPEN_OUTCOMES::contains);
     if (open.isPresent() && fault != Fault.POWER_CUT && !resumable) {
       // Only a mutation that has changed some parts cannot be undone on a disk that is just full.
-      assertThat(
-              fault == Fault.DEAD_DISK
-                  || fault == Fault.FULL_DISK && open.get() == ErrorCode.UNFINISHED)
+      assertThat(fault.lasts() || fault == Fault.FULL_DISK && open.get() == ErrorCode.UNFINISHED)
           .as("the outcome may be open")
           .isTrue();
     }
@@ -297,6 +302,7 @@ final class FaultTrial {
         case ERROR -> disk.failAt(at);
         case FULL_DISK -> disk.runAt(at, sim::fill);
         case DEAD_DISK -> disk.failFrom(at);
+        case STUCK_RENAMES -> disk.failRenamesFrom(at);
         case POWER_CUT -> disk.runAt(at, sim::crash);
       }
     }

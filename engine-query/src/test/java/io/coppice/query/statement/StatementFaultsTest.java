@@ -28,6 +28,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An interrupt, an I/O error, a full disk, a dead disk and a power cut at the steps of every
@@ -292,10 +294,24 @@ class StatementFaultsTest {
     }
     long stride = Math.max(1, (trial.operations() + steps - 1) / steps);
     for (Fault fault : Fault.values()) {
+      if (!fault.name().matches(System.getProperty("coppice.fault", ".*"))) {
+        continue;
+      }
       // Counted from the end, where the commit is.
       for (long at = trial.operations() - 1 - random.nextLong(stride); at >= 0; at -= stride) {
         trial.run(fault, at, random.nextLong());
       }
+    }
+  }
+
+  /** Regression: their cleanup deleted what a committed change had yet to rename. */
+  @ParameterizedTest
+  @ValueSource(strings = {"CLONE AS", "RESTORE TABLE"})
+  void aCommittedChangeOutlastsTheCleanupOfItsStatement(String words) throws IOException {
+    String script = all().stream().filter(one -> one.contains(words)).findFirst().orElseThrow();
+    FaultTrial trial = trial(tables, script, false);
+    for (int step = 1; step < 6; step++) {
+      trial.run(Fault.STUCK_RENAMES, trial.operations() * step / 6, FIRST_SEED);
     }
   }
 

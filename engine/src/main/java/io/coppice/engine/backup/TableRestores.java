@@ -398,9 +398,7 @@ record TableRestores(
                       }
                     });
           } finally {
-            for (String directory : ready.values()) {
-              table.directory().deleteRecursively(directory);
-            }
+            ready.values().forEach(table::deleteTemporary);
           }
         });
     storage.lookForWork();

@@ -951,6 +951,9 @@ public final class Catalog {
   public void finishDrop(TableEntry table) throws IOException {
     tidy(
         () -> {
+          if (journal.failure().isPresent()) {
+            return; // a committed change may still rename parts of the table
+          }
           if (!disk.exists(droppedFile(table))) {
             return; // the drop is not carried out yet, and a power cut could undo it
           }

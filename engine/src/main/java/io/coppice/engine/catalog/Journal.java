@@ -37,7 +37,7 @@ import java.util.TreeSet;
  * <p>An error after the commit does not undo it. The step is repeated, and if the disk keeps
  * failing, the remaining steps wait for {@link #finish}.
  *
- * <p>Guarded by the catalog's lock, except {@link #progress}.
+ * <p>Guarded by the catalog's lock, except {@link #progress} and {@link #failure}.
  */
 final class Journal {
   static final String FILE = "coppice.journal";
@@ -52,7 +52,7 @@ final class Journal {
   private final Map<String, Disk> others;
   private final Deque<Step> remaining = new ArrayDeque<>();
   private volatile Progress progress = Progress.FINISHED;
-  private Optional<IOException> failure = Optional.empty();
+  private volatile Optional<IOException> failure = Optional.empty();
 
   /** How far the last committed change has come. */
   enum Progress {

@@ -86,6 +86,7 @@ public final class PartitionCommands {
   /** Parts that are about to get their names. */
   private final class Change {
     private final Map<String, String> renames = new LinkedHashMap<>();
+    private final Map<String, String> files = new LinkedHashMap<>();
     private final Map<TableState, List<Part>> staged = new LinkedHashMap<>();
     private final List<Directory> temporary = new ArrayList<>();
     private final List<Directory> replaced = new ArrayList<>();
@@ -158,7 +159,8 @@ public final class PartitionCommands {
           && !to.definition().settings().adaptive()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "part %s has adaptive granularity and table %s has index_granularity_bytes = 0; use INSERT SELECT",
+            "part %s has adaptive granularity and table %s has index_granularity_bytes = 0; use"
+                + " INSERT SELECT",
             old,
             to.name().text());
       }
@@ -211,7 +213,7 @@ public final class PartitionCommands {
           commit(
               of,
               renames,
-              Map.of(),
+              files,
               () -> {
                 for (Map.Entry<TableState, List<Part>> placed : staged.entrySet()) {
                   PartSet parts = placed.getKey().partSet();
@@ -259,7 +261,8 @@ public final class PartitionCommands {
             of.forEach(
                 table ->
                     table.retire(
-                        "is closed, because the disk failed in a change of its parts; DETACH and ATTACH it",
+                        "is closed, because the disk failed in a change of its parts; DETACH and"
+                            + " ATTACH it",
                         () -> {}));
             throw e;
           }
@@ -502,7 +505,9 @@ public final class PartitionCommands {
               || part.patchedPartition().filter(partitions::contains).isPresent())) {
         throw EngineException.of(
             ErrorCode.SUPPORT_IS_DISABLED,
-            "nothing was attached: the patch part detached/%s holds a lightweight UPDATE that cannot be applied here, because it refers to parts by their former names. Attach in ClickHouse, or give the update up with DROP DETACHED PART",
+            "nothing was attached: the patch part detached/%s holds a lightweight UPDATE that"
+                + " cannot be applied here, because it refers to parts by their former names."
+                + " Attach in ClickHouse, or give the update up with DROP DETACHED PART",
             directory);
       }
     }
@@ -541,10 +546,13 @@ public final class PartitionCommands {
         });
   }
 
-  /** Prepares what is to be renamed together with adopted parts. */
+  /** Files that are written together with adopted parts. */
   interface Receipt {
-    /** Gets the new name of each part, and returns renames of paths below the engine's root. */
-    Map<String, String> prepare(Map<PartName, PartName> names) throws IOException;
+    /**
+     * Gets the new name of each part, and returns their contents by the paths below the engine's
+     * root.
+     */
+    Map<String, String> prepare(Map<PartName, PartName> names);
   }
 
   /**
@@ -561,7 +569,7 @@ public final class PartitionCommands {
             adaptation.adopted(part.getValue(), part.getKey());
             names.put(part.getKey(), change.attach(table, part.getValue(), part.getKey()));
           }
-          change.renames.putAll(receipt.prepare(names));
+          change.files.putAll(receipt.prepare(names));
         });
   }
 
@@ -635,7 +643,8 @@ public final class PartitionCommands {
     if (replace.replace() && source.isEmpty()) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s has no %s: replacing would only drop what %s has; use DROP to do so, or set %s = 1",
+          "table %s has no %s: replacing would only drop what %s has; use DROP to do so, or set %s"
+              + " = 1",
           from.name().text(),
           replace.partition().text(),
           table.name().text(),

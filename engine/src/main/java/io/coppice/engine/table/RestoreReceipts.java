@@ -1,7 +1,5 @@
 package io.coppice.engine.table;
 
-import io.coppice.backup.io.BackupOutput;
-import io.coppice.backup.io.DirectoryStore;
 import io.coppice.backup.io.Scratch;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
@@ -76,23 +74,16 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
           Map<PartName, String> missing = new LinkedHashMap<>(parts);
           missing.keySet().removeIf(part -> added.contains(part.text()));
           if (!missing.isEmpty()) {
-            commands.adopt(table, missing, names -> prepare(names, scratch));
+            commands.adopt(table, missing, this::receipt);
           }
         });
   }
 
-  private Map<String, String> prepare(Map<PartName, PartName> names, Scratch scratch)
-      throws IOException {
+  private Map<String, String> receipt(Map<PartName, PartName> names) {
     StringBuilder text = new StringBuilder(HEADER + "\n");
     names.forEach((old, now) -> text.append(old).append(' ').append(now).append('\n'));
-    String staged = scratch.newPath();
-    DirectoryStore store = new DirectoryStore(scratch.disk(), "", true);
-    byte[] bytes = ByteText.bytes(text.toString());
-    BackupOutput.write(store.create(staged, bytes.length), out -> out.write(bytes));
-    store.syncNames();
     String file = PREFIX + key + "_" + names.values().iterator().next().minBlock() + ".txt";
-    delete(table, file); // of parts that were dropped, and whose numbers are used again
-    return Map.of(staged, Layout.store(table.uuid()) + "/" + file);
+    return Map.of(Layout.store(table.uuid()) + "/" + file, text.toString());
   }
 
   @Override

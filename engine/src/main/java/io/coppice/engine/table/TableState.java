@@ -11,6 +11,7 @@ import io.coppice.engine.TableProtection;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.CommittingParts;
 import io.coppice.engine.store.Mutations;
@@ -590,6 +591,16 @@ public final class TableState {
       return gone == null;
     } finally {
       lock.unlock();
+    }
+  }
+
+  /**
+   * Deletes a temporary directory, unless the table is closed: a committed change may then still
+   * rename it. The next start deletes what is left.
+   */
+  public void deleteTemporary(String name) {
+    if (isOpen()) {
+      Cleanup.run("delete " + name, () -> directory().deleteRecursively(name));
     }
   }
 

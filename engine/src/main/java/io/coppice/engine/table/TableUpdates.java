@@ -8,7 +8,6 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
-import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -189,11 +188,7 @@ public final class TableUpdates {
       }
       return ambiguous;
     } finally {
-      if (table.isOpen()) { // else a committed change may still rename the parts
-        Cleanup.run(
-            "delete the temporary files of an update",
-            () -> directory.deleteRecursively(temporary));
-      }
+      table.deleteTemporary(temporary);
     }
   }
 

@@ -68,6 +68,9 @@ public final class FaultyDisk implements Disk {
   private long failFrom = NEVER;
 
   @GuardedBy("lock")
+  private long renamesFailFrom = NEVER;
+
+  @GuardedBy("lock")
   private long actAt = NEVER;
 
   private volatile Runnable action = () -> {};
@@ -96,6 +99,17 @@ public final class FaultyDisk implements Disk {
     return this;
   }
 
+  /**
+   * From operation {@code number} on renames fail, as on Windows while a program has a file open.
+   */
+  public FaultyDisk failRenamesFrom(long number) {
+    Check.argument(number >= 0, "operation %d", number);
+    synchronized (lock) {
+      renamesFailFrom = number;
+    }
+    return this;
+  }
+
   /** Runs an action before operation {@code number}, for example to interrupt a thread. */
   public FaultyDisk runAt(long number, Runnable newAction) {
     Check.argument(number >= 0, "operation %d", number);
@@ -111,6 +125,7 @@ public final class FaultyDisk implements Disk {
     synchronized (lock) {
       failAt = NEVER;
       failFrom = NEVER;
+      renamesFailFrom = NEVER;
       fullFrom = NEVER;
       actAt = NEVER;
     }
@@ -187,7 +202,9 @@ public final class FaultyDisk implements Disk {
       if (number == actAt) {
         action.run();
       }
-      if (number == failAt || number >= failFrom) {
+      if (number == failAt
+          || number >= failFrom
+          || (number >= renamesFailFrom && name.startsWith("rename "))) {
         throw new IOException("injected failure of operation " + number + ": " + name);
       }
       if (writes && number >= fullFrom) {
