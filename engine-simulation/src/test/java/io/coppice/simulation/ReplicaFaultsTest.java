@@ -18,15 +18,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * An I/O error or a full disk at the steps of statements on replicated tables. The replicas end up
- * equal, with the whole statement or none of it. An INSERT or ATTACH may stay in part, and its
- * retry adds the rest. {@code -Dcoppice.steps=N} tries N steps of each statement.
+ * An I/O error, a full disk or failing renames at the steps of statements on replicated tables. The
+ * replicas end up equal, with the whole statement or none of it. An INSERT or ATTACH may stay in
+ * part, and its retry adds the rest. {@code -Dcoppice.steps=N} tries N steps of each statement.
  */
 @Tag("simulation")
 @Tag("sweep")
 class ReplicaFaultsTest {
   private static final String CREATE =
-      "CREATE TABLE %s (k Int32, p Int8, v Int32) ENGINE = ReplicatedMergeTree('/%1$s', '{replica}') PARTITION BY p ORDER BY k";
+      "CREATE TABLE %s (k Int32, p Int8, v Int32) ENGINE = ReplicatedMergeTree('/%1$s',"
+          + " '{replica}') PARTITION BY p ORDER BY k";
 
   /** Two replicas, of which the first has a disk that fails on demand. */
   private static final class Shard implements AutoCloseable {
@@ -86,7 +87,8 @@ class ReplicaFaultsTest {
       }
       lines.addAll(
           a.sql(
-              "SELECT DISTINCT partition_id FROM system.detached_parts WHERE reason = '' ORDER BY ALL"));
+              "SELECT DISTINCT partition_id FROM system.detached_parts WHERE reason = '' ORDER BY"
+                  + " ALL"));
       return lines;
     }
 
@@ -134,11 +136,17 @@ class ReplicaFaultsTest {
     SplittableRandom random = new SplittableRandom(seed + script.hashCode());
     long stride = Math.max(1, operations / Integer.getInteger("coppice.steps", Sweep.size(1, 6)));
     for (long at = random.nextLong(stride); at < operations; at += stride) {
-      boolean full = random.nextInt(3) == 0;
+      int kind = random.nextInt(4);
+      boolean lasting = kind < 2;
       try (Shard shard = new Shard(seed, earlier)) {
         shard.state();
         long number = shard.disk.operationCount() + at;
-        var unused = full ? shard.disk.fullFrom(number) : shard.disk.failAt(number);
+        var unused =
+            switch (kind) {
+              case 0 -> shard.disk.fullFrom(number);
+              case 1 -> shard.disk.failRenamesFrom(number);
+              default -> shard.disk.failAt(number);
+            };
         SimWorld.Task<Optional<EngineException>> running =
             shard.world.begin(() -> shard.attempt(statement));
         shard.world.runUntil(Duration.ofSeconds(20), running::done);
@@ -148,7 +156,7 @@ class ReplicaFaultsTest {
             "-Dcoppice.seed=%d, %s at %s: %s"
                 .formatted(
                     seed,
-                    full ? "full" : "error",
+                    kind == 0 ? "full" : kind == 1 ? "no renames" : "error",
                     shard.disk.operations().stream()
                         .skip(number)
                         .findFirst()
@@ -159,7 +167,7 @@ class ReplicaFaultsTest {
         }
         // A mutation that is in the log cannot be taken back, and its error says that it continues.
         boolean continues =
-            full && failure.filter(e -> e.code() == ErrorCode.UNFINISHED).isPresent();
+            lasting && failure.filter(e -> e.code() == ErrorCode.UNFINISHED).isPresent();
         if (failure.isPresent() && !continues) {
           if (!statement.matches("INSERT .*|.* ATTACH PARTITION 1")) {
             assertThat(shard.state()).as(what).isEqualTo(before);

@@ -212,7 +212,10 @@ final class FaultTrial {
     // A backup that could not delete its files says so, and keeps its location until a person does.
     boolean abandoned =
         statement.startsWith("BACKUP") && (fault == Fault.POWER_CUT || fault == Fault.DEAD_DISK);
-    if (fault == Fault.POWER_CUT || open.isPresent() || abandoned) {
+    // The sends of an interrupted insert go on in other threads, until the engine is closed.
+    boolean sending =
+        fault == Fault.INTERRUPT && statement.contains("distributed_foreground_insert");
+    if (fault == Fault.POWER_CUT || open.isPresent() || abandoned || sending) {
       machine.restart(fault == Fault.POWER_CUT);
       machine.engine.runBackgroundWork();
       done |= machine.state().equals(after);
