@@ -51,18 +51,18 @@ class FilesTest {
       for (int i = 0; i < WRITES; i++) {
         assertThat(client.call(OpCode.CREATE, Requests.create("/n-", new byte[i], 2)).status())
             .isZero();
-        String index = RawClient.figure(keeper.port(), "zk_last_snapshot_idx");
-        Await.until(
-            "the snapshot is written",
-            () ->
-                index.equals("0")
-                    || files("snapshots").stream()
-                        .anyMatch(
-                            file ->
-                                file.toString().endsWith(".snapshot")
-                                    && file.toString().contains("0" + index + "-")));
+        Await.until("the snapshot is written", () -> hasNewestSnapshot(keeper));
       }
     }
+  }
+
+  /** The figure may lag and name a snapshot that is deleted already, so each try reads it again. */
+  private boolean hasNewestSnapshot(Keeper keeper) throws IOException {
+    String index = RawClient.figure(keeper.port(), "zk_last_snapshot_idx");
+    return index.equals("0")
+        || files("snapshots").stream()
+            .map(Path::toString)
+            .anyMatch(file -> file.endsWith(".snapshot") && file.contains("0" + index + "-"));
   }
 
   private List<Path> files(String below) throws IOException {
