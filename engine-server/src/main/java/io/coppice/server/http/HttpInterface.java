@@ -41,7 +41,7 @@ import org.eclipse.jetty.util.Callback;
  */
 public final class HttpInterface implements AutoCloseable {
   private static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS", "POST");
-  private static final Duration TIME_TO_DECOMPRESS = Duration.ofSeconds(1);
+  private static final Duration TIME_TO_DECOMPRESS = Duration.ofSeconds(10);
   private static final String OK = "Ok.\n";
 
   private final Engine engine;
@@ -258,10 +258,12 @@ public final class HttpInterface implements AutoCloseable {
 
   /**
    * Cuts the connection; Jetty does not log an EofException. Node's client drops what it has not
-   * yet decompressed when that happens, so it gets a moment to reach the error.
+   * yet decompressed when that happens, so it gets time to reach the error. It stops reading there.
    */
   private static void cut(Request request, Response response, Runnable cut) {
-    if (response.getHeaders().contains(HttpHeader.CONTENT_ENCODING)) {
+    if (response.getHeaders().contains(HttpHeader.CONTENT_ENCODING)
+        && String.valueOf(request.getHeaders().get(HttpHeader.USER_AGENT))
+            .contains("clickhouse-js/")) {
       request.getComponents().getScheduler().schedule(cut, TIME_TO_DECOMPRESS);
     } else {
       cut.run();
