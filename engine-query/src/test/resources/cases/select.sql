@@ -161,6 +161,13 @@ SELECT (SELECT max(pages) FROM books WHERE shelf = nothing) FROM shelves;
 -- error 48
 -- error 47
 
+-- case correlated_with_equal_outer_rows: 26.7 counts an inner row once for each equal outer row
+SELECT o.a, (SELECT sum(i.a) FROM (SELECT arrayJoin([1, 9]) AS a) AS i WHERE i.a < o.a) FROM (SELECT arrayJoin([2, 2, 4]) AS a) AS o ORDER BY o.a;
+-- expect:
+-- 2	1
+-- 2	1
+-- 4	1
+
 -- case correlated_as_in_standard_sql: 26.7 counts NULL for no rows, takes any of several rows, and refuses some of these
 CREATE TABLE books (shelf UInt8, pages UInt16) ENGINE = MergeTree ORDER BY shelf;
 INSERT INTO books VALUES (1, 100), (1, 250);

@@ -76,11 +76,13 @@ class SelectFormsPeerTest {
         pick("i.c = o.c", "i.b = o.b", "i.c + 1 = o.a", "i.a < o.a", "(i.c = o.c OR i.id = o.id)")
             + pick("", " AND i.a > 3", " AND i.id != o.id", " AND o.c > 0");
     String from = " FROM " + rows() + " AS i WHERE " + condition + ")";
+    // 26.7 counts an inner row once for each outer row with equal values, so only distinct ones are
+    // added.
     String value =
         pick(
             "EXISTS (SELECT 1" + from,
             "NOT EXISTS (SELECT 1" + from,
-            "(SELECT " + pick("max(i.b)", "sum(i.a) * 2", "avg(i.id)") + from + " > 2");
+            "(SELECT " + pick("max(i.b)", "sum(DISTINCT i.a) * 2", "avg(i.id)") + from + " > 2");
     String outer = rows() + " AS o";
     return pick(
         "SELECT o.id, " + value + " FROM " + outer + " ORDER BY o.id",

@@ -52,6 +52,8 @@ class VectorsPeerTest {
       peer.run("SET use_statistics_for_part_pruning = 0");
       // After a PREWHERE of several steps, 26.7 computes an added column's DEFAULT from zeros.
       peer.run("SET optimize_move_to_prewhere = 0");
+      // 26.7 makes max(x) + 1 of max(x + 1), which is 1 and not 0 without rows.
+      peer.run("SET optimize_arithmetic_operations_in_aggregate_functions = 0");
       long last = Seeds.seed() + Seeds.count(3);
       for (long seed = Seeds.seed();
           (seed < last || System.nanoTime() < end) && unlike.size() < 9;
