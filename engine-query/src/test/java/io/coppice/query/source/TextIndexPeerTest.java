@@ -8,6 +8,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.PartFiles;
 import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.fixtures.peer.PeerException;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.RandomTextTable;
 import io.coppice.query.fixture.Texts;
@@ -111,8 +112,16 @@ class TextIndexPeerTest {
         for (int i = 0; i < 40; i++) {
           // With its indexes, 26.7 loses rows of some comparisons.
           String sql = rows("t", i % 2 == 0 ? table.search() : table.comparison());
-          String expected =
-              peer.text(sql + (i % 2 == 0 ? "" : " SETTINGS use_skip_indexes = 0")).strip();
+          String expected;
+          try {
+            expected =
+                peer.text(sql + (i % 2 == 0 ? "" : " SETTINGS use_skip_indexes = 0")).strip();
+          } catch (PeerException e) {
+            // 26.7 cannot read some of the posting lists that it has written itself.
+            assertThat(e).hasMessageContaining("expected codec type Bitpacking");
+            System.out.println("not compared: " + which + e.getMessage());
+            continue;
+          }
           String found = ask(engine, sql);
           finding += expected.equals("[]") ? 0 : 1;
           if (!found.equals(expected)) {
@@ -152,8 +161,10 @@ class TextIndexPeerTest {
     try (ChdbPeer peer = ChdbPeer.start(directory)) {
       peer.run("SET mutations_sync = 2");
       peer.run(
-          "CREATE TABLE t (id Int8, s String, u Map(String, String), INDEX i s TYPE text(tokenizer = array), INDEX ik mapKeys(u) TYPE text(tokenizer = array), INDEX r id TYPE minmax)"
-              + " ENGINE = MergeTree ORDER BY id SETTINGS packed_skip_index_max_bytes = 10000");
+          "CREATE TABLE t (id Int8, s String, u Map(String, String), INDEX i s TYPE text(tokenizer"
+              + " = array), INDEX ik mapKeys(u) TYPE text(tokenizer = array), INDEX r id TYPE"
+              + " minmax) ENGINE = MergeTree ORDER BY id SETTINGS packed_skip_index_max_bytes ="
+              + " 10000");
       peer.run("INSERT INTO t VALUES (1, 'a', {'b': 'c'})");
       peer.run("ALTER TABLE t CLEAR INDEX i");
       peer.run("ALTER TABLE t CLEAR INDEX ik");
