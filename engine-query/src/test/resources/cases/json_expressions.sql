@@ -204,3 +204,11 @@ SELECT toUnixTimestamp(assumeNotNull((SELECT j FROM t)).t), (SELECT j FROM t) = 
 SELECT JSONExtract('{"a":"x","a":2}', 'Tuple(a Int32)'), JSONExtract('{"a":null,"a":2}', 'Tuple(a Nullable(Int32))'), JSONExtract('{"a":null,"a":2}', 'Tuple(a Int32)'), JSONExtract('{"a":"x","a":"y","a":3,"a":4}', 'Tuple(a Nullable(Int32), b String)'), JSONExtract('{"a":1,"a":[2]}', 'Tuple(a Array(Int8))'), JSONExtract('{"a":1,"a":2}', 'Tuple(a String)');
 -- expect:
 -- (2)	(NULL)	(2)	(3,'')	([2])	('1')
+
+-- case json_arrays_after_a_mixed_one: once a path has had Array(Dynamic), its arrays of objects get that type too
+SELECT left(dynamicType(j.b), 10) FROM format(JSONAsObject, 'j JSON', '{"b":[{"k":1}]} {"b":[1,{"k":1}]} {"b":[]} {"b":[{"k":2}]}');
+-- expect:
+-- Array(JSON
+-- Array(Dyna
+-- Array(Dyna
+-- Array(Dyna

@@ -37,8 +37,11 @@ final class InferredValues {
           .toArray(byte[][]::new);
   private static final int TIME_TYPES =
       bit(Leaf.DATE) | bit(Leaf.DATE_TIME) | bit(Leaf.DATE_TIME64);
+
+  /** Of the arrays that it has seen, 26.7 tries Array(JSON) last, even after Array(Dynamic). */
   private static final Comparator<Container> TRIAL_ORDER =
       Comparator.<Container>comparingInt(container -> -container.levels)
+          .thenComparing(container -> container.leaf == Leaf.JSON)
           .thenComparing(container -> container.leaf);
 
   /** The types that the values at one place have had in a block. */

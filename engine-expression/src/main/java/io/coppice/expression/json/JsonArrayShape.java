@@ -42,7 +42,10 @@ final class JsonArrayShape {
   private static final int INTEGERS = NATURAL | NEGATIVE | UNSIGNED;
   private static final int TIMES = DATE | EDGE | TIME | FINE_TIME;
 
-  /** The types of innermost values, in the order in which 26.7 tries those that it has seen. */
+  /**
+   * The types of innermost values, in the order in which 26.7 tries them, except for JSON in
+   * arrays.
+   */
   enum Leaf {
     BOOL(PlainType.BOOL, JsonArrayShape.BOOL),
     INT64(PlainType.INT64, NATURAL | NEGATIVE | LONG),
