@@ -38,11 +38,14 @@ public final class ExtremesFilter {
   /** So many columns are asked about their NULLs and their other values apart. */
   private static final int MAX_DIVIDED_COLUMNS = 4;
 
+  private final List<String> named;
   private final List<String> columns;
   private final KeySpace space;
   private final KeyCondition condition;
 
-  private ExtremesFilter(List<String> columns, KeySpace space, KeyCondition condition) {
+  private ExtremesFilter(
+      List<String> named, List<String> columns, KeySpace space, KeyCondition condition) {
+    this.named = named;
     this.columns = columns;
     this.space = space;
     this.condition = condition;
@@ -61,12 +64,13 @@ public final class ExtremesFilter {
       java.util.function.Predicate<String> stored,
       Surroundings surroundings) {
     Optional<Expression> inUtc = new UtcConditions(table, types, surroundings).implied(filter);
-    List<String> columns =
+    List<String> named =
         inUtc.stream()
             .flatMap(one -> FilterCompiler.names(one).stream())
             .filter(name -> types.containsKey(name) && stored.test(name))
-            .filter(name -> isOrdered(types.get(name).bare()))
             .toList();
+    List<String> columns =
+        named.stream().filter(name -> isOrdered(types.get(name).bare())).toList();
     if (columns.isEmpty()) {
       return Optional.empty();
     }
@@ -81,7 +85,7 @@ public final class ExtremesFilter {
             FilterSimplifier.simplify(binder.bind(inUtc.get()), binder), space, binder);
     return condition.unknown()
         ? Optional.empty()
-        : Optional.of(new ExtremesFilter(columns, space, condition));
+        : Optional.of(new ExtremesFilter(named, columns, space, condition));
   }
 
   private static boolean isOrdered(DataType type) {
@@ -94,7 +98,12 @@ public final class ExtremesFilter {
         || type == PlainType.STRING;
   }
 
-  /** The columns that it asks about. */
+  /** The stored columns of the condition. It assumes that their values fit their types. */
+  public List<String> named() {
+    return named;
+  }
+
+  /** The columns whose statistics it asks about. */
   public List<String> columns() {
     return columns;
   }

@@ -83,11 +83,28 @@ public final class ColumnarInput {
     return true;
   }
 
-  /** Whether a row of a row group may pass a filter. */
-  public boolean mayPass(int group, ExtremesFilter filter, BufferAllocator allocator) {
-    return filter.mayPass(
-        filter.columns().stream().map(column -> statistics(group, column, allocator)).toList(),
-        allocator);
+  /**
+   * Whether a row of a row group may pass a filter. A group whose values may not fit the table's
+   * types must be read, because only the reader refuses such a value.
+   *
+   * @param inferred whether the types are only those of another file, and so promise nothing about
+   *     the digits of the values between two bounds
+   */
+  public boolean mayPass(
+      int group, ExtremesFilter filter, boolean inferred, BufferAllocator allocator) {
+    Map<String, Optional<ColumnarFile.Statistics>> statistics = new HashMap<>();
+    for (String column : filter.named()) {
+      statistics.put(column, statistics(group, column, allocator));
+      if (names.containsKey(column)) {
+        DataType from = fileTypes.get(names.get(column)).bare();
+        DataType to = types.get(column).bare();
+        if (!from.equals(to)
+            && (statistics.get(column).isEmpty() || (inferred && from.scale() > to.scale()))) {
+          return true;
+        }
+      }
+    }
+    return filter.mayPass(filter.columns().stream().map(statistics::get).toList(), allocator);
   }
 
   private Optional<ColumnarFile.Statistics> statistics(

@@ -63,7 +63,9 @@ final class FilePieces {
   private final boolean severalFiles;
   private final List<OutputColumn> columns;
   private final Schema schema;
-  private final Optional<ExtremesFilter> filter;
+
+  /** One for each operand of the filter's ANDs about which statistics tell something. */
+  private final List<ExtremesFilter> groupFilters;
 
   /** The filter of the rows, if it gives the same answer each time. The caller applies it too. */
   private final Optional<TypedExpression> condition;
@@ -104,7 +106,7 @@ final class FilePieces {
       PathColumns paths,
       List<FileEntry> files,
       List<OutputColumn> columns,
-      Optional<ExtremesFilter> filter,
+      List<ExtremesFilter> groupFilters,
       Optional<TypedExpression> condition) {
     this.condition = condition.filter(TypedExpression::repeatable);
     this.context = context;
@@ -113,7 +115,7 @@ final class FilePieces {
     this.severalFiles = files.size() > 1;
     this.columns = columns;
     this.schema = Batches.schema(columns);
-    this.filter = filter;
+    this.groupFilters = groupFilters;
     this.listed =
         inferred
                 || paths.partitions().keySet().stream().allMatch(key -> table.column(key).isEmpty())
@@ -151,8 +153,7 @@ final class FilePieces {
     for (int group = 0; group < file.columnar.groupCount(); group++) {
       Cancellation.current().check();
       long rows = file.columnar.rowCount(group);
-      if (rows > 0
-          && (filter.isEmpty() || groups.input.mayPass(group, filter.get(), context.allocator()))) {
+      if (rows > 0 && groups.mayPass(group)) {
         pieces.add(new GroupPiece(groups, group, rowsBefore, 0, rows));
       }
       rowsBefore += rows;
@@ -297,6 +298,11 @@ final class FilePieces {
       this.leading = new GroupColumns(context, table, input, own, leads.get(true));
       this.rest = new GroupColumns(context, table, input, own, leads.get(false));
       this.read = Stream.concat(leading.read().stream(), rest.read().stream()).toList();
+    }
+
+    boolean mayPass(int group) {
+      return groupFilters.stream()
+          .allMatch(filter -> input.mayPass(group, filter, inferred, context.allocator()));
     }
   }
 

@@ -193,7 +193,7 @@ public final class FilesSource implements Source {
             pathColumns,
             passing,
             read,
-            groupFilter(filter),
+            groupFilters(filter),
             condition);
     Rows rows = new FileRows(context, call, location, passing, Optional.ofNullable(first), pieces);
     opened = true;
@@ -203,19 +203,17 @@ public final class FilesSource implements Source {
     return new RunRows(rows, true, context.workers(), context.read(), context.allocator());
   }
 
-  private Optional<ExtremesFilter> groupFilter(Optional<Expression> filter) {
+  private List<ExtremesFilter> groupFilters(Optional<Expression> filter) {
     if (!FileKeys.INPUT_FORMAT_PARQUET_FILTER_PUSH_DOWN.in(context.settings())) {
-      return Optional.empty();
+      return List.of();
     }
-    return Conjuncts.joined(Conjuncts.of(context, filter))
+    return Conjuncts.of(context, filter).stream()
         .flatMap(
             condition ->
                 ExtremesFilter.of(
-                    condition,
-                    table,
-                    types,
-                    name -> !pathColumns.has(name),
-                    context.surroundings()));
+                    condition, table, types, name -> !pathColumns.has(name), context.surroundings())
+                    .stream())
+        .toList();
   }
 
   @Override

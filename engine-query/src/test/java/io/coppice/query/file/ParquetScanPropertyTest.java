@@ -3,6 +3,7 @@ package io.coppice.query.file;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import java.io.IOException;
@@ -21,6 +22,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * No row group that statistics skip has a row that passes, and every way of decoding gives the same
@@ -245,6 +248,34 @@ class ParquetScanPropertyTest extends FileStatements {
                   case "#" -> pick(column.values());
                   default -> pick(List.of("=", "!=", "<", "<=", ">", ">="));
                 });
+  }
+
+  /** The type of the first file rules out each condition, but a row of the second meets it. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          toInt32(1) | toInt64(5000000000) | x = 5000000000
+          toInt32(1) | toInt64(5000000000) | x > 4000000000 OR k = 9
+          toInt32(1) | toInt64(5000000000) | x IN (5000000000)
+          toUInt8(1) | toInt8(-1) | x < 0
+          toInt32(1) | 5e9 | x > 4000000000
+          toInt32(1) | toDecimal32(arrayJoin([1, 1.5, 2]), 1) | x > 1 AND x < 2
+          toInt32(1) | toDecimal32(arrayJoin([1, 1.5, 2]), 1) | x = 1.5
+          toDecimal32(1, 1) | toDecimal32(arrayJoin([1, 1.25, 2]), 2) | x = toDecimal32(1.25, 2)
+          true | toInt32(2) | x = 2 OR k = 9
+          """)
+  void aValueThatDoesNotFitTheFirstFilesTypeIsRefusedAndNeverSkipped(
+      String first, String later, String condition) throws IOException {
+    run(
+        "INSERT INTO FUNCTION file('DIR/1.parquet') SELECT 1 AS k, " + first + " AS x",
+        "INSERT INTO FUNCTION file('DIR/2.parquet') SELECT 2 AS k, " + later + " AS x");
+    assertThat(rows("SELECT k FROM file('DIR/2.parquet') WHERE " + condition)).isEqualTo("2");
+    String query = "SELECT count() FROM file('DIR/*.parquet') WHERE (" + condition + ")";
+    refuses(ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, query);
+    assertThat(rows(query + " AND k = 1")).as("another column skips the file").isEqualTo("0");
   }
 
   /** The writer merges the statistics of pages, and one page has a NaN as its first value. */
