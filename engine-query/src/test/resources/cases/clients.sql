@@ -623,3 +623,32 @@ SELECT 1 SETTINGS format_custom_escaping_rule = 'XML' FORMAT CustomSeparated;
 -- x\'||	2
 -- error 27
 -- error 36
+
+-- case custom_separated_cut: an input that lacks the text behind all rows is an error
+SET format_custom_result_after_delimiter = 'END';
+SELECT * FROM format(CustomSeparated, 's String', 'a\nb\nEND');
+SELECT count() FROM format(CustomSeparated, 's String', '');
+SELECT count() FROM format(CustomSeparated, 's String', 'a\nb\n');
+SELECT count() FROM format(CustomSeparated, 's String', 'a\nb');
+SELECT count() FROM format(CustomSeparated, 's String', 'a\nEN');
+SELECT count() FROM format(CustomSeparated, 's String', 'BEGIN') SETTINGS format_custom_result_before_delimiter = 'BEGIN';
+-- expect:
+-- a
+-- b
+-- 0
+-- error 27
+-- error 27
+-- error 27
+-- error 27
+
+-- case custom_separated_commas: under the rule CSV, a comma is text beside a longer delimiter
+SET format_custom_field_delimiter = '||', format_custom_escaping_rule = 'CSV';
+SELECT * FROM format(CustomSeparated, 's String, t String', 'a,b"||"c,d"\n');
+SELECT * FROM format(CustomSeparated, 'a,b||1\n');
+SELECT length(t) FROM format(CustomSeparated, 's String, t String', 'x||a,b\r\n');
+SELECT * FROM format(CustomSeparated, 't Tuple(UInt8, UInt8), s String', '1,2||x\n');
+-- expect:
+-- a,b"	c,d
+-- a,b	1
+-- 3
+-- (1,2)	x

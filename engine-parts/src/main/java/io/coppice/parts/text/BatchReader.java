@@ -202,7 +202,11 @@ public interface BatchReader extends AutoCloseable {
         CustomLayout layout = CustomLayout.of(options.settings());
         yield open(
             CustomAsRows.formatOfRows(format, layout),
-            new CustomAsRows(layout, in, name),
+            new CustomAsRows(
+                layout,
+                table.columns().stream().anyMatch(column -> column.type().bare().isTuple()),
+                in,
+                name),
             name,
             table,
             new Options(

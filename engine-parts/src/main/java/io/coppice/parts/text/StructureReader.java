@@ -58,8 +58,9 @@ public final class StructureReader {
     if (given.custom()) {
       CustomLayout layout = CustomLayout.of(settings);
       in.mark(BLOCK_BYTES);
-      byte[] rows = new CustomAsRows(layout, in, name).readNBytes(HEAD_BYTES);
+      byte[] rows = new CustomAsRows(layout, false, in, name).readNBytes(HEAD_BYTES);
       in.reset();
+      in.mark(0);
       return read(
           CustomAsRows.formatOfRows(given, layout),
           new BufferedInputStream(new ByteArrayInputStream(rows)),

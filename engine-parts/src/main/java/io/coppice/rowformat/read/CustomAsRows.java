@@ -8,6 +8,7 @@ import io.coppice.language.text.Identifiers;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.TextBuffer;
+import io.coppice.parts.text.ValueText;
 import io.coppice.parts.text.ValueText.Style;
 import io.coppice.rowformat.parse.CustomLayout;
 import io.coppice.rowformat.parse.RecordInput;
@@ -31,6 +32,10 @@ public final class CustomAsRows extends InputStream {
   private final byte[] first;
   private final byte[] last;
   private final int separator;
+
+  /** Whether a field of the rule CSV may have the separator as text without quotes. */
+  private final boolean addsQuotes;
+
   private final TextBuffer text = new TextBuffer();
 
   /** The input from {@link #at} to {@link #end} is read ahead. */
@@ -42,8 +47,11 @@ public final class CustomAsRows extends InputStream {
   private long rows;
   private boolean ended;
 
-  /** The stream is borrowed. */
-  public CustomAsRows(CustomLayout layout, InputStream in, String name) {
+  /**
+   * @param hasTuples whether a column is a tuple, whose elements the rule CSV divides by commas
+   * @param in is borrowed
+   */
+  public CustomAsRows(CustomLayout layout, boolean hasTuples, InputStream in, String name) {
     this.name = name;
     this.in = in;
     style = layout.style();
@@ -57,6 +65,7 @@ public final class CustomAsRows extends InputStream {
         style == Style.CSV
             ? layout.settings().text(FormatSetting.CSV_DELIMITER).charAt(0)
             : style == Style.TSV || style == Style.RAW ? '\t' : ',';
+    addsQuotes = style == Style.CSV && !hasTuples;
     ahead =
         Heap.bytes(
             8192
@@ -112,12 +121,19 @@ public final class CustomAsRows extends InputStream {
   }
 
   private void row() throws IOException {
-    if (rows == 0 && has(1)) {
-      require(first);
-    }
-    if (atLast() || rows == 0 && !has(1)) {
+    if (rows == 0 && !has(1)) {
       ended = true;
       return;
+    }
+    if (rows == 0) {
+      require(first);
+    }
+    if (atLast()) {
+      ended = true;
+      return;
+    }
+    if (!has(1)) {
+      throw lacking(last);
     }
     if (rows++ > 0) {
       require(between);
@@ -141,6 +157,7 @@ public final class CustomAsRows extends InputStream {
     boolean quotes = nests || style == Style.CSV && has(1) && ahead[at] == quote;
     boolean quoted = false;
     int depth = 0;
+    int start = text.size();
     while (has(1) && (quoted || depth > 0 || !(begins(field) || atRowEnd()))) {
       byte c = ahead[at++];
       if (!quoted && !nests && (c == '\n' || c == '\t' && style != Style.CSV)) {
@@ -156,6 +173,23 @@ public final class CustomAsRows extends InputStream {
       }
       if (text.size() > RecordInput.MAX_RECORD_BYTES) {
         throw broken("it has more than " + RecordInput.MAX_RECORD_BYTES + " bytes");
+      }
+    }
+    if (addsQuotes && !quotes) {
+      quoteIfDivided(start);
+    }
+  }
+
+  /** Keeps the field from an offset on whole, if it has the separator. */
+  private void quoteIfDivided(int start) {
+    for (int i = start; i < text.size(); i++) {
+      if (text.array()[i] == separator) {
+        byte[] plain = Arrays.copyOfRange(text.array(), start, text.size());
+        int returns = plain[plain.length - 1] == '\r' ? 1 : 0; // it belongs to the end of the line
+        text.truncate(start);
+        ValueText.appendString(plain, 0, plain.length - returns, style, text);
+        text.put(plain, plain.length - returns, returns);
+        return;
       }
     }
   }
@@ -174,7 +208,7 @@ public final class CustomAsRows extends InputStream {
 
   private void require(byte[] delimiter) throws IOException {
     if (!begins(delimiter)) {
-      throw broken("expected the delimiter " + Identifiers.quoteString(ByteText.of(delimiter)));
+      throw lacking(delimiter);
     }
     at += delimiter.length;
   }
@@ -192,6 +226,10 @@ public final class CustomAsRows extends InputStream {
       end += in.readNBytes(ahead, end, ahead.length - end);
     }
     return end - at >= count;
+  }
+
+  private EngineException lacking(byte[] delimiter) {
+    return broken("expected the delimiter " + Identifiers.quoteString(ByteText.of(delimiter)));
   }
 
   private EngineException broken(String problem) {
