@@ -231,6 +231,13 @@ SELECT (SELECT 1 AS a, 'b') AS t, t.a;
 -- 4	3
 -- (1,'b')	1
 
+-- case filter_of_asterisk: only count drops the asterisk beside FILTER
+SELECT uniqExact(*) FILTER (WHERE a > 0), COUNT(*) FILTER (WHERE a > 0) FROM (SELECT number % 3 AS a, number % 2 AS b FROM numbers(12));
+SELECT uniqExact(*, 1) FILTER (WHERE number > 6) FROM numbers(10);
+-- expect:
+-- 4	8
+-- 3
+
 -- case small_syntax: nested comments, a comma before FROM, bare lambdas and words as names
 SELECT 1 /* outer /* inner */ still a comment */ + 1;
 CREATE TABLE words (interval UInt8, codec String, statistics UInt8, `from` UInt8) ENGINE = MergeTree ORDER BY interval;

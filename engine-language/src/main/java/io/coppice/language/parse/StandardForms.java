@@ -167,7 +167,9 @@ final class StandardForms {
     }
     List<Expression> arguments = new ArrayList<>(call.arguments());
     if (filter.isPresent()) {
-      arguments.removeIf(Expression.Asterisk.class::isInstance);
+      if (name.equalsIgnoreCase("count")) {
+        arguments.removeIf(Expression.Asterisk.class::isInstance);
+      }
       arguments.add(filter.get());
       name += "If";
     }
