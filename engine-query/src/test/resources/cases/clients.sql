@@ -652,3 +652,15 @@ SELECT * FROM format(CustomSeparated, 't Tuple(UInt8, UInt8), s String', '1,2||x
 -- a,b	1
 -- 3
 -- (1,2)	x
+
+-- case empty_shapes: an empty polygon has an empty outer ring, and no coordinate is infinite
+SELECT readWKTPolygon('POLYGON EMPTY'), readWKTPolygon('POLYGON()'), readWKTMultiPolygon('MULTIPOLYGON(((1 2)), ())'), readWKTMultiLineString('MULTILINESTRING EMPTY');
+SELECT readWKTPoint('POINT(1e400 2)');
+-- expect:
+-- [[]]	[[]]	[[[(1,2)]],[[]]]	[]
+-- error 6
+
+-- case constants_beside_int128: an Int128 that is written makes no other constant signed
+SELECT toTypeName([(toInt128(1), 5000000000), (1, 5000000000)]);
+-- expect:
+-- Array(Tuple(Int128, UInt64))

@@ -16,6 +16,7 @@ final class SignedConstants {
   static DataType common(List<DataType> types, Call call) {
     DataType common = VariantTypes.common(types, call);
     return common.contains(PlainType.INT128::equals)
+            && types.stream().noneMatch(type -> type.contains(PlainType.INT128::equals))
         ? VariantTypes.common(types.stream().map(type -> signed(type, call)).toList(), call)
         : common;
   }

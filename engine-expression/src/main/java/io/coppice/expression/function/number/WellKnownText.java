@@ -113,6 +113,7 @@ public final class WellKnownText {
       ys.add(number());
       return;
     }
+    int before = counts[levels - 1];
     if (!skip("EMPTY")) {
       require("(");
       if (!skip(")")) {
@@ -122,16 +123,21 @@ public final class WellKnownText {
         require(")");
       }
     }
+    if (levels == 2 && shape != Shape.MULTI_LINE_STRING && counts[1] == before) {
+      counts[1]++; // every polygon has an outer ring
+      ends.get(0).add(counts[0]);
+    }
     ends.get(levels - 1).add(counts[levels - 1]);
   }
 
   private double number() {
     String text = token();
-    if (!NUMBER.matcher(text).matches()) {
-      throw unexpected("a number");
+    double number = NUMBER.matcher(text).matches() ? Double.parseDouble(text) : Double.NaN;
+    if (!Double.isFinite(number)) {
+      throw unexpected("a finite number");
     }
     advance();
-    return Double.parseDouble(text);
+    return number;
   }
 
   private String token() {
