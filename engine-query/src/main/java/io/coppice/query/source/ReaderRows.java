@@ -8,6 +8,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -104,45 +105,64 @@ public final class ReaderRows implements Rows {
       return false;
     }
     read = given.get();
-    Map<String, DataType> types = new HashMap<>();
     Map<String, FieldVector> vectors = new HashMap<>();
-    for (Field field : read.getSchema().getFields()) {
-      types.put(field.getName(), ArrowMapping.typeOf(field));
-      vectors.put(field.getName(), read.getVector(field));
-    }
-    List<FieldVector> all = new ArrayList<>();
-    for (OutputColumn column : columns) {
-      FieldVector vector = vectors.get(column.name());
-      boolean asIs = vector != null && types.get(column.name()).equals(column.type());
-      all.add(asIs ? vector : made(column, types));
-    }
+    List<FieldVector> all = columns.stream().map(column -> vector(column, vectors)).toList();
     batch = Batches.of(Batches.schema(columns), all, read.getRowCount());
     return true;
   }
 
-  /** A column of the input in the type that is wanted, or what stands for one that is lacking. */
-  private FieldVector made(OutputColumn column, Map<String, DataType> given) {
-    Field field = ArrowMapping.field(column.name(), column.type());
-    Optional<Expression> value =
-        given.containsKey(column.name())
-            ? Optional.of(Identifier.of(column.name()))
-            : table.column(column.name()).flatMap(ColumnDefinition::expression);
-    FieldVector vector;
-    if (value.isPresent()) {
+  /**
+   * A column of the input in the type that is wanted, or what stands for one that is lacking.
+   *
+   * @param known the columns so far. Each is made once, so that a default sees the others' values
+   */
+  private FieldVector vector(OutputColumn column, Map<String, FieldVector> known) {
+    FieldVector vector = known.get(column.name());
+    if (vector == null) {
+      vector = read.getVector(column.name());
+      if (vector == null || !ArrowMapping.typeOf(vector.getField()).equals(column.type())) {
+        vector = vector == null ? missing(column, known) : converted(column, vector.getField());
+      }
+      known.put(column.name(), vector);
+    }
+    return vector;
+  }
 
-      vector =
-          context
-              .compiler(given)
-              .compile(ExpressionCompiler.stored(value.get(), column.type()))
-              .evaluate(read, field, context.allocator());
-      made.add(vector);
-    } else {
-      vector = field.createVector(context.allocator());
+  private FieldVector converted(OutputColumn column, Field given) {
+    return evaluated(
+        context
+            .compiler(Map.of(column.name(), ArrowMapping.typeOf(given)))
+            .compile(ExpressionCompiler.stored(Identifier.of(column.name()), column.type())),
+        read,
+        column);
+  }
+
+  private FieldVector missing(OutputColumn column, Map<String, FieldVector> known) {
+    Optional<Expression> value = table.column(column.name()).flatMap(ColumnDefinition::expression);
+    if (value.isEmpty()) {
+      FieldVector vector =
+          ArrowMapping.field(column.name(), column.type()).createVector(context.allocator());
       made.add(vector);
       Vectors.reserve(vector, read.getRowCount());
       Defaults.of(column.type()).appendMissing(vector, 0, read.getRowCount());
       Vectors.finish(vector, read.getRowCount());
+      return vector;
     }
+    Map<String, DataType> types = new HashMap<>();
+    table.columns().forEach(one -> types.put(one.name(), one.type()));
+    TypedExpression compiled =
+        context.compiler(types).compile(ExpressionCompiler.stored(value.get(), column.type()));
+    List<OutputColumn> needed =
+        compiled.columns().stream().map(name -> new OutputColumn(name, types.get(name))).toList();
+    List<FieldVector> inputs = needed.stream().map(one -> vector(one, known)).toList();
+    return evaluated(
+        compiled, Batches.of(Batches.schema(needed), inputs, read.getRowCount()), column);
+  }
+
+  private FieldVector evaluated(TypedExpression value, VectorSchemaRoot input, OutputColumn as) {
+    FieldVector vector =
+        value.evaluate(input, ArrowMapping.field(as.name(), as.type()), context.allocator());
+    made.add(vector);
     return vector;
   }
 
