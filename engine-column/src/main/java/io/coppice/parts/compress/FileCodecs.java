@@ -27,7 +27,7 @@ public final class FileCodecs {
   private FileCodecs() {}
 
   public static InputStream xz(InputStream in) throws IOException {
-    return checked("xz", () -> new XZInputStream(in, XZ_MEMORY_KIB));
+    return checked("xz", in, from -> new XZInputStream(from, XZ_MEMORY_KIB));
   }
 
   /** Compresses at a level; 0 is the usual one. */
@@ -37,7 +37,7 @@ public final class FileCodecs {
 
   public static InputStream bzip2(InputStream in) throws IOException {
     return checked(
-        "bzip2", () -> new BZip2CompressorInputStream(new BufferedInputStream(in), true));
+        "bzip2", in, from -> new BZip2CompressorInputStream(new BufferedInputStream(from), true));
   }
 
   /** Compresses at a level; 0 is the usual one. */
@@ -49,7 +49,7 @@ public final class FileCodecs {
   /** Read by Commons Compress, because lz4-java refuses the linked blocks that many tools write. */
   public static InputStream lz4(InputStream in) throws IOException {
     return checked(
-        "lz4", () -> new FramedLZ4CompressorInputStream(new BufferedInputStream(in), true));
+        "lz4", in, from -> new FramedLZ4CompressorInputStream(new BufferedInputStream(from), true));
   }
 
   public static OutputStream lz4(OutputStream out) throws IOException {
@@ -61,34 +61,74 @@ public final class FileCodecs {
     T run() throws IOException;
   }
 
-  private static InputStream checked(String codec, Step<InputStream> opening) throws IOException {
-    return new FilterInputStream(named(codec, opening)) {
+  /** Opens the decoder of a compressed stream. */
+  @FunctionalInterface
+  interface Opening {
+    InputStream open(InputStream compressed) throws IOException;
+  }
+
+  /** A decoder whose own failures are a {@link ZipException}. */
+  static InputStream checked(String codec, InputStream compressed, Opening opening)
+      throws IOException {
+    Source source = new Source(codec, compressed);
+    return new FilterInputStream(source.decoding(() -> opening.open(source))) {
       @Override
       public int read() throws IOException {
-        return named(codec, in::read);
+        return source.decoding(in::read);
       }
 
       @Override
       public int read(byte[] into, int from, int count) throws IOException {
-        return named(codec, () -> in.read(into, from, count));
+        return source.decoding(() -> in.read(into, from, count));
       }
     };
   }
 
-  private static <T> T named(String codec, Step<T> step) throws IOException {
-    try {
-      return step.run();
-    } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
-      ZipException damaged =
-          new ZipException(
-              "the "
-                  + codec
-                  + " stream "
-                  + (e instanceof EOFException
-                      ? "is truncated"
-                      : "cannot be read: " + e.getMessage()));
-      damaged.initCause(e);
-      throw damaged;
+  /** The compressed bytes. A failure to read them is no damage. Confined to one thread. */
+  private static final class Source extends FilterInputStream {
+    private final String codec;
+    private boolean failed;
+
+    Source(String codec, InputStream in) {
+      super(in);
+      this.codec = codec;
+    }
+
+    @Override
+    public int read() throws IOException {
+      return reading(in::read);
+    }
+
+    @Override
+    public int read(byte[] into, int from, int count) throws IOException {
+      return reading(() -> in.read(into, from, count));
+    }
+
+    private int reading(Step<Integer> step) throws IOException {
+      failed = true;
+      int result = step.run();
+      failed = false;
+      return result;
+    }
+
+    <T> T decoding(Step<T> step) throws IOException {
+      try {
+        return step.run();
+      } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
+        if (failed) {
+          throw e;
+        }
+        ZipException damaged =
+            new ZipException(
+                "the "
+                    + codec
+                    + " stream "
+                    + (e instanceof EOFException
+                        ? "is truncated"
+                        : "cannot be read: " + e.getMessage()));
+        damaged.initCause(e);
+        throw damaged;
+      }
     }
   }
 }

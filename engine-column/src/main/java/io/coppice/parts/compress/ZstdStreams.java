@@ -13,9 +13,12 @@ public final class ZstdStreams {
 
   private ZstdStreams() {}
 
-  /** What a compressed stream holds, frame behind frame; closing closes both. */
+  /**
+   * What a compressed stream holds, frame behind frame; closing closes both. Damage is a {@link
+   * java.util.zip.ZipException}.
+   */
   public static InputStream input(InputStream in) throws IOException {
-    return new ZstdInputStream(in).setContinuous(false);
+    return FileCodecs.checked("zstd", in, from -> new ZstdInputStream(from).setContinuous(false));
   }
 
   /** A stream whose bytes go compressed to another; closing closes both. */

@@ -15,18 +15,19 @@ import io.coppice.query.analyze.TableFunctions;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.UnionRows;
 import io.coppice.query.file.LocalPaths;
 import io.coppice.query.source.ReaderRows;
+import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import java.util.zip.ZipException;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -179,17 +180,66 @@ final class SentRows implements AutoCloseable {
           };
       return read(Inserts.format(insert), borrowed, Inserts.DATA);
     }
-    List<Rows> files = new ArrayList<>();
-    try {
-      for (Path file : LocalPaths.ANYWHERE.require(insert.infile().get())) {
-        DataFormat format = Inserts.format(insert, file);
-        InputStream in = LocalPaths.open(file, insert.compression().orElse("auto"));
-        files.add(read(format, in, file.toString()));
+    return new InfileRows(LocalPaths.ANYWHERE.require(insert.infile().get()).iterator());
+  }
+
+  /** The rows of FROM INFILE. One file is open at a time. */
+  private final class InfileRows implements Rows {
+    private final Iterator<Path> files;
+
+    /** Null between files. */
+    private Rows rows;
+
+    private Path file;
+
+    InfileRows(Iterator<Path> files) {
+      this.files = files;
+    }
+
+    @Override
+    public List<OutputColumn> columns() {
+      return columns;
+    }
+
+    @Override
+    public boolean next() throws IOException {
+      try {
+        while (rows == null || !rows.next()) {
+          close();
+          if (!files.hasNext()) {
+            return false;
+          }
+          file = files.next();
+          openFile();
+        }
+        return true;
+      } catch (EOFException | ZipException e) {
+        throw new EngineException(
+            ErrorCode.CANNOT_READ_ALL_DATA, file + " is cut or damaged: " + e.getMessage(), e);
       }
-      return new UnionRows(files);
-    } catch (IOException | RuntimeException | Error e) {
-      Closing.all(files);
-      throw e;
+    }
+
+    private void openFile() throws IOException {
+      DataFormat format = Inserts.format(insert, file);
+      InputStream in = LocalPaths.open(file, insert.compression().orElse("auto"));
+      try {
+        rows = read(format, in, file.toString());
+      } catch (RuntimeException | Error e) {
+        in.close();
+        throw e;
+      }
+    }
+
+    @Override
+    public VectorSchemaRoot batch() {
+      return rows.batch();
+    }
+
+    @Override
+    public void close() throws IOException {
+      Rows open = rows;
+      rows = null;
+      Closing.all(Stream.ofNullable(open).toList());
     }
   }
 

@@ -1,9 +1,12 @@
 package io.coppice.query.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.text.FileCompression;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -16,6 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Patterns, virtual columns, Hive partitions and the columns of several files. */
 class FileReadTest extends FileStatements {
@@ -216,6 +221,74 @@ class FileReadTest extends FileStatements {
     } catch (IOException closedMeanwhile) {
       return false;
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(value = FileCompression.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void aCompressedFileThatIsCutIsRefusedWithACode(FileCompression compression) throws IOException {
+    String name = "a.tsv" + compression.ending();
+    run(
+        "CREATE TABLE t (n UInt64) ENGINE = MergeTree ORDER BY n",
+        "INSERT INTO FUNCTION file('DIR/"
+            + name
+            + "') SELECT intHash64(number) FROM numbers(20000)");
+    byte[] whole = Files.readAllBytes(directory.resolve(name));
+    for (int length : new int[] {3, whole.length / 2, whole.length - 1}) {
+      Files.write(directory.resolve(name), Arrays.copyOf(whole, length));
+      for (String sql :
+          List.of(
+              "SELECT count() FROM file('DIR/#')",
+              "SELECT count() FROM file('DIR/#', TSV, 'n UInt64')",
+              "INSERT INTO t FROM INFILE 'DIR/#'",
+              "INSERT INTO FUNCTION null('n UInt64') FROM INFILE 'DIR/#'")) {
+        refuses(ErrorCode.CANNOT_READ_ALL_DATA, sql.replace("#", name));
+      }
+    }
+    assertThat(rows("SELECT count() FROM t")).isEqualTo("0");
+  }
+
+  @ParameterizedTest
+  @EnumSource(FileCompression.class)
+  void aFailureOfTheDiskIsNotTakenForDamage(FileCompression compression) {
+    IOException failure = new IOException("the disk has failed");
+    InputStream disk =
+        new InputStream() {
+          @Override
+          public int read() throws IOException {
+            throw failure;
+          }
+
+          @Override
+          public int read(byte[] to, int offset, int length) throws IOException {
+            throw failure;
+          }
+        };
+    assertThatThrownBy(() -> compression.open(disk).readAllBytes()).isSameAs(failure);
+  }
+
+  @Test
+  void inputReadsTheFilesOfAPatternInTurn() throws IOException {
+    write("1.tsv", "1\n2\n");
+    write("2.tsv", "");
+    write("3.tsv", "3\n");
+    run(
+        "CREATE TABLE t (n UInt64) ENGINE = MergeTree ORDER BY n",
+        "INSERT INTO t FROM INFILE 'DIR/*.tsv' SELECT 10 * a FROM input('a UInt8')");
+    assertThat(rows("SELECT n FROM t ORDER BY n")).isEqualTo("10|20|30");
+  }
+
+  @Test
+  void aDefaultSeesTheDefaultsOfOtherMissingColumns() throws IOException {
+    write("a.jsonl", "{} {\"a\":2} {\"b\":9} {\"c\":1,\"a\":null}");
+    String file = " FROM file('DIR/a.jsonl', JSONEachRow, '%s')";
+    assertThat(
+            rows("SELECT *" + file.formatted("b Int8 DEFAULT a + 1, a Int8, c Int8 DEFAULT b * 2")))
+        .isEqualTo("1 0 2|3 2 6|9 0 18|1 0 1");
+    assertThat(
+            rows(
+                "SELECT DISTINCT y - x"
+                    + file.formatted("a Int8, x UInt32 DEFAULT rand(), y UInt64 DEFAULT x + 1")))
+        .isEqualTo("1");
   }
 
   /** Regression: closing the file released the lock, so a second process could write the tables. */
