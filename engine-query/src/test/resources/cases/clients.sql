@@ -641,6 +641,42 @@ SELECT count() FROM format(CustomSeparated, 's String', 'BEGIN') SETTINGS format
 -- error 27
 -- error 27
 
+-- case custom_separated_fields: only the delimiter of fields divides fields, and a comma divides a tuple
+SET format_custom_field_delimiter = ';', format_custom_escaping_rule = 'CSV';
+SELECT 1, (2, 'a;b') FORMAT CustomSeparated;
+SELECT * FROM format(CustomSeparated, 'n UInt8, t Tuple(UInt8, String)', '1;2,"a;b"\n');
+SELECT * FROM format(CustomSeparated, 's String, t Tuple(UInt8, UInt8)', '5" disk;1,2\n');
+SELECT * FROM format(CustomSeparated, 's String, n UInt8', 'a,b;1\n');
+SELECT * FROM format(CustomSeparated, 'a UInt8, b UInt8, c UInt8', '1,2;3\n') SETTINGS format_custom_escaping_rule = 'JSON';
+SELECT * FROM format(CustomSeparated, 'a UInt8, b UInt8', '1;2),(3;4\n') SETTINGS format_custom_escaping_rule = 'Quoted';
+-- expect:
+-- 1;2,"a;b"
+-- 1	(2,'a;b')
+-- 5" disk	(1,2)
+-- a,b	1
+-- error 27
+-- error 27
+
+-- case vertical_totals_and_extremes: one empty line stands between them
+SELECT count() AS c WITH TOTALS SETTINGS extremes = 1 FORMAT Vertical;
+-- expect:
+-- Row 1:
+-- ──────
+-- c: 1
+--
+--
+-- Totals:
+-- ───────
+-- c: 1
+--
+-- Min:
+-- ────
+-- c: 1
+--
+-- Max:
+-- ────
+-- c: 1
+
 -- case custom_separated_commas: under the rule CSV, a comma is text beside a longer delimiter
 SET format_custom_field_delimiter = '||', format_custom_escaping_rule = 'CSV';
 SELECT * FROM format(CustomSeparated, 's String, t String', 'a,b"||"c,d"\n');

@@ -209,13 +209,7 @@ public interface BatchReader extends AutoCloseable {
                 name),
             name,
             table,
-            new Options(
-                options.zone(),
-                options.batchRows(),
-                options.skipUnknown(),
-                options.surroundings(),
-                layout.settings(),
-                options.columns()),
+            options,
             allocator);
       }
       case VALUES -> new ValuesReader(in, name, table, options, allocator);

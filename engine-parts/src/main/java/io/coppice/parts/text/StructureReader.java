@@ -65,7 +65,7 @@ public final class StructureReader {
           CustomAsRows.formatOfRows(given, layout),
           new BufferedInputStream(new ByteArrayInputStream(rows)),
           name,
-          layout.settings(),
+          settings,
           allocator);
     }
     DataFormat format = JsonAsRows.formatOfRows(given);

@@ -7,12 +7,7 @@ import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.ValueText.Style;
 
-/**
- * The escaping rule and the delimiters of the format CustomSeparated.
- *
- * @param settings with the delimiter of fields as that of CSV, if it can be one, because the
- *     elements of a tuple are fields there
- */
+/** The escaping rule and the delimiters of the format CustomSeparated. */
 public record CustomLayout(Style style, FormatSettings settings) {
 
   /** Reads the settings. Fails by BAD_ARGUMENTS for a rule that is not served. */
@@ -32,11 +27,7 @@ public record CustomLayout(Style style, FormatSettings settings) {
                       + " JSON and Raw",
                   rule);
         };
-    String field = given.text(FormatSetting.CUSTOM_FIELD);
-    return new CustomLayout(
-        style,
-        given.with(
-            FormatSetting.CSV_DELIMITER, field.matches("[\\p{ASCII}&&[^\"\n\r]]") ? field : ","));
+    return new CustomLayout(style, given);
   }
 
   /** The bytes of a delimiter. */

@@ -33,8 +33,7 @@ public final class CustomAsRows extends InputStream {
   private final byte[] last;
   private final int separator;
 
-  /** Whether a field of the rule CSV may have the separator as text without quotes. */
-  private final boolean addsQuotes;
+  private final boolean hasTuples;
 
   private final TextBuffer text = new TextBuffer();
 
@@ -48,7 +47,7 @@ public final class CustomAsRows extends InputStream {
   private boolean ended;
 
   /**
-   * @param hasTuples whether a column is a tuple, whose elements the rule CSV divides by commas
+   * @param hasTuples whether a column is a tuple, whose elements the rule CSV divides as CSV does
    * @param in is borrowed
    */
   public CustomAsRows(CustomLayout layout, boolean hasTuples, InputStream in, String name) {
@@ -65,7 +64,7 @@ public final class CustomAsRows extends InputStream {
         style == Style.CSV
             ? layout.settings().text(FormatSetting.CSV_DELIMITER).charAt(0)
             : style == Style.TSV || style == Style.RAW ? '\t' : ',';
-    addsQuotes = style == Style.CSV && !hasTuples;
+    this.hasTuples = hasTuples;
     ahead =
         Heap.bytes(
             8192
@@ -168,14 +167,19 @@ public final class CustomAsRows extends InputStream {
         text.put(ahead[at++]);
       } else if (quotes && c == quote) {
         quoted = !quoted;
+      } else if (style == Style.CSV && hasTuples && !quoted && c == separator) {
+        quotes = has(1) && ahead[at] == quote; // the next element of a tuple
       } else if (nests && !quoted) {
         depth += c == '[' || c == '{' || c == '(' ? 1 : c == ']' || c == '}' || c == ')' ? -1 : 0;
+        if (depth < 0 || depth == 0 && c == separator) {
+          throw lacking(field);
+        }
       }
       if (text.size() > RecordInput.MAX_RECORD_BYTES) {
         throw broken("it has more than " + RecordInput.MAX_RECORD_BYTES + " bytes");
       }
     }
-    if (addsQuotes && !quotes) {
+    if (style == Style.CSV && !quotes && !hasTuples) {
       quoteIfDivided(start);
     }
   }

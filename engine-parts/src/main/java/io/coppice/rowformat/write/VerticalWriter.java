@@ -22,6 +22,7 @@ public final class VerticalWriter extends RowTextWriter {
   private final long most;
   private final long threshold;
   private boolean cut;
+  private boolean hasTotals;
 
   public VerticalWriter(OutputStream out, Schema schema, Options options) {
     super(out);
@@ -70,11 +71,12 @@ public final class VerticalWriter extends RowTextWriter {
   @Override
   public void totals(VectorSchemaRoot row) {
     special("\n\nTotals:\n───────\n", row, 0);
+    hasTotals = true;
   }
 
   @Override
   public void extremes(VectorSchemaRoot rows) {
-    special("\n\nMin:\n────\n", rows, 0);
+    special((hasTotals ? "" : "\n") + "\nMin:\n────\n", rows, 0);
     special("\nMax:\n────\n", rows, 1);
   }
 
