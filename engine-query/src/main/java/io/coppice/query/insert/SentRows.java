@@ -13,8 +13,10 @@ import io.coppice.parts.text.StructureReader;
 import io.coppice.query.InputTable;
 import io.coppice.query.analyze.TableFunctions;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.UnionRows;
 import io.coppice.query.file.LocalPaths;
 import io.coppice.query.source.ReaderRows;
 import java.io.EOFException;
@@ -23,7 +25,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -123,35 +124,48 @@ final class SentRows implements AutoCloseable {
 
   /** The rows, which the caller counts and closes. A query may be planned without reading them. */
   Rows rows() {
-    return new Rows() {
-      /** Null before the first batch. */
-      private Rows from;
+    return new LazyRows(this::open);
+  }
 
-      @Override
-      public List<OutputColumn> columns() {
-        return columns;
-      }
+  private interface Opening {
+    Rows open() throws IOException;
+  }
 
-      @Override
-      public boolean next() throws IOException {
-        if (from == null) {
-          from = open();
-        }
-        return from.next();
-      }
+  /** Rows that are opened when their first batch is wanted. */
+  private final class LazyRows implements Rows {
+    private final Opening opening;
 
-      @Override
-      public VectorSchemaRoot batch() {
-        return from.batch();
-      }
+    /** Null before the first batch. */
+    private Rows from;
 
-      @Override
-      public void close() throws IOException {
-        Rows open = from;
-        from = null;
-        Closing.all(Stream.ofNullable(open).toList());
+    LazyRows(Opening opening) {
+      this.opening = opening;
+    }
+
+    @Override
+    public List<OutputColumn> columns() {
+      return columns;
+    }
+
+    @Override
+    public boolean next() throws IOException {
+      if (from == null) {
+        from = opening.open();
       }
-    };
+      return from.next();
+    }
+
+    @Override
+    public VectorSchemaRoot batch() {
+      return from.batch();
+    }
+
+    @Override
+    public void close() throws IOException {
+      Rows open = from;
+      from = null;
+      Closing.all(Stream.ofNullable(open).toList());
+    }
   }
 
   private Rows open() throws IOException {
@@ -180,66 +194,33 @@ final class SentRows implements AutoCloseable {
           };
       return read(Inserts.format(insert), borrowed, Inserts.DATA);
     }
-    return new InfileRows(LocalPaths.ANYWHERE.require(insert.infile().get()).iterator());
+    return new UnionRows(
+        LocalPaths.ANYWHERE.require(insert.infile().get()).stream().map(this::rowsOf).toList());
   }
 
-  /** The rows of FROM INFILE. One file is open at a time. */
-  private final class InfileRows implements Rows {
-    private final Iterator<Path> files;
-
-    /** Null between files. */
-    private Rows rows;
-
-    private Path file;
-
-    InfileRows(Iterator<Path> files) {
-      this.files = files;
-    }
-
-    @Override
-    public List<OutputColumn> columns() {
-      return columns;
-    }
-
-    @Override
-    public boolean next() throws IOException {
-      try {
-        while (rows == null || !rows.next()) {
-          close();
-          if (!files.hasNext()) {
-            return false;
-          }
-          file = files.next();
-          openFile();
+  /** The rows of a file of FROM INFILE, which is open only while they are read. */
+  private Rows rowsOf(Path file) {
+    return new ForwardedRows(new LazyRows(() -> read(file))) {
+      @Override
+      public boolean next() throws IOException {
+        try {
+          return from.next();
+        } catch (EOFException | ZipException e) {
+          throw new EngineException(
+              ErrorCode.CANNOT_READ_ALL_DATA, file + " is cut or damaged: " + e.getMessage(), e);
         }
-        return true;
-      } catch (EOFException | ZipException e) {
-        throw new EngineException(
-            ErrorCode.CANNOT_READ_ALL_DATA, file + " is cut or damaged: " + e.getMessage(), e);
       }
-    }
+    };
+  }
 
-    private void openFile() throws IOException {
-      DataFormat format = Inserts.format(insert, file);
-      InputStream in = LocalPaths.open(file, insert.compression().orElse("auto"));
-      try {
-        rows = read(format, in, file.toString());
-      } catch (RuntimeException | Error e) {
-        in.close();
-        throw e;
-      }
-    }
-
-    @Override
-    public VectorSchemaRoot batch() {
-      return rows.batch();
-    }
-
-    @Override
-    public void close() throws IOException {
-      Rows open = rows;
-      rows = null;
-      Closing.all(Stream.ofNullable(open).toList());
+  private Rows read(Path file) throws IOException {
+    DataFormat format = Inserts.format(insert, file);
+    InputStream in = LocalPaths.open(file, insert.compression().orElse("auto"));
+    try {
+      return read(format, in, file.toString());
+    } catch (RuntimeException | Error e) {
+      in.close();
+      throw e;
     }
   }
 

@@ -39,6 +39,7 @@ public final class ReaderRows implements Rows {
   private final Context context;
   private final List<OutputColumn> columns;
   private final TableDefinition table;
+  private final Map<String, DataType> types = new HashMap<>();
   private final BatchReader reader;
   private final InputStream in;
   private VectorSchemaRoot read;
@@ -55,6 +56,7 @@ public final class ReaderRows implements Rows {
     this.context = context;
     this.columns = columns;
     this.table = table;
+    table.columns().forEach(column -> types.put(column.name(), column.type()));
     this.reader = reader;
     this.in = in;
   }
@@ -105,7 +107,10 @@ public final class ReaderRows implements Rows {
       return false;
     }
     read = given.get();
-    Map<String, FieldVector> vectors = new HashMap<>();
+    Map<String, Typed> vectors = new HashMap<>();
+    for (Field field : read.getSchema().getFields()) {
+      vectors.put(field.getName(), new Typed(read.getVector(field), ArrowMapping.typeOf(field)));
+    }
     List<FieldVector> all = columns.stream().map(column -> vector(column, vectors)).toList();
     batch = Batches.of(Batches.schema(columns), all, read.getRowCount());
     return true;
@@ -114,30 +119,31 @@ public final class ReaderRows implements Rows {
   /**
    * A column of the input in the type that is wanted, or what stands for one that is lacking.
    *
-   * @param known the columns so far. Each is made once, so that a default sees the others' values
+   * @param known the columns of the input, and those made so far. Each is made once, so that a
+   *     default sees the others' values
    */
-  private FieldVector vector(OutputColumn column, Map<String, FieldVector> known) {
-    FieldVector vector = known.get(column.name());
-    if (vector == null) {
-      vector = read.getVector(column.name());
-      if (vector == null || !ArrowMapping.typeOf(vector.getField()).equals(column.type())) {
-        vector = vector == null ? missing(column, known) : converted(column, vector.getField());
-      }
-      known.put(column.name(), vector);
+  private FieldVector vector(OutputColumn column, Map<String, Typed> known) {
+    Typed given = known.get(column.name());
+    if (given != null && given.type().equals(column.type())) {
+      return given.vector();
     }
+    FieldVector vector = given == null ? missing(column, known) : converted(column, given.type());
+    known.put(column.name(), new Typed(vector, column.type()));
     return vector;
   }
 
-  private FieldVector converted(OutputColumn column, Field given) {
+  private record Typed(FieldVector vector, DataType type) {}
+
+  private FieldVector converted(OutputColumn column, DataType given) {
     return evaluated(
         context
-            .compiler(Map.of(column.name(), ArrowMapping.typeOf(given)))
+            .compiler(Map.of(column.name(), given))
             .compile(ExpressionCompiler.stored(Identifier.of(column.name()), column.type())),
         read,
         column);
   }
 
-  private FieldVector missing(OutputColumn column, Map<String, FieldVector> known) {
+  private FieldVector missing(OutputColumn column, Map<String, Typed> known) {
     Optional<Expression> value = table.column(column.name()).flatMap(ColumnDefinition::expression);
     if (value.isEmpty()) {
       FieldVector vector =
@@ -148,8 +154,7 @@ public final class ReaderRows implements Rows {
       Vectors.finish(vector, read.getRowCount());
       return vector;
     }
-    Map<String, DataType> types = new HashMap<>();
-    table.columns().forEach(one -> types.put(one.name(), one.type()));
+
     TypedExpression compiled =
         context.compiler(types).compile(ExpressionCompiler.stored(value.get(), column.type()));
     List<OutputColumn> needed =
