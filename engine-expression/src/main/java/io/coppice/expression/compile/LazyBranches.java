@@ -23,14 +23,14 @@ import java.util.Set;
  */
 public final class LazyBranches {
 
-  private final Set<String> needed = new HashSet<>();
+  private final Set<TypedExpression> needed = new HashSet<>();
 
   private LazyBranches(TypedExpression condition) {
     collect(condition);
   }
 
   private void collect(TypedExpression expression) {
-    if (expression instanceof FunctionResult function && needed.add(function.text())) {
+    if (expression instanceof FunctionResult function && needed.add(function)) {
       function.arguments().forEach(this::collect);
     }
   }
@@ -72,7 +72,7 @@ public final class LazyBranches {
   }
 
   private boolean lazy(TypedExpression expression) {
-    if (!(expression instanceof FunctionResult function) || needed.contains(function.text())) {
+    if (!(expression instanceof FunctionResult function) || needed.contains(function)) {
       return false;
     }
     return dear(function) || function.arguments().stream().anyMatch(this::lazy);

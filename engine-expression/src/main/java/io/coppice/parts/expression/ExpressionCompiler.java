@@ -410,7 +410,7 @@ public final class ExpressionCompiler {
     String text = canonical(name, arguments);
     TypedExpression.FunctionResult result =
         new TypedExpression.FunctionResult(
-            name, arguments, LazyBranches.of(name, arguments, resolved), text);
+            name, arguments, LazyBranches.of(name, arguments, resolved), text, null, bindings(set));
     boolean constant = arguments.stream().allMatch(a -> a.constantValue().isPresent());
     if (constant && (deterministic || resolved.sameForAll())) {
       return folded(result);
@@ -418,7 +418,12 @@ public final class ExpressionCompiler {
     return result;
   }
 
-  /** The body has a batch of its own, because equal texts outside it may have other values. */
+  /** The zone and the settings that a call is resolved in, and its set or lambda parameters. */
+  private List<?> bindings(Object own) {
+    return List.of(own, defaultZone, surroundings.settings());
+  }
+
+  /** A call whose body is compiled under the settings that it names. */
   private TypedExpression pinned(FunctionCall call) {
     TypedExpression body =
         in(PinnedSettings.surroundings(call, surroundings)).compile(PinnedSettings.body(call));
@@ -442,7 +447,8 @@ public final class ExpressionCompiler {
         names.stream().map(name -> column(Identifier.of(name))).toList(),
         resolved,
         call.text(),
-        body);
+        body,
+        List.of());
   }
 
   /** Whether an expression asks for a column, though its value is folded here. */
@@ -555,7 +561,8 @@ public final class ExpressionCompiler {
       arguments.add(column(Identifier.of(column)));
     }
     TypedExpression.FunctionResult result =
-        new TypedExpression.FunctionResult(name, arguments, resolved, text, body);
+        new TypedExpression.FunctionResult(
+            name, arguments, resolved, text, body, bindings(parameters));
     boolean constant = arguments.stream().allMatch(a -> a.constantValue().isPresent());
     return constant && body.repeatable() ? folded(result) : result;
   }

@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.ArgumentTest;
 import io.coppice.expression.call.Function;
+import io.coppice.expression.compile.ConstantEquality;
 import io.coppice.expression.compile.DeclaredTypes;
 import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.ShortCircuit;
@@ -38,6 +39,7 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.arrow.memory.ArrowBuf;
@@ -53,6 +55,9 @@ import org.apache.arrow.vector.types.pojo.Field;
 /**
  * An expression with its types known, ready to run on batches. Immutable; any thread may evaluate
  * it. Made by {@link ExpressionCompiler}.
+ *
+ * <p>Equal expressions have the same values over one batch. They have the same structure and types,
+ * and are bound to the same sets, dictionaries, settings and zone.
  */
 public abstract sealed class TypedExpression {
   /** The work of resolving one node, beside that of printing it. */
@@ -80,7 +85,7 @@ public abstract sealed class TypedExpression {
     return declaredType;
   }
 
-  /** Canonical text; two expressions of the same text over the same schema are the same. */
+  /** Canonical text, for names and messages. Different expressions may have the same text. */
   public final String text() {
     return text;
   }
@@ -146,14 +151,14 @@ public abstract sealed class TypedExpression {
     if (this instanceof ColumnReference reference) {
       return batch.require(reference.name);
     }
-    BatchColumn column = batch.results.get(text);
+    BatchColumn column = batch.results.get(this);
     if (column == null) {
       CodedValues coded = batch.memory.lendingTo(() -> coded(batch));
       column =
           coded != null
               ? BatchColumn.of(coded, type, batch.memory)
               : flatColumn(valuesOf(batch), batch);
-      batch.results.put(text, column);
+      batch.results.put(this, column);
     }
     return column;
   }
@@ -330,9 +335,9 @@ public abstract sealed class TypedExpression {
     private boolean retry;
     private final ScratchArrays scratch;
     private final Map<String, Values> read = new HashMap<>();
-    private final Map<String, Values> computed = new HashMap<>();
-    private final Map<String, CodedValues> coded = new HashMap<>();
-    private final Map<String, BatchColumn> results = new HashMap<>();
+    private final Map<TypedExpression, Values> computed = new HashMap<>();
+    private final Map<TypedExpression, CodedValues> coded = new HashMap<>();
+    private final Map<TypedExpression, BatchColumn> results = new HashMap<>();
 
     /** The buffers that the vectors had when they were read. */
     private final Map<ValueVector, ArrowBuf> buffers = new IdentityHashMap<>(4);
@@ -405,7 +410,7 @@ public abstract sealed class TypedExpression {
         if (!call.repeatable
             && call.arguments.stream().allMatch(one -> one.constantValue().isPresent())) {
           Values all = call.values(this);
-          to.computed.put(call.text(), all.constant() ? all : all.pick(some, some.length));
+          to.computed.put(call, all.constant() ? all : all.pick(some, some.length));
         }
         call.arguments.forEach(argument -> pick(argument, some, to));
       }
@@ -525,6 +530,18 @@ public abstract sealed class TypedExpression {
     }
 
     @Override
+    public boolean equals(Object other) {
+      return other instanceof ColumnReference column
+          && name.equals(column.name)
+          && type().equals(column.type());
+    }
+
+    @Override
+    public int hashCode() {
+      return name.hashCode();
+    }
+
+    @Override
     void collectColumns(Set<String> columns) {
       columns.add(name);
     }
@@ -565,6 +582,20 @@ public abstract sealed class TypedExpression {
       return Optional.of(value);
     }
 
+    /** The spelling counts too, so {@code rand(1 + 1)} and {@code rand(2)} are separate draws. */
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Constant constant
+          && text().equals(constant.text())
+          && declaredType().equals(constant.declaredType())
+          && ConstantEquality.same(value, constant.value);
+    }
+
+    @Override
+    public int hashCode() {
+      return text().hashCode();
+    }
+
     @Override
     void collectColumns(Set<String> columns) {}
 
@@ -602,24 +633,39 @@ public abstract sealed class TypedExpression {
     private final boolean boundedCost;
 
     private final DictionaryEvaluation byDictionary;
+    private final TypedExpression body;
+    private final List<?> bindings;
+    private final int hash;
 
+    /** A call that equals only calls with the same kernel. */
     @Internal
     public FunctionResult(
         String function, List<TypedExpression> arguments, Function.Resolved resolved, String text) {
-      this(function, arguments, resolved, text, null);
+      this(function, arguments, resolved, text, null, List.of(resolved.kernel()));
     }
 
-    /** A function that evaluates the body of a lambda, unless that is null. */
-    FunctionResult(
+    /**
+     * A call that shares its result with equal calls.
+     *
+     * @param body of the lambda that it evaluates, or null
+     * @param bindings everything else that the kernel depends on, compared by {@code equals}
+     */
+    @Internal
+    public FunctionResult(
         String function,
         List<TypedExpression> arguments,
         Function.Resolved resolved,
         String text,
-        TypedExpression body) {
+        TypedExpression body,
+        List<?> bindings) {
       super(resolved.type(), DeclaredTypes.of(function, arguments, resolved.type()), text);
       this.function = function;
       this.arguments = List.copyOf(arguments);
       this.resolved = resolved;
+      this.body = body;
+      this.bindings = bindings;
+      this.hash =
+          31 * (31 * function.hashCode() + this.arguments.hashCode()) + Objects.hashCode(body);
       boolean same =
           (body == null || body.repeatable())
               && FunctionRegistry.instance().deterministic(function);
@@ -636,6 +682,23 @@ public abstract sealed class TypedExpression {
       this.repeatable = same;
       this.boundedCost = bounded;
       this.byDictionary = new DictionaryEvaluation(this);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return this == other
+          || (other instanceof FunctionResult call
+              && hash == call.hash
+              && function.equals(call.function)
+              && type().equals(call.type())
+              && arguments.equals(call.arguments)
+              && Objects.equals(body, call.body)
+              && bindings.equals(call.bindings));
+    }
+
+    @Override
+    public int hashCode() {
+      return hash;
     }
 
     DictionaryEvaluation byDictionary() {
@@ -668,10 +731,10 @@ public abstract sealed class TypedExpression {
       if (!byDictionary.isPossible()) {
         return null;
       }
-      if (!batch.coded.containsKey(text())) {
-        batch.coded.put(text(), byDictionary.of(batch, batch.ofDictionaries));
+      if (!batch.coded.containsKey(this)) {
+        batch.coded.put(this, byDictionary.of(batch, batch.ofDictionaries));
       }
-      return batch.coded.get(text());
+      return batch.coded.get(this);
     }
 
     @Override
@@ -766,7 +829,7 @@ public abstract sealed class TypedExpression {
       if (function.equals("indexHint")) {
         return Values.Longs.constant(1); // its arguments are for indexes, and may fail for a row
       }
-      Values known = batch.computed.get(text());
+      Values known = batch.computed.get(this);
       if (known == null) {
         CodedValues coded = coded(batch);
         known = coded == null ? null : coded.decode();
@@ -785,7 +848,7 @@ public abstract sealed class TypedExpression {
         }
         known = run(values, batch.rows());
       }
-      batch.computed.put(text(), known);
+      batch.computed.put(this, known);
       return known;
     }
   }

@@ -128,7 +128,7 @@ public final class ValueSet implements QueryBody {
   /**
    * An empty set.
    *
-   * @param name tells it from other sets in the same expression
+   * @param name is printed for it; other sets may have the same name
    * @param columns the types of the query's columns; several make a tuple
    * @param account is told each growth in bytes, and may refuse it by throwing
    */

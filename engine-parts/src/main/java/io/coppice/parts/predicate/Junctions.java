@@ -35,7 +35,7 @@ final class Junctions {
   Predicate join(boolean and, List<Predicate> given) {
     Predicate decisive = and ? FALSE : TRUE;
     Predicate neutral = and ? TRUE : FALSE;
-    Map<String, Predicate> distinct = new LinkedHashMap<>();
+    Map<Expression, Predicate> distinct = new LinkedHashMap<>();
     for (Predicate one : given) {
       boolean nested = and ? one instanceof Predicate.And : one instanceof Predicate.Or;
       for (Predicate each : nested ? one.operands() : List.of(one)) {
@@ -43,7 +43,7 @@ final class Junctions {
           return decisive;
         }
         if (!each.equals(neutral)) {
-          distinct.putIfAbsent(each.expression().text(), each);
+          distinct.putIfAbsent(each.expression(), each);
         }
       }
     }

@@ -101,7 +101,7 @@ public final class WindowPlan {
   private int input(Expression expression) {
     TypedExpression compiled = compiler.compile(expression);
     for (int i = 0; i < inputs.size(); i++) {
-      if (inputs.get(i).text().equals(compiled.text())) {
+      if (inputs.get(i).equals(compiled)) {
         return i;
       }
     }

@@ -54,8 +54,7 @@ final class Grouping {
 
   private int place(TypedExpression expression) {
     for (int i = 0; i < inputs.size(); i++) {
-      TypedExpression input = inputs.get(i);
-      if (input.getClass() == expression.getClass() && input.text().equals(expression.text())) {
+      if (inputs.get(i).equals(expression)) {
         return i;
       }
     }

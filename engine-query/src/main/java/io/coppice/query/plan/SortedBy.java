@@ -291,9 +291,9 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
     if (!Expressions.any(term.value, given.value::equals)) {
       return false;
     }
-    String argument = compiler.compile(given.value).text();
+    TypedExpression argument = compiler.compile(given.value);
     boolean descending = term.descending;
-    while (!value.text().equals(argument)) {
+    while (!value.equals(argument)) {
       if (!(value instanceof TypedExpression.FunctionResult call) || !isWhole(call.type())) {
         return false;
       }

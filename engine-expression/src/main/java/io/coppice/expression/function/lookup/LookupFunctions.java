@@ -430,7 +430,7 @@ public final class LookupFunctions {
         });
   }
 
-  /** Its text tells it from all other calls, because equal texts are computed once. */
+  /** A call that is bound to the dictionary, and to the variant that says what it reads there. */
   private TypedExpression result(
       List<TypedExpression> keys, String variant, DataType type, Kernel kernel) {
     String text =
@@ -442,7 +442,8 @@ public final class LookupFunctions {
                     name + "(" + Identifiers.quoteString(shape.name() + " " + variant) + ", ",
                     ")"));
     TypedExpression.FunctionResult result =
-        new TypedExpression.FunctionResult(name, keys, new Function.Resolved(type, kernel), text);
+        new TypedExpression.FunctionResult(
+            name, keys, new Function.Resolved(type, kernel), text, null, List.of(shape, variant));
     return keys.stream().allMatch(key -> key.constantValue().isPresent())
         ? compiler.folded(result)
         : result;
