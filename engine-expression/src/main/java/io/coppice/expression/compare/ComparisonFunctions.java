@@ -3,6 +3,7 @@ package io.coppice.expression.compare;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_COMPARISON;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.TAKES_SET;
 
 import io.coppice.base.bytes.ByteWriter;
@@ -60,33 +61,52 @@ public final class ComparisonFunctions {
   public static void register(Family family) {
     String pairs = "(Int32, Int32) | (Float64, 0.5) | (String, String)";
     Family eager = family.with(EAGER);
-    eager.add("equals" + pairs, "The operator `=`.", "equals(1, 2) => 0", of(Sign.EQUALS));
     eager.add(
-        "notEquals" + pairs, "The operator `!=`.", "notEquals(1, 2) => 1", of(Sign.NOT_EQUALS));
-    eager.add("less" + pairs, "The operator `<`.", "less(1, 2) => 1", of(Sign.LESS));
+        "equals" + pairs,
+        "The operator `=`.",
+        "equals(1, 2) => 0",
+        of(Sign.EQUALS),
+        SAFE_COMPARISON);
+    eager.add(
+        "notEquals" + pairs,
+        "The operator `!=`.",
+        "notEquals(1, 2) => 1",
+        of(Sign.NOT_EQUALS),
+        SAFE_COMPARISON);
+    eager.add(
+        "less" + pairs, "The operator `<`.", "less(1, 2) => 1", of(Sign.LESS), SAFE_COMPARISON);
     eager.add(
         "lessOrEquals" + pairs,
         "The operator `<=`.",
         "lessOrEquals(2, 2) => 1",
-        of(Sign.LESS_OR_EQUALS));
-    eager.add("greater" + pairs, "The operator `>`.", "greater(1, 2) => 0", of(Sign.GREATER));
+        of(Sign.LESS_OR_EQUALS),
+        SAFE_COMPARISON);
+    eager.add(
+        "greater" + pairs,
+        "The operator `>`.",
+        "greater(1, 2) => 0",
+        of(Sign.GREATER),
+        SAFE_COMPARISON);
     eager.add(
         "greaterOrEquals" + pairs,
         "The operator `>=`.",
         "greaterOrEquals(2, 2) => 1",
-        of(Sign.GREATER_OR_EQUALS));
+        of(Sign.GREATER_OR_EQUALS),
+        SAFE_COMPARISON);
     eager.add(
         "isNotDistinctFrom(Nullable(Int32), Nullable(Int32))",
         "Equality in which NULL equals NULL.",
         "isNotDistinctFrom(NULL, NULL) => 1",
         call -> notDistinct(call, true),
-        HANDLES_NULLS);
+        HANDLES_NULLS,
+        SAFE_COMPARISON);
     eager.add(
         "isDistinctFrom(Nullable(Int32), Nullable(Int32))",
         "Inequality in which NULL equals NULL.",
         "isDistinctFrom(1, NULL) => 1",
         call -> notDistinct(call, false),
-        HANDLES_NULLS);
+        HANDLES_NULLS,
+        SAFE_COMPARISON);
     Family sets = eager.with(PASSES_NULLS, TAKES_SET);
     String members = "(small, const (1, 3, 5)) | (word, const ('red', 'blue'))";
     Function in = call -> withNullMembers(call, in(call, true));

@@ -32,6 +32,7 @@ import io.coppice.expression.vector.Selection;
 import io.coppice.expression.vector.ValueSizes;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -608,23 +609,6 @@ public abstract sealed class TypedExpression {
 
   /** A function of other expressions. */
   public static final class FunctionResult extends TypedExpression {
-    /** Functions whose result is as long as a number among their arguments says. */
-    private static final Set<String> SIZED_BY_NUMBERS =
-        Set.of(
-            "range",
-            "arrayWithConstant",
-            "arrayResize",
-            "mapPopulateSeries",
-            "timeSlots",
-            "repeat",
-            "space",
-            "leftPad",
-            "rightPad",
-            "leftPadUTF8",
-            "rightPadUTF8",
-            "randomString",
-            "randomStringUTF8",
-            "randomPrintableASCII");
 
     private final String function;
     private final List<TypedExpression> arguments;
@@ -670,7 +654,7 @@ public abstract sealed class TypedExpression {
           (body == null || body.repeatable())
               && FunctionRegistry.instance().deterministic(function);
       boolean bounded = body == null || body.boundedCost();
-      boolean sized = SIZED_BY_NUMBERS.contains(function);
+      boolean sized = Functions.has(function, Trait.SIZED_BY_NUMBERS);
       for (TypedExpression argument : arguments) {
         same &= argument.repeatable();
         bounded &=

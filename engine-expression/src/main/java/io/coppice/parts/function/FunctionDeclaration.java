@@ -1,5 +1,6 @@
 package io.coppice.parts.function;
 
+import io.coppice.base.check.Internal;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -70,7 +71,43 @@ public final class FunctionDeclaration {
     /** Its second argument is a set: a list, a subquery or a table. */
     TAKES_SET,
     /** Depends on the blocks that rows come in, or on their order, so one thread computes it. */
-    BLOCK
+    BLOCK,
+    /** Its result is as long as a number among its arguments says. */
+    @Internal
+    SIZED_BY_NUMBERS,
+    /** Fails for no value. A function without this or a trait {@code SAFE_…} can fail for any. */
+    @Internal
+    NEVER_FAILS,
+    /** Cannot fail if all arguments are integers or floats. */
+    @Internal
+    SAFE_FOR_NUMBERS,
+    /** Cannot fail if all arguments are strings. */
+    @Internal
+    SAFE_FOR_STRINGS,
+    /** Cannot fail for a string, if the further arguments are constants. */
+    @Internal
+    SAFE_ON_TEXT,
+    /** Cannot fail for a date or an instant, if the further arguments are constants. */
+    @Internal
+    SAFE_ON_TIME,
+    /** Cannot fail for an integer, if the further arguments are constants. */
+    @Internal
+    SAFE_ON_INTEGER,
+    /** Compares two values, and can fail only in converting them. */
+    @Internal
+    SAFE_COMPARISON,
+    /** Looks for constants in its first argument, and can fail only in converting that. */
+    @Internal
+    SAFE_SEARCH,
+    /** Gives one of its last two arguments, and can fail only in converting them. */
+    @Internal
+    SAFE_CHOICE,
+    /** Cannot fail for an integer and a positive constant. */
+    @Internal
+    SAFE_DIVISION,
+    /** Cannot fail if every value can be converted to the type that its second argument names. */
+    @Internal
+    SAFE_CAST
   }
 
   private final String name;

@@ -2,6 +2,7 @@ package io.coppice.merge.run;
 
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.Closing;
+import io.coppice.expression.compile.Effects;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
@@ -116,7 +117,7 @@ public final class FinalRead implements BatchStream {
   /** Whether partitions are merged with each other: it is asked for, and they can share a key. */
   static boolean together(TableDefinition table, boolean acrossPartitions) {
     return acrossPartitions
-        && !table.partitionKey().stream().allMatch(element -> byKey(table, element));
+        && !table.partitionKey().stream().allMatch(element -> ofKeyColumns(table, element));
   }
 
   /** Keeps only a range of keys. It is called before any read, and closes this if it fails. */
@@ -282,6 +283,10 @@ public final class FinalRead implements BatchStream {
    * looked at before they are merged.
    */
   public static boolean byKey(TableDefinition table, Expression condition) {
+    return Effects.isRepeatable(condition) && ofKeyColumns(table, condition);
+  }
+
+  private static boolean ofKeyColumns(TableDefinition table, Expression condition) {
     Set<String> asked = new HashSet<>();
     condition.collectNames(asked);
     Set<String> keys = new HashSet<>();

@@ -4,9 +4,9 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.check.Internal;
 import io.coppice.expression.call.AddedFunctions;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
-import io.coppice.parts.expression.ExpressionCompiler;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -50,7 +50,8 @@ public final class ConditionCache {
 
   /** The entries of a condition; empty if its answer may change or is not told by its text. */
   Optional<Entries> of(Expression condition, List<ColumnPlan> columns, ZoneId zone) {
-    if (!isSelfContained(condition)) {
+    // Constants are folded under their text, so today() must not be among them.
+    if (!Effects.isDeterministic(condition) || !isSelfContained(condition)) {
       return Optional.empty();
     }
     StringBuilder text =
@@ -62,15 +63,14 @@ public final class ConditionCache {
         : Optional.of(new Entries(text.toString(), columns));
   }
 
-  /** Constants are folded under their text, so today() must not be among them. */
+  /** Whether an expression has no subquery or set, whose rows its text does not show. */
   private static boolean isSelfContained(Expression expression) {
     Expression bare = expression.bare();
     boolean known =
-        bare instanceof Expression.FunctionCall call
-            ? ExpressionCompiler.deterministic(call.name())
-            : bare instanceof Literal
-                || bare instanceof Expression.Identifier
-                || bare instanceof Expression.Lambda;
+        bare instanceof Expression.FunctionCall
+            || bare instanceof Literal
+            || bare instanceof Expression.Identifier
+            || bare instanceof Expression.Lambda;
     return known && bare.children().stream().allMatch(ConditionCache::isSelfContained);
   }
 

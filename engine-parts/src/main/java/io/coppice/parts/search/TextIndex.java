@@ -2,6 +2,7 @@ package io.coppice.parts.search;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -119,7 +120,7 @@ public final class TextIndex {
     if (!gives
         || !(function instanceof FunctionCall)
         || compiled.columns().isEmpty()
-        || !deterministic(function)) {
+        || !Effects.isDeterministic(function)) {
       throw EngineException.of(
           ErrorCode.INCORRECT_QUERY,
           "the %s %s is not a deterministic function of %s that gives a string",
@@ -132,12 +133,6 @@ public final class TextIndex {
 
   private Expression ofValue(Expression function) {
     return function.equals(subject) ? VALUE : Forms.withChildren(function, this::ofValue);
-  }
-
-  private static boolean deterministic(Expression expression) {
-    return (!(expression instanceof FunctionCall call)
-            || ExpressionCompiler.deterministic(call.name()))
-        && expression.children().stream().allMatch(TextIndex::deterministic);
   }
 
   public CreateTable.Index declared() {

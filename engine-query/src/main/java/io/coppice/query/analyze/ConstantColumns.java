@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -60,7 +61,7 @@ record ConstantColumns(Map<String, Expression> values) {
     for (PlanNode.Project.Item item : project.items()) {
       if (seen.add(item.column().name())
           && input.values.keySet().containsAll(item.compiled().columns())
-          && Expressions.deterministic(item.expression())
+          && Effects.isRepeatable(item.expression())
           && !Expressions.any(item.expression(), ConstantColumns::materializes)) {
         Expression value = input.writtenOut(item.expression());
         if (size(value) <= MAX_PARTS) {

@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -254,7 +255,7 @@ final class CorrelatedSubquery {
     Map<Expression, Expression> keys = new LinkedHashMap<>();
     for (Expression condition : on) {
       if (!(condition instanceof FunctionCall call && call.name().equals("equals"))
-          || !Expressions.deterministic(call)) {
+          || !Effects.isRepeatable(call)) {
         return Optional.empty();
       }
       int own = inner.test(call.arguments().get(0)) ? 0 : 1;

@@ -3,6 +3,7 @@ package io.coppice.query.analyze;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -170,7 +171,7 @@ final class MergeTableSource extends DeclaredSource {
                 && call.arguments().size() == 1
             ? call.arguments().get(0)
             : condition;
-    if (!Expressions.deterministic(test) || !nameColumns.containsAll(Conjuncts.names(test))) {
+    if (!Effects.isRepeatable(test) || !nameColumns.containsAll(Conjuncts.names(test))) {
       return Optional.empty();
     }
     try {

@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.Asterisk;
@@ -31,7 +32,6 @@ import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.clause.WindowAnalyzer;
 import io.coppice.query.clause.WindowPlan;
 import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.Trees;
@@ -105,7 +105,7 @@ public final class NameResolver {
 
   private static boolean isConstant(Expression resolved) {
     return !Trees.hasColumns(resolved)
-        && Expressions.deterministic(resolved)
+        && Effects.isRepeatable(resolved)
         && !AggregatePlan.in(resolved)
         && !WindowAnalyzer.in(resolved)
         && !ArrayExpansions.in(resolved);
@@ -358,9 +358,7 @@ public final class NameResolver {
     }
     if (expression instanceof FunctionCall call) {
       Optional<Expression> ofSession = subqueries.ofSession(call);
-      if (ofSession.isPresent()
-          || !ExpressionCompiler.deterministic(call.name())
-          || Functions.has(call.name(), Trait.LOOKUP)) {
+      if (ofSession.isPresent() || !ExpressionCompiler.deterministic(call.name())) {
         subqueries.dependOnStatement();
       }
       return ofSession.orElseGet(() -> withNeededConstants(call(call)));

@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.parts.search.TextIndex;
@@ -13,7 +14,6 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.physical.PhysicalPlanner;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
-import io.coppice.query.plan.SafeConditions;
 import io.coppice.query.plan.SearchedIndex;
 import io.coppice.query.source.ColumnSupply;
 import io.coppice.query.source.DeclaredColumns;
@@ -29,7 +29,7 @@ import java.util.Optional;
  * and columns.
  *
  * <p>A condition enters it only in a form that means the same under its settings. In a query with
- * rights of its own, a condition moves only as far as it {@link SafeConditions cannot fail}.
+ * rights of its own, a condition moves only as far as it {@link SafeCalls cannot fail}.
  */
 abstract class QuerySource extends DeclaredSource {
   /** Whether the reader must not learn of the rows that the query leaves out. */
@@ -126,7 +126,7 @@ abstract class QuerySource extends DeclaredSource {
     SettingEffects effects =
         new SettingEffects(types(), context.surroundings(), inside.surroundings());
     List<Expression> early = new ArrayList<>();
-    SafeConditions safe = new SafeConditions(types());
+    SafeCalls safe = new SafeCalls(types());
     boolean inOrder = true;
     for (Expression condition : Conjuncts.of(context, filter)) {
       Optional<Expression> same = effects.portable(condition).filter(Conjuncts::movable);

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.Restrictions;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
@@ -22,7 +23,6 @@ import io.coppice.query.context.Context;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
-import io.coppice.query.plan.SafeConditions;
 import io.coppice.query.plan.Source;
 import io.coppice.query.source.ColumnSupply;
 import io.coppice.query.source.DeclaredColumns;
@@ -168,11 +168,10 @@ final class ReadGuard {
               relation, analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))));
       names.collect(condition);
       Expression policy = names.resolve(condition);
-      if (!SafeConditions.isComparison(condition)
-          && !Conditions.compile(neutral, policy, relation.types())
-              .type()
-              .text()
-              .matches("(\\w+\\()*(UInt8|Bool)\\)*")) {
+      if (!Conditions.compile(neutral, policy, relation.types())
+          .type()
+          .text()
+          .matches("(\\w+\\()*(UInt8|Bool)\\)*")) {
         policy = Expression.FunctionCall.of("notEquals", policy, Literal.IntegerLiteral.of(0));
       }
       Optional<TableDefinition> table =
@@ -274,7 +273,7 @@ final class ReadGuard {
     }
     List<Expression> all = new ArrayList<>(Expressions.operands("and", policy.get()));
     List<Expression> risky = new ArrayList<>();
-    SafeConditions safe = new SafeConditions(types);
+    SafeCalls safe = new SafeCalls(types);
     filter.ifPresent(
         given ->
             Expressions.operands("and", given)

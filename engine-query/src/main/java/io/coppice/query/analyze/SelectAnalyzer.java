@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
@@ -250,7 +251,7 @@ final class SelectAnalyzer {
                       one ->
                           correlations.in(one)
                               || ArrayExpansions.in(one)
-                              || !Expressions.deterministic(one)));
+                              || !Effects.isRepeatable(one)));
       where = Expressions.chain("and", late.get(true));
       rows =
           correlations.join(

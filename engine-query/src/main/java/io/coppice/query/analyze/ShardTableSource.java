@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Select;
@@ -12,7 +13,6 @@ import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
-import io.coppice.query.plan.SafeConditions;
 import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ResolvedSelect;
 import java.io.IOException;
@@ -100,7 +100,7 @@ final class ShardTableSource implements Source {
       throws IOException {
     List<Expression> sent = new ArrayList<>();
     List<Expression> late = new ArrayList<>();
-    SafeConditions safe = new SafeConditions(types());
+    SafeCalls safe = new SafeCalls(types());
     for (Expression condition :
         filter.map(all -> Expressions.operands("and", all)).orElse(List.of())) {
       boolean inOrder =

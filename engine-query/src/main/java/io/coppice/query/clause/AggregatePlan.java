@@ -2,6 +2,7 @@ package io.coppice.query.clause;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -192,7 +193,11 @@ public final class AggregatePlan {
     String name = free(ColumnNames.of(call));
     aggregates.add(
         new GroupRows.Aggregate(
-            name, function, function.name().equals("count") ? counted(arguments) : arguments));
+            name,
+            function,
+            function.name().equals("count") && !Effects.hasSideEffect(call)
+                ? counted(arguments)
+                : arguments));
     written.add(
         aggregates.get(aggregates.size() - 1).arguments().isEmpty()
             ? List.of()
@@ -250,11 +255,24 @@ public final class AggregatePlan {
     int further = all.size() - written.get(reader).size();
     return further >= 0
         && all.subList(further, all.size()).equals(written.get(reader))
-        && counted(aggregates.get(owner).arguments().subList(0, further)).isEmpty()
+        && (further == 0 || countsRowsOf(aggregates.get(reader), aggregates.get(owner), further))
         && SharedStates.follows(
             aggregates.get(reader).function(),
             aggregates.get(owner).function(),
             context.allocator());
+  }
+
+  /**
+   * Only a count ignores the owner's further arguments, and only if no NULL in them skips a row.
+   */
+  private static boolean countsRowsOf(
+      GroupRows.Aggregate reader, GroupRows.Aggregate owner, int further) {
+    return reader.function().name().startsWith("count")
+        && owner.arguments().stream()
+            .limit(further)
+            .map(TypedExpression::type)
+            .noneMatch(
+                type -> type.contains(one -> one.storage().nullable() || one.isVariantOrDynamic()));
   }
 
   /** Columns after grouping, those found so far. */

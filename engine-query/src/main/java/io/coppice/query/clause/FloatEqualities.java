@@ -1,5 +1,6 @@
 package io.coppice.query.clause;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -28,7 +29,7 @@ public final class FloatEqualities {
       return Expressions.withChildren(call, operand -> asKeys(context, operand, columns));
     }
     if (!call.name().equals("equals")
-        || !Expressions.deterministic(call)
+        || !Effects.isRepeatable(call)
         || ArrayExpansions.in(call)
         || call.arguments().stream()
             .anyMatch(one -> Needed.columns(List.of(one), columns).isEmpty())) {

@@ -1,7 +1,8 @@
 package io.coppice.query.context;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
-import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.query.plan.Expressions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,10 +30,8 @@ public final class Conjuncts {
 
   /** Whether an expression has the same value each time, and binds no names. */
   public static boolean movable(Expression expression) {
-    return !(expression instanceof Expression.Lambda)
-        && !(expression instanceof Expression.FunctionCall call
-            && !ExpressionCompiler.deterministic(call.name()))
-        && expression.children().stream().allMatch(Conjuncts::movable);
+    return Effects.isDeterministic(expression)
+        && !Expressions.any(expression, Expression.Lambda.class::isInstance);
   }
 
   public static Set<String> names(Expression expression) {

@@ -1,9 +1,8 @@
 package io.coppice.query.explain;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.parts.expression.ExpressionCompiler;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -44,7 +43,9 @@ public record PrewhereOrder(List<Expression> moved, List<Expression> left) {
     for (Expression condition : conditions) {
       Set<String> columns = columns(condition);
       boolean moves =
-          !columns.isEmpty() && columns.size() < queried.size() && deterministic(condition);
+          !columns.isEmpty()
+              && columns.size() < queried.size()
+              && Effects.isDeterministic(condition);
       (moves ? movable : left).add(condition);
     }
     Set<Integer> positions = new HashSet<>();
@@ -94,11 +95,5 @@ public record PrewhereOrder(List<Expression> moved, List<Expression> left) {
       names.add(identifier.name());
     }
     expression.children().forEach(child -> collect(child, names));
-  }
-
-  private static boolean deterministic(Expression expression) {
-    return (!(expression instanceof FunctionCall call)
-            || ExpressionCompiler.deterministic(call.name()))
-        && expression.children().stream().allMatch(PrewhereOrder::deterministic);
   }
 }

@@ -1,7 +1,7 @@
 package io.coppice.query.physical;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.query.exec.SortKey;
-import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.SortsForLimitBy;
 import java.util.Collections;
@@ -51,7 +51,7 @@ final class Demands {
             || (node instanceof PlanNode.Sort sort && sort.sortedKeys() == 0);
     boolean ignoresOrder =
         (readsAll ? makesOwnOrder(node) : anyOrder && takesRowsSingly(node))
-            && node.expressions().stream().allMatch(Expressions::deterministic);
+            && node.expressions().stream().allMatch(Effects::isRepeatable);
     node.inputs()
         .forEach(
             input ->

@@ -1,6 +1,7 @@
 package io.coppice.query.physical;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.setting.QueryKeys;
@@ -435,7 +436,7 @@ public final class PhysicalPlanner {
     List<Expression> made =
         sets.made().stream().<Expression>map(column -> Identifier.of(column.name())).toList();
     return node.keys().equals(made)
-        && sets.expressions().stream().allMatch(Expressions::deterministic)
+        && sets.expressions().stream().allMatch(Effects::isRepeatable)
         && node.calls().stream().noneMatch(call -> Expressions.any(call, made::contains));
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.query.physical;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -122,7 +123,7 @@ final class PipelinePlanner {
       to.add(
           (rows, workers, check) -> new FilterRows(rows, condition, context.allocator()),
           columns,
-          Expressions.deterministic(filter.condition()));
+          Effects.isRepeatable(filter.condition()));
     } else if (node instanceof PlanNode.Project project) {
       project(
           columns,
@@ -147,7 +148,7 @@ final class PipelinePlanner {
   }
 
   private static boolean deterministic(List<Expression> expressions) {
-    return expressions.stream().allMatch(Expressions::deterministic);
+    return expressions.stream().allMatch(Effects::isRepeatable);
   }
 
   private List<TypedExpression> compiled(PlanNode input, List<Expression> expressions) {

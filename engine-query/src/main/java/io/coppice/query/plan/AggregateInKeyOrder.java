@@ -24,7 +24,9 @@ record AggregateInKeyOrder(Function<Map<String, DataType>, ExpressionCompiler> c
     if (!(node instanceof PlanNode.Aggregate groups
         && groups.method() == PlanNode.Aggregate.Method.ROWS
         && groups.input() instanceof PlanNode.Read read
-        && read.source().storedTable().isPresent())) {
+        && read.source().storedTable().isPresent()
+        && !read.dependsOnRowOrder()
+        && !groups.dependsOnRowOrder())) {
       return node;
     }
     TableDefinition table = read.source().storedTable().get();

@@ -1,10 +1,10 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -83,7 +83,7 @@ record ColumnPruning(boolean acrossQueries) {
     for (int i = 0; i < groups.calls().size(); i++) {
       OutputColumn column = groups.columns().get(keyCount + i);
       boolean needed = i == 0 && keyCount == 0 && names.isEmpty();
-      if (needed || names.contains(column.name()) || hasEffect(groups.calls().get(i))) {
+      if (needed || names.contains(column.name()) || Effects.hasSideEffect(groups.calls().get(i))) {
         calls.add(groups.calls().get(i));
         columns.add(column);
       }
@@ -91,16 +91,13 @@ record ColumnPruning(boolean acrossQueries) {
     return new PlanNode.Aggregate(groups.input(), groups.keys(), calls, columns, groups.method());
   }
 
-  private static boolean hasEffect(Expression expression) {
-    return Expressions.has(expression, Trait.SIDE_EFFECT);
-  }
-
   private PlanNode pruned(PlanNode.Window window, List<OutputColumn> kept, List<Expression> used) {
     Set<String> names = Needed.columns(used, window.types());
     List<OutputColumn> made = new ArrayList<>();
     List<Expression.Over> calls = new ArrayList<>();
     for (int i = 0; i < window.calls().size(); i++) {
-      if (names.contains(window.made().get(i).name()) || hasEffect(window.calls().get(i))) {
+      if (names.contains(window.made().get(i).name())
+          || Effects.hasSideEffect(window.calls().get(i))) {
         made.add(window.made().get(i));
         calls.add(window.calls().get(i));
       }

@@ -1,11 +1,9 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.expression.Functions;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,20 +40,15 @@ public final class Expressions {
         || expression.children().stream().anyMatch(child -> any(child, test));
   }
 
-  /** Whether an expression gives the same for the same row, whenever a statement computes it. */
+  /**
+   * Whether an expression gives the same for the same row, whenever a statement computes it.
+   *
+   * @deprecated use {@link Effects#isRepeatable}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the replacement is internal
   public static boolean deterministic(Expression expression) {
-    return !any(
-        expression, part -> part instanceof FunctionCall call && !deterministic(call.name()));
-  }
-
-  /** Whether an expression calls a function with a trait. */
-  public static boolean has(Expression expression, Trait trait) {
-    return any(
-        expression, part -> part instanceof FunctionCall call && Functions.has(call.name(), trait));
-  }
-
-  private static boolean deterministic(String function) {
-    return ExpressionCompiler.deterministic(function) || Functions.has(function, Trait.CLOCK);
+    return Effects.isRepeatable(expression);
   }
 
   /**

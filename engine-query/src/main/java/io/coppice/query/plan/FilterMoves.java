@@ -1,9 +1,10 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.search.TextIndexes;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -113,7 +114,7 @@ final class FilterMoves {
   /** Whether a filter stays, and no other passes it. */
   private static boolean isFixed(PlanNode.Filter filter) {
     return filter.clause() == PlanNode.Filter.Clause.OUTER
-        || Expressions.has(filter.condition(), Trait.BLOCK)
+        || Effects.dependsOnRowOrder(filter.condition())
         || filter.input() instanceof PlanNode.Filter below && isFixed(below);
   }
 
@@ -154,7 +155,7 @@ final class FilterMoves {
 
   private boolean isSafe(Expression condition, Map<String, DataType> columns) {
     return reach == Reach.ALL && (isHint(condition) || searching && TextIndexes.searches(condition))
-        || new SafeConditions(columns).cannotFail(condition);
+        || new SafeCalls(columns).cannotFail(condition);
   }
 
   private static boolean isHint(Expression condition) {
@@ -162,7 +163,7 @@ final class FilterMoves {
   }
 
   private Optional<Expression> hint(Expression condition) {
-    return reach == Reach.ALL && Expressions.deterministic(condition)
+    return reach == Reach.ALL && Effects.isRepeatable(condition)
         ? Optional.of(FunctionCall.of("indexHint", condition))
         : Optional.empty();
   }
@@ -179,7 +180,7 @@ final class FilterMoves {
       // A bound search must not get another meaning from the index of an operand.
       boolean stays = !searching && passages.size() > 1 && TextIndexes.searches(condition);
       List<Expression> inner =
-          !stays && Expressions.deterministic(condition)
+          !stays && Effects.isRepeatable(condition)
               ? passages.stream()
                   .flatMap(passage -> passage.below(condition, keepsConstants).stream())
                   .toList()

@@ -1,6 +1,7 @@
 package io.coppice.query.plan;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -87,8 +88,7 @@ final class JoinOrder {
   }
 
   private PlanNode ordered() {
-    List<Expression> last =
-        conditions.stream().filter(one -> !Expressions.deterministic(one)).toList();
+    List<Expression> last = conditions.stream().filter(one -> !Effects.isRepeatable(one)).toList();
     conditions.removeAll(last);
     conditions.forEach(this::noteEquality);
     List.copyOf(conditions).forEach(this::addForEqualColumns);

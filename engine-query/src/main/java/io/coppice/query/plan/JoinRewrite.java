@@ -1,5 +1,7 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -52,7 +54,7 @@ public final class JoinRewrite {
     }
     List<Expression> movable = new ArrayList<>();
     List<Expression> above = new ArrayList<>();
-    conditions.forEach(one -> (Expressions.deterministic(one) ? movable : above).add(one));
+    conditions.forEach(one -> (Effects.isRepeatable(one) ? movable : above).add(one));
     PlanNode result;
     if (node instanceof PlanNode.Compute compute) {
       result = belowCompute(compute, movable);
@@ -93,8 +95,7 @@ public final class JoinRewrite {
           branches.get(0).stream()
               .filter(
                   one ->
-                      Expressions.deterministic(one)
-                          && branches.stream().allMatch(b -> b.contains(one)))
+                      Effects.isRepeatable(one) && branches.stream().allMatch(b -> b.contains(one)))
               .toList();
       if (branches.size() == 1 || common.isEmpty()) {
         all.add(conjunct);
@@ -121,9 +122,7 @@ public final class JoinRewrite {
   private static List<Expression> take(
       List<Expression> conditions, Map<String, DataType> all, Set<String> columns) {
     Predicate<Expression> within =
-        one ->
-            Expressions.deterministic(one)
-                && columns.containsAll(Needed.columns(List.of(one), all));
+        one -> Effects.isRepeatable(one) && columns.containsAll(Needed.columns(List.of(one), all));
     List<Expression> taken = conditions.stream().filter(within).toList();
     conditions.removeIf(within);
     return taken;
@@ -165,7 +164,7 @@ public final class JoinRewrite {
         }
       }
     }
-    SafeConditions safe = new SafeConditions(own);
+    SafeCalls safe = new SafeCalls(own);
     return conditions.stream()
         .filter(one -> safe.cannotFail(one) && !TextIndexes.searches(one))
         .filter(

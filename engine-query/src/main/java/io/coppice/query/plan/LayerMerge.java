@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -50,7 +51,7 @@ record LayerMerge(Function<Map<String, DataType>, ExpressionCompiler> compilers)
   private Optional<List<Expression>> below(List<Expression> expressions, PlanNode.Project inner) {
     Substitution values =
         new Substitution(inner.columns(), inner.expressions(), inner.input().types());
-    if (!inner.expressions().stream().allMatch(Expressions::deterministic)
+    if (!inner.expressions().stream().allMatch(Effects::isRepeatable)
         || values.repeatsWork(expressions)) {
       return Optional.empty();
     }

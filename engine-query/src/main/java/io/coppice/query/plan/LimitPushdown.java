@@ -7,6 +7,7 @@ final class LimitPushdown implements Rule {
     return node instanceof PlanNode.Limit limit
             && limit.ties().isEmpty()
             && limit.input() instanceof PlanNode.Project project
+            && !project.dependsOnRowOrder()
         ? project.withInputs(input -> limit.withInputs(old -> input))
         : node;
   }

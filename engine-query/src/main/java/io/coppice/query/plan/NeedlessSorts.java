@@ -1,8 +1,8 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -33,7 +33,7 @@ record NeedlessSorts(Function<Map<String, DataType>, ExpressionCompiler> compile
             .allMatch(
                 call ->
                     OF_ANY_ORDER.matcher(call.name()).matches()
-                        && !Expressions.has(call, Trait.BLOCK)
+                        && !Effects.dependsOnRowOrder(call)
                         && call.arguments().stream()
                             .noneMatch(one -> compiler.typeOf(one).contains(DataType::isFloat)));
   }
@@ -48,7 +48,7 @@ record NeedlessSorts(Function<Map<String, DataType>, ExpressionCompiler> compile
             || node instanceof PlanNode.Trim
             || node instanceof PlanNode.Project
             || node instanceof PlanNode.Filter;
-    if (!passes || node.expressions().stream().anyMatch(one -> Expressions.has(one, Trait.BLOCK))) {
+    if (!passes || node.dependsOnRowOrder()) {
       return Optional.empty();
     }
     return unsorted(((PlanNode.Unary) node).input())

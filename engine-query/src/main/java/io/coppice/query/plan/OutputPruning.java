@@ -1,7 +1,7 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.SortKey;
 import java.util.List;
@@ -110,7 +110,7 @@ final class OutputPruning {
   /** The wanted columns, and those whose computation must not be left out. */
   private static List<Integer> withEffects(SortedSet<Integer> wanted, List<Expression> values) {
     return IntStream.range(0, values.size())
-        .filter(i -> wanted.contains(i) || Expressions.has(values.get(i), Trait.SIDE_EFFECT))
+        .filter(i -> wanted.contains(i) || Effects.hasSideEffect(values.get(i)))
         .boxed()
         .toList();
   }

@@ -5,7 +5,6 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.SubcolumnCalls;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +28,7 @@ record Passage(
     boolean dropsRows) {
   /** One passage for each input of a node; none if no condition may pass it. */
   static List<Passage> through(PlanNode node) {
-    if (node.expressions().stream().anyMatch(one -> Expressions.has(one, Trait.BLOCK))) {
+    if (node.dependsOnRowOrder()) {
       return List.of();
     }
     if (node instanceof PlanNode.Union union) {

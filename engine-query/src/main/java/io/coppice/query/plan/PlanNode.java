@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.statement.Join.Kind;
@@ -9,7 +10,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.query.exec.FillRows;
 import io.coppice.query.exec.OutputColumn;
@@ -46,6 +46,11 @@ public sealed interface PlanNode {
   /** All that it computes over its inputs. */
   default List<Expression> expressions() {
     return List.of();
+  }
+
+  /** Whether its own expressions must see all rows of its input, in their order. */
+  default boolean dependsOnRowOrder() {
+    return expressions().stream().anyMatch(Effects::dependsOnRowOrder);
   }
 
   /** Types by name, the first of a name counting. */
@@ -93,6 +98,11 @@ public sealed interface PlanNode {
     /** What the rows must fulfil. */
     public Optional<Expression> condition() {
       return Filter.both(prewhere, where);
+    }
+
+    @Override
+    public boolean dependsOnRowOrder() {
+      return condition().filter(Effects::dependsOnRowOrder).isPresent();
     }
 
     Read ordered(ReadOrder by) {
@@ -196,7 +206,14 @@ public sealed interface PlanNode {
           && select.limitBy().isEmpty()
           // An aggregation without keys gives its row even if no row passes the WHERE.
           && (!select.groupBy().isEmpty() || !aggregates())
-          && items().stream().noneMatch(one -> Expressions.has(one, Trait.BLOCK));
+          && !dependsOnRowOrder();
+    }
+
+    @Override
+    public boolean dependsOnRowOrder() {
+      return Stream.concat(
+              items().stream(), Filter.both(select.prewhere(), select.where()).stream())
+          .anyMatch(Effects::dependsOnRowOrder);
     }
 
     /** Whether a further condition in the shards' WHERE may see values that they do not give. */
@@ -219,7 +236,7 @@ public sealed interface PlanNode {
     Exchange onShardsFor(List<Expression> conditions) {
       List<Expression> onTable =
           conditions.stream()
-              .filter(one -> Expressions.deterministic(one) && takesConditions())
+              .filter(one -> Effects.isRepeatable(one) && takesConditions())
               .flatMap(one -> values().below(one, false).stream())
               .toList();
       return Expressions.chain("and", onTable)
@@ -375,6 +392,7 @@ public sealed interface PlanNode {
               .allMatch(
                   call ->
                       call.name().equalsIgnoreCase("count")
+                          && !Effects.hasSideEffect(call)
                           && call.arguments().stream()
                               .noneMatch(
                                   argument -> compiler.typeOf(argument).storage().nullable()));

@@ -1,13 +1,10 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
-import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
@@ -29,12 +26,13 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
   public static List<ProbedRead> of(PlanNode node, Expression key) {
     if (node instanceof PlanNode.Read read) {
       return read.order().stream().allMatch(order -> order.limit() == Long.MAX_VALUE)
+              && !read.dependsOnRowOrder()
               && isLarge(read.source())
           ? List.of(new ProbedRead(read, key))
           : List.of();
     }
-    if (!Expressions.deterministic(key)
-        || node.expressions().stream().anyMatch(one -> Expressions.has(one, Trait.BLOCK))
+    if (!Effects.isRepeatable(key)
+        || node.dependsOnRowOrder()
         || node instanceof PlanNode.Aggregate groups
             && groups.method() != PlanNode.Aggregate.Method.ROWS) {
       return List.of();
@@ -95,25 +93,9 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
         Needed.columns(indexed, types), Needed.columns(List.of(key), types));
   }
 
-  /** Whether rows may be tested too: the key is a column, perhaps converted to the join's type. */
+  /** Whether rows may be tested too. The key must not fail for those that later steps drop. */
   public boolean testsRows() {
-    Expression column =
-        key instanceof FunctionCall call && call.name().endsWith("CAST")
-            ? call.arguments().get(0)
-            : key;
-    DataType type =
-        column instanceof Identifier name ? read.source().types().get(name.name()) : null;
-    return type != null && (column.equals(key) || convertsAll(type));
-  }
-
-  /** Whether the key's CAST fails for no value of a type. Later steps may have dropped NULLs. */
-  private boolean convertsAll(DataType from) {
-    if (!from.bare().isNativeInteger()
-        || !(key.children().get(1) instanceof Literal.StringLiteral name)) {
-      return false;
-    }
-    DataType to = Parser.type(name.value());
-    return to.bare().isNativeInteger() && (to.nullable() || !from.nullable());
+    return new SafeCalls(read.source().types()).cannotFail(key);
   }
 
   /** About how many rows a side of a join has without its filters; 0 if it has none. */

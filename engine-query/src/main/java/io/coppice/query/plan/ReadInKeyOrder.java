@@ -31,7 +31,7 @@ record ReadInKeyOrder(Function<Map<String, DataType>, ExpressionCompiler> compil
             .allMatch(key -> key instanceof Identifier column && types.containsKey(column.name()));
     return read.source()
         .storedTable()
-        .filter(any -> ofColumns)
+        .filter(any -> ofColumns && !read.dependsOnRowOrder())
         .flatMap(
             table ->
                 KeyOrder.of(

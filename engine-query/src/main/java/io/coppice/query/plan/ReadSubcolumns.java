@@ -1,10 +1,12 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Join.Kind;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.parts.scan.ScanSubcolumn;
@@ -84,7 +86,7 @@ final class ReadSubcolumns implements Rule {
     for (PlanNode.Project.Item item : project.items()) {
       Expression other = input.rewritten(item.expression());
       items.add(
-          other.equals(item.expression()) || !Expressions.deterministic(other)
+          other.equals(item.expression()) || !Effects.isRepeatable(other)
               ? item
               : new PlanNode.Project.Item(item.column(), other, compiler.compile(other)));
     }
@@ -174,8 +176,7 @@ final class ReadSubcolumns implements Rule {
     List<ScanSubcolumn> passing =
         wanted.stream()
             .filter(one -> !join.filled().containsKey(one.column()))
-            // An outer join fills in the default of a column, which a typed path may not share.
-            .filter(one -> join.kind() == Kind.INNER || !one.type().contains(DataType::isEnum))
+            .filter(one -> join.kind() == Kind.INNER || keepsDefault(one))
             .toList();
     Input left = input(join.left(), join.conditions(), passing);
     Input right = input(join.right(), join.conditions(), passing);
@@ -191,6 +192,13 @@ final class ReadSubcolumns implements Rule {
         right.rewritten(left.rewritten(join.conditions())),
         join.filled(),
         columns);
+  }
+
+  /** Whether the default that an outer join fills in is that subcolumn of the column's default. */
+  private static boolean keepsDefault(ScanSubcolumn subcolumn) {
+    return !subcolumn.type().contains(type -> type.isEnum() || type == PlainType.DATE32)
+        && !(subcolumn.type() == PlainType.UINT8
+            && subcolumn.name().replace("`", "").endsWith(".null"));
   }
 
   private static PlanNode extension(PlanNode.Extension node, List<ScanSubcolumn> wanted) {

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -66,7 +67,7 @@ final class ReadSubstreams implements Rule {
   private PlanNode projection(PlanNode.Project project, PlanNode.Read read) {
     Streams streams = Streams.of(read, project.expressions());
     List<Expression> rewritten = project.expressions().stream().map(streams::rewrite).toList();
-    if (streams.added.isEmpty() || !rewritten.stream().allMatch(Expressions::deterministic)) {
+    if (streams.added.isEmpty() || !rewritten.stream().allMatch(Effects::isRepeatable)) {
       return project;
     }
     PlanNode.Read wider = streams.read();

@@ -1,5 +1,7 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
+
 /**
  * Moves a sort with a small limit into the scan of a table. The scan then reads the other columns,
  * and the projection computes its items, only for the rows that win.
@@ -16,7 +18,8 @@ final class ReadTopRows implements Rule {
             && sort.input() instanceof PlanNode.Project project
             && project.input() instanceof PlanNode.Read read
             && read.source().storedTable().isPresent()
-            && project.expressions().stream().allMatch(Expressions::deterministic)
+            && !read.dependsOnRowOrder()
+            && project.expressions().stream().allMatch(Effects::isRepeatable)
         ? project.withInputs(old -> read.ordered(ReadOrder.of(sort, project)))
         : node;
   }

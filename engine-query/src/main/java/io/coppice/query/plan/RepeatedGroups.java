@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ public final class RepeatedGroups {
   public static boolean covers(PlanNode wide, PlanNode narrow) {
     return wide.getClass() == narrow.getClass()
         && wide.inputs().size() == narrow.inputs().size()
-        && wide.expressions().stream().allMatch(Expressions::deterministic)
+        && wide.expressions().stream().allMatch(Effects::isRepeatable)
         && coversStep(wide, narrow)
         && IntStream.range(0, wide.inputs().size())
             .allMatch(i -> covers(wide.inputs().get(i), narrow.inputs().get(i)));
@@ -109,7 +110,7 @@ public final class RepeatedGroups {
       return a.source().hasRowsOf(b.source())
           && a.prewhere().equals(b.prewhere())
           && a.where().equals(b.where())
-          && a.condition().stream().allMatch(Expressions::deterministic)
+          && a.condition().stream().allMatch(Effects::isRepeatable)
           && a.order().equals(b.order());
     }
     if (wide instanceof PlanNode.Aggregate a && narrow instanceof PlanNode.Aggregate b) {

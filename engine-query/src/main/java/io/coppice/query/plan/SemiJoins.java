@@ -1,6 +1,8 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.PinnedSettings;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.compile.ShortCircuit;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -9,7 +11,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.ValueSet;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
@@ -87,8 +88,7 @@ record SemiJoins(Function<Map<String, DataType>, ExpressionCompiler> compilers) 
 
   private static boolean applies(List<Expression> expressions, PlanNode input) {
     return expressions.stream().anyMatch(SemiJoins::hasSpilledSet)
-        && expressions.stream()
-            .allMatch(one -> Expressions.deterministic(one) && !Expressions.has(one, Trait.BLOCK))
+        && expressions.stream().allMatch(Effects::isRepeatable)
         && input.types().size() == input.columns().size()
         && !hasTotals(input);
   }
@@ -114,7 +114,7 @@ record SemiJoins(Function<Map<String, DataType>, ExpressionCompiler> compilers) 
       Expression condition,
       PlanNode.Filter.Clause clause,
       Function<Optional<Expression>, PlanNode> rows) {
-    SafeConditions safe = new SafeConditions(node.types());
+    SafeCalls safe = new SafeCalls(node.types());
     List<Expression> first = new ArrayList<>();
     List<Expression> later = new ArrayList<>();
     for (Expression conjunct : Expressions.operands("and", condition)) {
@@ -177,7 +177,7 @@ record SemiJoins(Function<Map<String, DataType>, ExpressionCompiler> compilers) 
     }
 
     private boolean cannotFail(FunctionCall test) {
-      return new SafeConditions(plan.types()).cannotFail(test);
+      return new SafeCalls(plan.types()).cannotFail(test);
     }
 
     private Expression marked(FunctionCall test) {

@@ -1,9 +1,9 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import java.util.HashMap;
 import java.util.List;
@@ -76,7 +76,7 @@ record ShardValues(
   }
 
   private Optional<Expression> overExchange(Expression expression) {
-    return Expressions.deterministic(expression)
+    return Effects.isRepeatable(expression)
         ? new Substitution(columns, values, exchange.types())
             .below(expression, expression instanceof Identifier)
         : Optional.empty();
@@ -87,8 +87,7 @@ record ShardValues(
    * leave out an item with a side effect, such as {@code arrayJoin}.
    */
   Optional<List<Expression>> onShards(List<Expression> expressions) {
-    List<Expression> effects =
-        exchange.items().stream().filter(one -> Expressions.has(one, Trait.SIDE_EFFECT)).toList();
+    List<Expression> effects = exchange.items().stream().filter(Effects::hasSideEffect).toList();
     return all(expressions, one -> overExchange(one).flatMap(this::overTable))
         .filter(sent -> sent.containsAll(effects));
   }

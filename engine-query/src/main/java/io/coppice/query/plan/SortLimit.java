@@ -1,7 +1,5 @@
 package io.coppice.query.plan;
 
-import io.coppice.parts.function.FunctionDeclaration.Trait;
-
 /**
  * Tells a sort how many of its rows a LIMIT takes, so that it keeps no others.
  *
@@ -35,8 +33,7 @@ record SortLimit(boolean acrossQueries) implements Rule {
             || node instanceof PlanNode.Trim
             || node instanceof PlanNode.Subquery
             || node instanceof PlanNode.Union;
-    return keepsRows
-            && node.expressions().stream().noneMatch(one -> Expressions.has(one, Trait.BLOCK))
+    return keepsRows && !node.dependsOnRowOrder()
         ? node.withInputs(input -> first(input, wanted))
         : node;
   }

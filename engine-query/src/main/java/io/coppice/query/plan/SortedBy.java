@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Window;
@@ -9,7 +10,6 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.expression.Monotonicity;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.SortKey;
 import java.util.ArrayList;
@@ -86,13 +86,8 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
 
   /** The rows of a node, sorted by as many terms of an order as is possible without a sort. */
   Sorted of(PlanNode node, List<Term> order) {
-    return of(node, order.stream().takeWhile(term -> ignoresOrder(term.value)).toList(), true);
-  }
-
-  private static boolean ignoresOrder(Expression expression) {
-    return Expressions.deterministic(expression)
-        && !Expressions.has(expression, Trait.BLOCK)
-        && !Expressions.has(expression, Trait.SIDE_EFFECT);
+    return of(
+        node, order.stream().takeWhile(term -> Effects.isRepeatable(term.value)).toList(), true);
   }
 
   /**
@@ -138,7 +133,7 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
         of(
             step.input(),
             below(step, wanted),
-            mayReorder && node.expressions().stream().allMatch(SortedBy::ignoresOrder));
+            mayReorder && node.expressions().stream().allMatch(Effects::isRepeatable));
     return new Sorted(node.withInputs(old -> input.node), input.termCount);
   }
 
@@ -168,7 +163,7 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
             : passed.stream().<Expression>map(one -> Identifier.of(one.name())).toList();
     Substitution columns = new Substitution(node.columns(), values, node.input().types());
     return order.stream()
-        .map(term -> columns.below(term.value, false).filter(SortedBy::ignoresOrder).map(term::of))
+        .map(term -> columns.below(term.value, false).filter(Effects::isRepeatable).map(term::of))
         .takeWhile(Optional::isPresent)
         .map(Optional::orElseThrow)
         .toList();
@@ -193,7 +188,7 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
       return new Sorted(read, matched(wanted, given, read.source().types()));
     }
     int count = keys(wanted, read).size();
-    if (!mayReorder || !read.condition().map(SortedBy::ignoresOrder).orElse(true)) {
+    if (!mayReorder || !read.condition().map(Effects::isRepeatable).orElse(true)) {
       return new Sorted(read, 0);
     }
     ReadOrder order =

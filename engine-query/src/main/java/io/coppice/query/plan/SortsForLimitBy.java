@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.query.exec.PartitionTopRows;
 import io.coppice.query.exec.SortKey;
 import java.util.List;
@@ -51,7 +52,7 @@ public final class SortsForLimitBy {
             read.where(),
             Optional.empty());
     return keys.stream().anyMatch(key -> key.column() < 0)
-            || !project.expressions().stream().allMatch(Expressions::deterministic)
+            || !project.expressions().stream().allMatch(Effects::isRepeatable)
         ? Optional.empty()
         : Optional.of(
             new PlanNode.Sort(project.withInputs(old -> unordered), keys, Long.MAX_VALUE));

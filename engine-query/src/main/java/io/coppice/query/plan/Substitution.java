@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -100,7 +101,7 @@ final class Substitution {
     Optional<Expression> value =
         column
             .map(values::get)
-            .filter(one -> Expressions.deterministic(one) && !TextIndexes.searches(one));
+            .filter(one -> Effects.isRepeatable(one) && !TextIndexes.searches(one));
     if (value.isEmpty() || column.get().equals(name.name())) {
       return value.filter(
           one -> keepsConstants || !Needed.columns(List.of(one), inputTypes).isEmpty());

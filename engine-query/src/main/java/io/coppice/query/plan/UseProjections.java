@@ -7,6 +7,9 @@ import java.util.List;
 final class UseProjections implements Rule {
   @Override
   public PlanNode apply(PlanNode node) {
+    if (node.dependsOnRowOrder() || node.inputs().stream().anyMatch(PlanNode::dependsOnRowOrder)) {
+      return node;
+    }
     if (node instanceof PlanNode.Aggregate groups
         && groups.method() == PlanNode.Aggregate.Method.ROWS
         && groups.input() instanceof PlanNode.Read read) {

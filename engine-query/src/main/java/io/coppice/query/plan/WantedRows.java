@@ -1,8 +1,8 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.SortKey;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,15 +58,14 @@ record WantedRows(
           .withDistinct(IntStream.range(0, width).boxed().toList());
     }
     if (node.expressions().stream()
-        .anyMatch(
-            one -> Expressions.has(one, Trait.BLOCK) || Expressions.has(one, Trait.SIDE_EFFECT))) {
+        .anyMatch(one -> Effects.dependsOnRowOrder(one) || Effects.hasSideEffect(one))) {
       return ALL;
     }
     if (node instanceof PlanNode.Project project) {
       List<Expression> given = Passage.identifiers(project.input());
       return renumbered(column -> given.indexOf(project.items().get(column).expression()));
     }
-    if (node instanceof PlanNode.Filter filter && Expressions.deterministic(filter.condition())) {
+    if (node instanceof PlanNode.Filter filter && Effects.isRepeatable(filter.condition())) {
       List<Expression> given = Passage.identifiers(node);
       return Needed.columns(node.expressions(), node.types()).stream()
               .allMatch(name -> distinct.contains(given.indexOf(Identifier.of(name))))

@@ -1,12 +1,13 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration;
-import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.PartitionTopRows;
 import java.util.Comparator;
@@ -27,10 +28,10 @@ record WindowTop() implements Rule {
             && filter.input() instanceof PlanNode.Window window)
         || window.calls().get(0).window().orderBy().isEmpty()
         || !window.calls().stream().map(WindowTop::name).allMatch(RANKINGS::contains)
-        || Expressions.has(filter.condition(), Trait.BLOCK)) {
+        || Effects.dependsOnRowOrder(filter.condition())) {
       return node;
     }
-    SafeConditions safe = new SafeConditions(window.types());
+    SafeCalls safe = new SafeCalls(window.types());
     // The rows beyond the bound get other numbers, which no condition that can fail may see.
     return Expressions.operands("and", filter.condition()).stream()
         .takeWhile(safe::cannotFail)

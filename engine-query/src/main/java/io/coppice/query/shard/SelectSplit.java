@@ -2,6 +2,7 @@ package io.coppice.query.shard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -157,7 +158,7 @@ public record SelectSplit(Select shard, Select merge) {
   /** Whether an expression can differ between rows or between shards. */
   private static boolean varies(Expression expression) {
     return Trees.hasColumns(expression)
-        || !Expressions.deterministic(expression)
+        || !Effects.isRepeatable(expression)
         || Expressions.any(
             expression,
             part -> part instanceof Expression.Subquery || Expressions.joinsArray(part));

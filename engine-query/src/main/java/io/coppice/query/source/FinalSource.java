@@ -1,6 +1,7 @@
 package io.coppice.query.source;
 
 import io.coppice.base.error.Closing;
+import io.coppice.expression.compile.Effects;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -38,7 +39,6 @@ import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.explain.WrittenFilter;
-import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
@@ -180,7 +180,7 @@ public final class FinalSource implements Source {
         || Stream.concat(before.stream(), filter.stream())
             .anyMatch(
                 condition ->
-                    !Expressions.deterministic(condition)
+                    !Effects.isRepeatable(condition)
                         || Needed.columns(List.of(condition), this).isEmpty())) {
       return Optional.empty();
     }
@@ -382,7 +382,7 @@ public final class FinalSource implements Source {
       // A lone row is final, so the scan may drop it before it is copied. The rest is asked again.
       boolean repeatable =
           filter
-              .filter(Expressions::deterministic)
+              .filter(Effects::isRepeatable)
               .filter(one -> !Needed.columns(List.of(one), this).isEmpty())
               .isPresent();
       Scan lone =

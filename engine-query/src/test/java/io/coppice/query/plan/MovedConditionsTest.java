@@ -7,6 +7,7 @@ import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.parse.Parser;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
@@ -74,8 +75,7 @@ class MovedConditionsTest {
   }
 
   private static boolean isSafe(String type, String condition) {
-    return new SafeConditions(Map.of("x", Parser.type(type)))
-        .cannotFail(Parser.expression(condition));
+    return new SafeCalls(Map.of("x", Parser.type(type))).cannotFail(Parser.expression(condition));
   }
 
   @Test

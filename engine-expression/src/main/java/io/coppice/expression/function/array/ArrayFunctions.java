@@ -1,6 +1,7 @@
 package io.coppice.expression.function.array;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
@@ -74,7 +75,8 @@ public final class ArrayFunctions {
         "range(small) | (1, small, 2)",
         "The integers from a start (0) to before an end, by a step (1).",
         "range(3) => [0,1,2]",
-        ArrayFunctions::range);
+        ArrayFunctions::range,
+        SIZED_BY_NUMBERS);
   }
 
   /** Integers from one (0) to another, which is not among them, by a step (1). */

@@ -2,6 +2,7 @@ package io.coppice.expression.function.array;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.RANDOM;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
@@ -67,7 +68,8 @@ public final class ArrayMoves {
         "Cuts an array or fills it up with a value, at its start if the size is negative.",
         "arrayResize([1], 3, 7) => [1,7,7]",
         call -> moving(call, 3, (in, out) -> row -> resize(in, row, out)),
-        HANDLES_NULLS);
+        HANDLES_NULLS,
+        SIZED_BY_NUMBERS);
     for (String side : List.of("Left", "Right")) {
       int sign = side.equals("Left") ? 1 : -1;
       String to = " to the " + side.toLowerCase(Locale.ROOT);
@@ -87,7 +89,8 @@ public final class ArrayMoves {
         "An array of a value so many times.",
         "arrayWithConstant(2, 'a') => ['a','a']",
         ArrayMoves::withConstant,
-        HANDLES_NULLS);
+        HANDLES_NULLS,
+        SIZED_BY_NUMBERS);
     family.add(
         "replicate(word, Array(Int32))",
         "An array of a value, as long as another array.",

@@ -3,7 +3,9 @@ package io.coppice.expression.function.array;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.NEVER_FAILS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_SEARCH;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -44,7 +46,8 @@ public final class CollectionFunctions {
         "A tuple of the arguments.",
         "tuple(1, 'a') => (1,'a')",
         CollectionFunctions::tuple,
-        EAGER);
+        EAGER,
+        NEVER_FAILS);
     nulls.add(
         "tupleElement(Tuple(Int32, String), const 2)",
         "An element by its name, or by its position from 1.",
@@ -70,7 +73,8 @@ public final class CollectionFunctions {
         "Whether an array has an element, or a map a key. NULL equals NULL here.",
         "has([1, 2], 2) => 1",
         ArraySearch::has,
-        DROPS_LOW_CARDINALITY);
+        DROPS_LOW_CARDINALITY,
+        SAFE_SEARCH);
     nulls.add(
         "indexOf(Array(Int32), 7)",
         "The position of the first equal element from 1, or 0.",

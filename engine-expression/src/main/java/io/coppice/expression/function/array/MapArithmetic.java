@@ -1,5 +1,7 @@
 package io.coppice.expression.function.array;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
+
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -50,7 +52,8 @@ public final class MapArithmetic {
         "mapPopulateSeries(map(1, 10, 4, 20), 6)",
         "Fills the gaps between integer keys with 0, up to an optional last key.",
         "mapPopulateSeries(map(1, 7), 3) => {1:7,2:0,3:0}",
-        MapArithmetic::series);
+        MapArithmetic::series,
+        SIZED_BY_NUMBERS);
     family.add(
         "mapExtractKeyLike(Map(String, Int32), 'k1%')",
         "The entries whose key matches a pattern of LIKE.",

@@ -4,6 +4,10 @@ import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARD
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_CAST;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_FOR_NUMBERS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_INTEGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_TIME;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_NUMBERS;
 
@@ -56,7 +60,8 @@ public final class ConversionFunctions {
             name + "(Int32) | (Text(small))",
             "Converts to " + type.text() + ".",
             name + "('42') => 42",
-            to(type));
+            to(type),
+            type.floating() ? SAFE_FOR_NUMBERS : SAFE_ON_INTEGER);
         LenientConversions.register(
             family, name, "Text(small)", "'42'", "42", type != PlainType.BFLOAT16);
       }
@@ -72,7 +77,8 @@ public final class ConversionFunctions {
         "The value as text. A time takes a zone as the second argument.",
         "toString(42) => '42'",
         to(PlainType.STRING),
-        ZONE);
+        ZONE,
+        SAFE_FOR_NUMBERS);
     passing.add(
         "toFixedString(word, const 8)",
         "Pads a string with zero bytes to a FixedString.",
@@ -98,7 +104,8 @@ public final class ConversionFunctions {
         "Converts to Date. A number counts days, or seconds if it is too large for that.",
         "toDate('2024-05-17 10:20:30') => '2024-05-17'",
         to(PlainType.DATE),
-        ZONE_FOR_NUMBERS);
+        ZONE_FOR_NUMBERS,
+        SAFE_ON_TIME);
     passing.add(
         "toDate32(DateTime) | (Text(Date))",
         "Converts to Date32.",
@@ -188,12 +195,14 @@ public final class ConversionFunctions {
         "CAST(Int32, const 'Float64') | (Text(small), const 'UInt8')",
         "Converts to a named type. NULL needs a Nullable type.",
         "CAST('[1, 2]', 'Array(UInt8)') => [1,2]",
-        ConversionFunctions::cast);
+        ConversionFunctions::cast,
+        SAFE_CAST);
     casts.add(
         "_CAST(Int32, const 'Int64')",
         "The conversion for a column that stores the value, which refuses a value out of range.",
         "_CAST(1, 'String') => '1'",
-        ConversionFunctions::cast);
+        ConversionFunctions::cast,
+        SAFE_CAST);
     Family types = family.with(HANDLES_NULLS, EAGER);
     types.add(
         "toTypeName(Int32)",

@@ -2,6 +2,7 @@ package io.coppice.expression.function.context;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.RANDOM;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -39,7 +40,8 @@ public final class RandomFunctions {
         "randomString(10)",
         "So many random bytes.",
         "length(randomString(3)) => 3",
-        call -> strings(call, PlainType.STRING, RandomFunctions::bytes));
+        call -> strings(call, PlainType.STRING, RandomFunctions::bytes),
+        SIZED_BY_NUMBERS);
     drawing.add(
         "randomFixedString(const 4)",
         "So many random bytes, as a FixedString.",
@@ -68,7 +70,8 @@ public final class RandomFunctions {
                     }
                     out.putWord(four, Math.min(4, left));
                   }
-                }));
+                }),
+        SIZED_BY_NUMBERS);
     drawing.add(
         "randomStringUTF8(10)",
         "So many random code points.",
@@ -82,7 +85,8 @@ public final class RandomFunctions {
                     int point = random.nextInt(0x40000 - 0x800);
                     Utf8.append(point < Character.MIN_SURROGATE ? point : point + 0x800, out);
                   }
-                }));
+                }),
+        SIZED_BY_NUMBERS);
     drawing.add(
         "randCanonical()",
         "A random Float64 from 0 to below 1.",

@@ -1,6 +1,8 @@
 package io.coppice.expression.function.hash;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_FOR_STRINGS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_INTEGER;
 
 import com.google.common.hash.Hashing;
 import io.coppice.base.error.EngineException;
@@ -54,7 +56,9 @@ public final class HashFunctions {
                 PlainType.UINT64,
                 (b, from, to) -> CityHash.cityHash64(b, from, to - from),
                 CityHash::hash128to64,
-                true));
+                true),
+        SAFE_FOR_STRINGS,
+        SAFE_ON_INTEGER);
     family.add(
         "farmHash64(String) | (UInt64)",
         "FarmHash of any values.",

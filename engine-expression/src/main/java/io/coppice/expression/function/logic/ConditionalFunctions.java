@@ -3,7 +3,9 @@ package io.coppice.expression.function.logic;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.NEVER_FAILS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_CHOICE;
 
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Family;
@@ -37,7 +39,8 @@ public final class ConditionalFunctions {
         "The second argument if the condition is true, else the third.",
         "if(1 > 2, 'a', 'b') => 'b'",
         ConditionalFunctions::choice,
-        DROPS_LOW_CARDINALITY);
+        DROPS_LOW_CARDINALITY,
+        SAFE_CHOICE);
     nulls.add(
         "multiIf(condition, Int32, condition, Int32, 0) | (condition, 'a', condition, 'b', 'c')",
         "The value after the first true condition, else the last argument.",
@@ -49,13 +52,15 @@ public final class ConditionalFunctions {
         "The operator `IS NULL`.",
         "isNull(NULL) => 1",
         call -> isNull(call, true),
-        DROPS_LOW_CARDINALITY);
+        DROPS_LOW_CARDINALITY,
+        NEVER_FAILS);
     nulls.add(
         "isNotNull(Nullable(Int32))",
         "The operator `IS NOT NULL`.",
         "isNotNull(NULL) => 0",
         call -> isNull(call, false),
-        DROPS_LOW_CARDINALITY);
+        DROPS_LOW_CARDINALITY,
+        NEVER_FAILS);
     nulls.add(
         "isZeroOrNull(Nullable(Int32))",
         "Whether a number is 0 or NULL.",
@@ -65,7 +70,8 @@ public final class ConditionalFunctions {
         "ifNull(Nullable(Int32), 0)",
         "The first argument, or the second in place of NULL.",
         "ifNull(NULL, 2) => 2",
-        ConditionalFunctions::coalesce);
+        ConditionalFunctions::coalesce,
+        SAFE_CHOICE);
     nulls.add(
         "coalesce(Nullable(Int32), Nullable(Int32), 0)",
         "The first argument that is not NULL.",
@@ -87,7 +93,8 @@ public final class ConditionalFunctions {
         "toTypeName(toNullable(2)) => 'Nullable(UInt8)'",
         ConditionalFunctions::toNullable,
         PASSES_NULLS,
-        EAGER);
+        EAGER,
+        NEVER_FAILS);
     family.add(
         "ifNotFinite(Float64, 0)",
         "The first argument, or the second in place of infinity and NaN.",

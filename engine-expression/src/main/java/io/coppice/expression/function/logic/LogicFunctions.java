@@ -3,6 +3,7 @@ package io.coppice.expression.function.logic;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.NEVER_FAILS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
 
 import io.coppice.base.error.EngineException;
@@ -32,23 +33,30 @@ public final class LogicFunctions {
         "and(0, NULL) => 0",
         call -> several(call, false),
         HANDLES_NULLS,
-        DROPS_LOW_CARDINALITY);
+        DROPS_LOW_CARDINALITY,
+        NEVER_FAILS);
     eager.add(
         "or(condition, condition)",
         "Whether any argument is true; true wins over NULL.",
         "or(1, NULL) => 1",
         call -> several(call, true),
         HANDLES_NULLS,
-        DROPS_LOW_CARDINALITY);
+        DROPS_LOW_CARDINALITY,
+        NEVER_FAILS);
     eager.add(
         "xor(condition, condition)",
         "Whether an odd number of the arguments is true.",
         "xor(1, 1) => 0",
         LogicFunctions::xor,
         PASSES_NULLS,
-        DROPS_LOW_CARDINALITY);
+        DROPS_LOW_CARDINALITY,
+        NEVER_FAILS);
     eager.add(
-        "not(condition)", "Whether the argument is zero.", "not(0) => 1", LogicFunctions::not);
+        "not(condition)",
+        "Whether the argument is zero.",
+        "not(0) => 1",
+        LogicFunctions::not,
+        NEVER_FAILS);
   }
 
   /**

@@ -3,6 +3,9 @@ package io.coppice.expression.function.number;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.NULL_AS_DEFAULT;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_DIVISION;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_FOR_NUMBERS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_INTEGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 
 import io.coppice.base.error.EngineException;
@@ -87,28 +90,33 @@ public final class ArithmeticFunctions {
         "The operator `+`, for numbers, and for a date or time with an interval.",
         "plus(2, 3) => 5",
         of(Operation.PLUS),
-        ZONE);
+        ZONE,
+        SAFE_FOR_NUMBERS);
     eager.add(
         "minus(Int32, Int32) | (Float64, Float64) | (Decimal, Decimal) | (DateTime, INTERVAL 1 DAY)",
         "The operator `-`, for numbers, dates, times and intervals.",
         "minus(2, 3) => -1",
         of(Operation.MINUS),
-        ZONE);
+        ZONE,
+        SAFE_FOR_NUMBERS);
     eager.add(
         "multiply(Int32, Int32) | (Float64, Float64) | (Decimal, Decimal)",
         "The operator `*`.",
         "multiply(2, 3) => 6",
-        of(Operation.MULTIPLY));
+        of(Operation.MULTIPLY),
+        SAFE_FOR_NUMBERS);
     eager.add(
         "divide(Int32, Int32) | (Float64, Float64) | (Decimal, Decimal)",
         "The operator `/`, which gives a Float64 for integers.",
         "divide(7, 2) => 3.5",
-        of(Operation.DIVIDE));
+        of(Operation.DIVIDE),
+        SAFE_FOR_NUMBERS);
     eager.add(
         "intDiv(Int64, small) | (UInt32, 10)",
         "The quotient, rounded towards zero.",
         "intDiv(7, 2) => 3",
-        of(Operation.INT_DIV));
+        of(Operation.INT_DIV),
+        SAFE_DIVISION);
     eager.add(
         "intDivOrZero(Int64, small)",
         "As `intDiv`, but 0 where that fails.",
@@ -118,7 +126,8 @@ public final class ArithmeticFunctions {
         "modulo(Int64, small) | (UInt32, 10)",
         "The operator `%`: the remainder, with the sign of the dividend.",
         "modulo(-7, 3) => -1",
-        of(Operation.MODULO));
+        of(Operation.MODULO),
+        SAFE_DIVISION);
     eager.add(
         "moduloOrZero(Int64, small)",
         "As `modulo`, but 0 for the divisor 0.",
@@ -135,7 +144,12 @@ public final class ArithmeticFunctions {
         "The remainder that is not negative.",
         "positiveModulo(-7, 3) => 2",
         of(Operation.POSITIVE_MODULO));
-    eager.add("bitAnd(UInt32, UInt32)", "Bitwise AND.", "bitAnd(6, 3) => 2", of(Operation.BIT_AND));
+    eager.add(
+        "bitAnd(UInt32, UInt32)",
+        "Bitwise AND.",
+        "bitAnd(6, 3) => 2",
+        of(Operation.BIT_AND),
+        SAFE_ON_INTEGER);
     eager.add("bitOr(UInt32, UInt32)", "Bitwise OR.", "bitOr(6, 3) => 7", of(Operation.BIT_OR));
     eager.add("bitXor(UInt32, UInt32)", "Bitwise XOR.", "bitXor(6, 3) => 5", of(Operation.BIT_XOR));
     eager.add(
@@ -166,9 +180,14 @@ public final class ArithmeticFunctions {
         "negate(Int32) | (Float64)",
         "The unary operator `-`.",
         "negate(3) => -3",
-        ArithmeticFunctions::negate);
+        ArithmeticFunctions::negate,
+        SAFE_FOR_NUMBERS);
     eager.add(
-        "abs(Int32) | (Float64)", "The absolute value.", "abs(-3) => 3", ArithmeticFunctions::abs);
+        "abs(Int32) | (Float64)",
+        "The absolute value.",
+        "abs(-3) => 3",
+        ArithmeticFunctions::abs,
+        SAFE_FOR_NUMBERS);
     eager.add(
         "sign(Int32) | (Float64)",
         "The sign, as -1, 0 or 1.",
@@ -179,13 +198,15 @@ public final class ArithmeticFunctions {
         "The smallest of the arguments that are not NULL.",
         "least(3, NULL, 2) => 2",
         call -> LeastGreatest.resolve(call, true),
-        HANDLES_NULLS);
+        HANDLES_NULLS,
+        SAFE_FOR_NUMBERS);
     eager.add(
         "greatest(Int32, Int32) | (Float64, Float64)",
         "The largest of the arguments that are not NULL.",
         "greatest(3, NULL, 2) => 3",
         call -> LeastGreatest.resolve(call, false),
-        HANDLES_NULLS);
+        HANDLES_NULLS,
+        SAFE_FOR_NUMBERS);
     family.add(
         "bitTest(UInt32, small)",
         "The bit at a position, counted from 0.",

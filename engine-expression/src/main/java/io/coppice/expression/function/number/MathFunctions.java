@@ -1,6 +1,7 @@
 package io.coppice.expression.function.number;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_FOR_NUMBERS;
 
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Family;
@@ -32,7 +33,7 @@ public final class MathFunctions {
   private MathFunctions() {}
 
   public static void register(Family family) {
-    Family eager = family.with(EAGER);
+    Family eager = family.with(EAGER, SAFE_FOR_NUMBERS);
     eager.add("sqrt(fraction)", "The square root.", "sqrt(9) => 3", ofOne(Math::sqrt));
     eager.add("cbrt(Float64)", "The cube root.", "cbrt(8) => 2", ofOne(Roots::cbrt));
     eager.add("exp(fraction)", "A power of e.", "exp(0) => 1", ofOne(Exponentials::exp));

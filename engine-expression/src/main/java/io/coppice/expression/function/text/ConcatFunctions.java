@@ -1,5 +1,6 @@
 package io.coppice.expression.function.text;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_FOR_STRINGS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 
 import io.coppice.base.error.EngineException;
@@ -37,7 +38,8 @@ public final class ConcatFunctions {
         "Joins values as text, or joins arrays, maps or tuples.",
         "concat('a', 1) => 'a1'",
         call -> ArrayReshaping.concatContainers(call).orElseGet(() -> concat(call)),
-        ZONE);
+        ZONE,
+        SAFE_FOR_STRINGS);
     family.add(
         "concatAssumeInjective(String, '-', word)",
         "As `concat`.",

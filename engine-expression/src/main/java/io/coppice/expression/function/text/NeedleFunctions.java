@@ -1,5 +1,7 @@
 package io.coppice.expression.function.text;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_FOR_STRINGS;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -27,17 +29,20 @@ public final class NeedleFunctions {
         "startsWith(String, 'red')",
         "Whether a string has a prefix.",
         "startsWith('hello', 'he') => 1",
-        call -> affix(call, true));
+        call -> affix(call, true),
+        SAFE_FOR_STRINGS);
     family.add(
         "endsWith(String, '7')",
         "Whether a string has a suffix.",
         "endsWith('hello', 'lo') => 1",
-        call -> affix(call, false));
+        call -> affix(call, false),
+        SAFE_FOR_STRINGS);
     family.add(
         "position(String, 'blue')",
         "The position of a substring in bytes from 1, or 0. A third argument is the start.",
         "position('hello', 'l') => 3",
-        TextArguments.takingEnums(NeedleFunctions::position));
+        TextArguments.takingEnums(NeedleFunctions::position),
+        SAFE_FOR_STRINGS);
     family.add(
         "positionCaseInsensitive(String, 'BLUE')",
         "As `position`, ignoring the case of ASCII letters.",

@@ -1,5 +1,7 @@
 package io.coppice.expression.function.text;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_TEXT;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.ArgumentTest;
@@ -44,18 +46,26 @@ public final class PatternFunctions {
         "The operator `LIKE`: `%` matches any text and `_` one character. A third argument is that"
             + " of `ESCAPE`, in the place of the backslash.",
         "like('hello', 'h_l%') => 1",
-        matching(Matching.LIKE, false));
+        matching(Matching.LIKE, false),
+        SAFE_ON_TEXT);
     family.add(
         "notLike(String, '%blue%')",
-        "The operator `NOT LIKE`.", "notLike('hello', 'h%') => 0", matching(Matching.LIKE, true));
+        "The operator `NOT LIKE`.",
+        "notLike('hello', 'h%') => 0",
+        matching(Matching.LIKE, true),
+        SAFE_ON_TEXT);
     family.add(
         "ilike(String, '%BLUE%')",
-        "`LIKE`, ignoring case.", "ilike('hello', 'H%') => 1", matching(Matching.ILIKE, false));
+        "`LIKE`, ignoring case.",
+        "ilike('hello', 'H%') => 1",
+        matching(Matching.ILIKE, false),
+        SAFE_ON_TEXT);
     family.add(
         "notILike(String, '%BLUE%')",
         "`NOT LIKE`, ignoring case.",
         "notILike('hello', 'H%') => 0",
-        matching(Matching.ILIKE, true));
+        matching(Matching.ILIKE, true),
+        SAFE_ON_TEXT);
     family.add(
         "match(String, 'e [0-9]+7')",
         "Whether a regular expression of RE2's syntax matches anywhere.",

@@ -1,6 +1,10 @@
 package io.coppice.expression.function.text;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.NEVER_FAILS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_FOR_STRINGS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_TEXT;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
@@ -37,34 +41,40 @@ public final class StringFunctions {
         "The bytes of a string, or the elements of an array or map.",
         "length('héllo') => 6",
         StringFunctions::length,
-        EAGER);
+        EAGER,
+        NEVER_FAILS);
     family.add(
         "lengthUTF8(String)",
         "The number of code points.",
         "lengthUTF8('héllo') => 5",
-        TextArguments.toNumber(PlainType.UINT64, Utf8::count));
+        TextArguments.toNumber(PlainType.UINT64, Utf8::count),
+        SAFE_FOR_STRINGS);
     family.add(
         "empty(String) | (Array(Int32))",
         "Whether a string, array or map is empty, or a UUID or address is zero.",
         "empty('') => 1",
         call -> emptiness(call, true),
-        EAGER);
+        EAGER,
+        NEVER_FAILS);
     family.add(
         "notEmpty(String) | (Array(Int32))",
         "The opposite of `empty`.",
         "notEmpty('') => 0",
         call -> emptiness(call, false),
-        EAGER);
+        EAGER,
+        NEVER_FAILS);
     family.add(
         "lower(String)",
         "ASCII letters in lower case.",
         "lower('Ab') => 'ab'",
-        call -> mapped(call, (args, rows) -> CaseFolding.lowerAscii(args[0])));
+        call -> mapped(call, (args, rows) -> CaseFolding.lowerAscii(args[0])),
+        SAFE_FOR_STRINGS);
     family.add(
         "upper(String)",
         "ASCII letters in upper case.",
         "upper('Ab') => 'AB'",
-        call -> mapped(call, (args, rows) -> CaseFolding.upperAscii(args[0])));
+        call -> mapped(call, (args, rows) -> CaseFolding.upperAscii(args[0])),
+        SAFE_FOR_STRINGS);
     family.add(
         "lowerUTF8(String)",
         "All letters in lower case, by the JVM's version of Unicode.",
@@ -84,47 +94,56 @@ public final class StringFunctions {
         "substring(String, 2, 5)",
         "The bytes from a position, of an optional length. Negative numbers count from the end.",
         "substring('hello', 2, 3) => 'ell'",
-        TextArguments.takingEnums(StringFunctions::substring));
+        TextArguments.takingEnums(StringFunctions::substring),
+        SAFE_ON_TEXT);
     family.add(
         "left(String, 3)",
         "The first bytes.",
         "left('hello', 2) => 'he'",
-        call -> side(call, true));
+        call -> side(call, true),
+        SAFE_ON_TEXT);
     family.add(
         "right(String, 3)",
         "The last bytes.",
         "right('hello', 2) => 'lo'",
-        call -> side(call, false));
+        call -> side(call, false),
+        SAFE_ON_TEXT);
     family.add(
         "trimLeft(String)",
         "Removes leading spaces, or the bytes of a second argument.",
         "trimLeft(' a ') => 'a '",
-        call -> trim(call, true, false));
+        call -> trim(call, true, false),
+        SAFE_ON_TEXT);
     family.add(
         "trimRight(String)",
         "Removes trailing spaces, or the bytes of a second argument.",
         "trimRight(' a ') => ' a'",
-        call -> trim(call, false, true));
+        call -> trim(call, false, true),
+        SAFE_ON_TEXT);
     family.add(
         "trimBoth(String) | (String, const 'r7')",
         "Trims both ends.",
         "trimBoth(' a ') => 'a'",
-        call -> trim(call, true, true));
+        call -> trim(call, true, true),
+        SAFE_ON_TEXT);
     family.add(
         "repeat(word, small)",
         "Repeats a string.",
         "repeat('ab', 2) => 'abab'",
-        StringFunctions::repeat);
+        StringFunctions::repeat,
+        SIZED_BY_NUMBERS);
     family.add(
         "leftPad(word, 10, const '*')",
         "Pads on the left, or cuts, to a length in bytes.",
         "leftPad('7', 3, '0') => '007'",
-        call -> padded(call, true));
+        call -> padded(call, true),
+        SIZED_BY_NUMBERS);
     family.add(
         "rightPad(word, 10, const '*')",
         "Pads on the right, or cuts, to a length in bytes.",
         "rightPad('7', 3, '0') => '700'",
-        call -> padded(call, false));
+        call -> padded(call, false),
+        SIZED_BY_NUMBERS);
   }
 
   private static int[] offsets(Values values) {

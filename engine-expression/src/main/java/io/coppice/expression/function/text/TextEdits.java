@@ -1,5 +1,7 @@
 package io.coppice.expression.function.text;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
+
 import io.coppice.base.bytes.Digits;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
@@ -62,7 +64,11 @@ public final class TextEdits {
                   + ")");
         });
     family.add(
-        "space(small)", "So many spaces.", "space(2) => '  '", Formulas.of(1, "repeat(' ', a)"));
+        "space(small)",
+        "So many spaces.",
+        "space(2) => '  '",
+        Formulas.of(1, "repeat(' ', a)"),
+        SIZED_BY_NUMBERS);
     family.add(
         "firstLine(String)",
         "The text before the first line break.",

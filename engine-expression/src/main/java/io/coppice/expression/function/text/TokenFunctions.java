@@ -1,5 +1,8 @@
 package io.coppice.expression.function.text;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_TEXT;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_SEARCH;
+
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -40,7 +43,8 @@ public final class TokenFunctions {
         "hasToken(String, const 'blue')",
         "Whether a word occurs between ASCII separators.",
         "hasToken('a bc', 'b') => 0",
-        call -> hasToken(call, false, false));
+        call -> hasToken(call, false, false),
+        SAFE_ON_TEXT);
     family.add(
         "hasTokenOrNull(String, const 'blue')",
         "As `hasToken`, but NULL if the word has a separator.",
@@ -60,17 +64,20 @@ public final class TokenFunctions {
         "hasAnyTokens(String, const 'blue red')",
         "Whether a string or an array of strings has one of the tokens of a string, or one of an array of tokens. A third argument is the tokenizer.",
         "hasAnyTokens('a bc', ['b', 'bc']) => 1",
-        call -> hasTokens(call, false));
+        call -> hasTokens(call, false),
+        SAFE_SEARCH);
     family.add(
         "hasAllTokens(String, const 'blue red')",
         "As `hasAnyTokens`, but all tokens must occur, and there must be one.",
         "hasAllTokens('a bc', 'bc, a') => 1",
-        call -> hasTokens(call, true));
+        call -> hasTokens(call, true),
+        SAFE_SEARCH);
     family.add(
         "hasPhrase(String, const 'blue red')",
         "Whether the tokens of a phrase occur one after another. A third argument is the tokenizer.",
         "hasPhrase('a b c', 'b, c') => 1",
-        TokenFunctions::hasPhrase);
+        TokenFunctions::hasPhrase,
+        SAFE_SEARCH);
   }
 
   /** The tokenizer that an argument names, with the parameters after it; else the default. */

@@ -1,5 +1,7 @@
 package io.coppice.expression.function.text;
 
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
+
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -52,12 +54,14 @@ public final class Utf8Functions {
         "leftPadUTF8(word, 10, const 'ä')",
         "As `leftPad`, in characters.",
         "leftPadUTF8('ż', 3, 'ó') => 'óóż'",
-        call -> padded(call, true));
+        call -> padded(call, true),
+        SIZED_BY_NUMBERS);
     family.add(
         "rightPadUTF8(word, 10, const 'ä')",
         "As `rightPad`, in characters.",
         "rightPadUTF8('ż', 3, 'ó') => 'żóó'",
-        call -> padded(call, false));
+        call -> padded(call, false),
+        SIZED_BY_NUMBERS);
     family.add(
         "isValidUTF8(String)",
         "Whether the bytes are valid UTF-8.",

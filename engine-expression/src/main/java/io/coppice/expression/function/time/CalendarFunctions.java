@@ -2,6 +2,7 @@ package io.coppice.expression.function.time;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.PASSES_NULLS;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SIZED_BY_NUMBERS;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_DATES;
 
@@ -219,7 +220,8 @@ public final class CalendarFunctions {
         "timeSlots(DateTime, toUInt32(4000))",
         "The starts of the slots (1800 seconds) that a period of so many seconds touches.",
         "length(timeSlots(" + TIME + ", toUInt32(600))) => 2",
-        CalendarFunctions::slots);
+        CalendarFunctions::slots,
+        SIZED_BY_NUMBERS);
     zoned.add(
         "addDate(DateTime, INTERVAL 1 DAY)",
         "Adds an interval.",

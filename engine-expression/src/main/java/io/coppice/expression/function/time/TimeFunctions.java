@@ -1,6 +1,7 @@
 package io.coppice.expression.function.time;
 
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
+import static io.coppice.parts.function.FunctionDeclaration.Trait.SAFE_ON_TIME;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_DATES;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE_FOR_STRINGS;
@@ -48,37 +49,44 @@ public final class TimeFunctions {
         "toYear(DateTime) | (Date)",
         "The year.",
         "toYear(toDate('2024-05-17')) => 2024",
-        component(PlainType.UINT16, true, c -> t -> Calendar.year(c.ymd(t))));
+        component(PlainType.UINT16, true, c -> t -> Calendar.year(c.ymd(t))),
+        SAFE_ON_TIME);
     zoned.add(
         "toQuarter(DateTime) | (Date)",
         "The quarter, from 1 to 4.",
         "toQuarter(toDate('2024-05-17')) => 2",
-        component(PlainType.UINT8, false, c -> t -> (Calendar.month(c.ymd(t)) + 2) / 3));
+        component(PlainType.UINT8, false, c -> t -> (Calendar.month(c.ymd(t)) + 2) / 3),
+        SAFE_ON_TIME);
     zoned.add(
         "toMonth(DateTime) | (Date)",
         "The month, from 1 to 12.",
         "toMonth(toDate('2024-05-17')) => 5",
-        component(PlainType.UINT8, false, c -> t -> Calendar.month(c.ymd(t))));
+        component(PlainType.UINT8, false, c -> t -> Calendar.month(c.ymd(t))),
+        SAFE_ON_TIME);
     zoned.add(
         "toDayOfMonth(DateTime) | (Date)",
         "The day of the month, from 1.",
         "toDayOfMonth(toDate('2024-05-17')) => 17",
-        component(PlainType.UINT8, false, c -> t -> Calendar.day(c.ymd(t))));
+        component(PlainType.UINT8, false, c -> t -> Calendar.day(c.ymd(t))),
+        SAFE_ON_TIME);
     zoned.add(
         "toDayOfYear(DateTime) | (Date)",
         "The day of the year, from 1.",
         "toDayOfYear(toDate('2024-05-17')) => 138",
-        component(PlainType.UINT16, false, c -> t -> Calendar.dayOfYear(c.day(t))));
+        component(PlainType.UINT16, false, c -> t -> Calendar.dayOfYear(c.day(t))),
+        SAFE_ON_TIME);
     zoned.add(
         "toHour(DateTime)",
         "The hour, from 0 to 23.",
         "toHour(toDateTime('2024-05-17 10:27:30')) => 10",
-        component(PlainType.UINT8, false, c -> t -> c.secondOfDay(t) / 3600));
+        component(PlainType.UINT8, false, c -> t -> c.secondOfDay(t) / 3600),
+        SAFE_ON_TIME);
     zoned.add(
         "toMinute(DateTime)",
         "The minute of the hour.",
         "toMinute(toDateTime('2024-05-17 10:27:30')) => 27",
-        component(PlainType.UINT8, false, c -> t -> c.secondOfDay(t) / 60 % 60));
+        component(PlainType.UINT8, false, c -> t -> c.secondOfDay(t) / 60 % 60),
+        SAFE_ON_TIME);
     zoned.add(
         "toSecond(DateTime)",
         "The second of the minute.",
@@ -88,12 +96,14 @@ public final class TimeFunctions {
         "toYYYYMM(DateTime) | (Date)",
         "The year and month as one number.",
         "toYYYYMM(toDate('2024-05-17')) => 202405",
-        component(PlainType.UINT32, true, c -> t -> yyyymm(c.ymd(t))));
+        component(PlainType.UINT32, true, c -> t -> yyyymm(c.ymd(t))),
+        SAFE_ON_TIME);
     zoned.add(
         "toYYYYMMDD(DateTime) | (Date)",
         "The date as one number.",
         "toYYYYMMDD(toDate('2024-05-17')) => 20240517",
-        component(PlainType.UINT32, true, c -> t -> yyyymmdd(c.day(t))));
+        component(PlainType.UINT32, true, c -> t -> yyyymmdd(c.day(t))),
+        SAFE_ON_TIME);
     zoned.add(
         "toYYYYMMDDhhmmss(DateTime)",
         "The date and time as one number.",
@@ -161,12 +171,14 @@ public final class TimeFunctions {
         "toTimezone(DateTime, const 'Europe/Berlin')",
         "The same instant in another time zone.",
         "toTimezone(toDateTime(0), 'Asia/Tokyo') => '1970-01-01 09:00:00'",
-        TimeFunctions::toTimeZone);
+        TimeFunctions::toTimeZone,
+        SAFE_ON_TIME);
     zoned.add(
         "toStartOfYear(DateTime) | (Date)",
         "The first day of the year.",
         "toStartOfYear(toDate('2024-05-17')) => '2024-01-01'",
-        TimeRounding.start(Unit.YEAR, 1));
+        TimeRounding.start(Unit.YEAR, 1),
+        SAFE_ON_TIME);
     zoned.add(
         "toStartOfISOYear(DateTime) | (Date)",
         "The Monday of the first ISO 8601 week.",
@@ -176,12 +188,14 @@ public final class TimeFunctions {
         "toStartOfQuarter(DateTime) | (Date)",
         "The first day of the quarter.",
         "toStartOfQuarter(toDate('2024-05-17')) => '2024-04-01'",
-        TimeRounding.start(Unit.QUARTER, 1));
+        TimeRounding.start(Unit.QUARTER, 1),
+        SAFE_ON_TIME);
     zoned.add(
         "toStartOfMonth(DateTime) | (Date)",
         "The first day of the month.",
         "toStartOfMonth(toDate('2024-05-17')) => '2024-05-01'",
-        TimeRounding.start(Unit.MONTH, 1));
+        TimeRounding.start(Unit.MONTH, 1),
+        SAFE_ON_TIME);
     zoned.add(
         "toLastDayOfMonth(DateTime) | (Date)",
         "The last day of the month.",
@@ -191,17 +205,20 @@ public final class TimeFunctions {
         "toMonday(DateTime) | (Date)",
         "The Monday on or before the day.",
         "toMonday(toDate('2024-05-17')) => '2024-05-13'",
-        TimeRounding.start(Unit.WEEK, 1));
+        TimeRounding.start(Unit.WEEK, 1),
+        SAFE_ON_TIME);
     zoned.add(
         "toStartOfDay(DateTime)",
         "The midnight that begins the day.",
         "toStartOfDay(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 00:00:00'",
-        TimeRounding.start(Unit.DAY, 1));
+        TimeRounding.start(Unit.DAY, 1),
+        SAFE_ON_TIME);
     zoned.add(
         "toStartOfHour(DateTime)",
         "Rounds down to the hour.",
         "toStartOfHour(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:00:00'",
-        TimeRounding.start(Unit.HOUR, 1));
+        TimeRounding.start(Unit.HOUR, 1),
+        SAFE_ON_TIME);
     zoned.add(
         "toStartOfFifteenMinutes(DateTime)",
         "Rounds down to 15 minutes.",
@@ -221,7 +238,8 @@ public final class TimeFunctions {
         "toStartOfMinute(DateTime)",
         "Rounds down to the minute.",
         "toStartOfMinute(toDateTime('2024-05-17 10:27:30')) => '2024-05-17 10:27:00'",
-        TimeRounding.start(Unit.MINUTE, 1));
+        TimeRounding.start(Unit.MINUTE, 1),
+        SAFE_ON_TIME);
     zoned.add(
         "toStartOfSecond(DateTime64)",
         "Rounds down to the second.",
@@ -267,7 +285,8 @@ public final class TimeFunctions {
         "The day of the week, from 1 for Monday. A mode of 1 to 3 counts otherwise.",
         "toDayOfWeek(toDate('2024-05-17')) => 5",
         TimeFunctions::dayOfWeek,
-        ZONE);
+        ZONE,
+        SAFE_ON_TIME);
     family.add(
         "toUnixTimestamp(DateTime) | (Text(DateTime))",
         "The seconds since 1970.",
