@@ -2,8 +2,10 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.call.ArgumentTest;
+import io.coppice.expression.compile.Hints;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -16,6 +18,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +51,9 @@ public final class Selector {
   /** The two conditions that {@link #test} stands for, or none. */
   private final List<Selector> joined;
 
+  /** The condition of a {@linkplain Hints#prefilter prefilter}, or null. */
+  private final Selector prefiltered;
+
   private Selector(Selector first, Selector second, ArgumentTest both) {
     this.condition = first.condition;
     this.columns = first.columns;
@@ -56,10 +62,12 @@ public final class Selector {
     this.sizeTest = null;
     this.repeatable = first.repeatable && second.repeatable;
     this.joined = List.of(first, second);
+    this.prefiltered = null;
   }
 
   private Selector(TypedExpression condition) {
     this.joined = List.of();
+    this.prefiltered = prefiltered(condition).map(Selector::new).orElse(null);
     this.condition = condition;
     this.columns = condition.columns();
     this.type = columns.size() == 1 ? condition.columnTypes().get(0) : null;
@@ -114,9 +122,14 @@ public final class Selector {
             && call.arguments().stream().allMatch(TypedExpression::filterable);
     if (splits) {
       ((TypedExpression.FunctionResult) condition).arguments().forEach(part -> split(part, to));
-    } else if (!alwaysTrue(condition)) {
+    } else if (!alwaysTrue(condition) || prefiltered(condition).isPresent()) {
       to.add(condition);
     }
+  }
+
+  private static Optional<TypedExpression> prefiltered(TypedExpression hint) {
+    return Hints.prefiltered(hint)
+        .filter(one -> one.filterable() && one.repeatable() && one.boundedCost());
   }
 
   private static boolean alwaysTrue(TypedExpression condition) {
@@ -240,6 +253,9 @@ public final class Selector {
     if (count == 0) {
       return 0;
     }
+    if (prefiltered != null) {
+      return selectUnlessFailing(batch, rows, count, allocator);
+    }
     BatchColumn column = type == null ? null : batch.column(columns.iterator().next());
     CodedValues coded =
         column == null || !repeatable || !condition.boundedCost() ? null : column.coded();
@@ -263,6 +279,20 @@ public final class Selector {
     }
     int kept = test.select(values, rows, NumberTests.withoutNulls(values, rows, count));
     return test.exact() || kept == 0 ? kept : evaluate(batch, rows, kept, allocator);
+  }
+
+  private int selectUnlessFailing(
+      ColumnBatch batch, int[] rows, int count, BufferAllocator allocator) {
+    int[] kept = Arrays.copyOf(rows, count);
+    try {
+      int left = prefiltered.select(batch, kept, count, allocator);
+      System.arraycopy(kept, 0, rows, 0, left);
+      return left;
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      Cancellation.spend(0); // throws again if the statement has ended
+      return count;
+    }
   }
 
   /** A 1 for each value of a dictionary that passes, and how many those are. */

@@ -101,26 +101,51 @@ final class StandardForms {
       return Optional.empty();
     }
     boolean all = call.name().equalsIgnoreCase("ALL");
+    if (comparison.equals(all ? "notEquals" : "equals")) {
+      return Optional.of(FunctionCall.operator(all ? "notIn" : "in", left, rows));
+    }
+    Subquery summary = summary(rows, all);
+    String each = all ? "and" : "or";
+    Expression withLeast = FunctionCall.operator(comparison, left, element(summary, 1));
+    Expression withGreatest = FunctionCall.operator(comparison, left, element(summary, 2));
     return Optional.ofNullable(
-        switch (comparison) {
-          case "equals" ->
-              FunctionCall.operator("in", left, all ? reduced("singleValueOrNull", rows) : rows);
-          case "notEquals" ->
-              FunctionCall.operator("notIn", left, all ? rows : reduced("singleValueOrNull", rows));
-          case "less", "lessOrEquals" ->
-              FunctionCall.operator(comparison, left, reduced(all ? "min" : "max", rows));
-          case "greater", "greaterOrEquals" ->
-              FunctionCall.operator(comparison, left, reduced(all ? "max" : "min", rows));
-          default -> null;
-        });
+            switch (comparison) {
+              case "equals", "notEquals" -> FunctionCall.operator(each, withLeast, withGreatest);
+              case "less", "lessOrEquals" -> all ? withLeast : withGreatest;
+              case "greater", "greaterOrEquals" -> all ? withGreatest : withLeast;
+              default -> null;
+            })
+        .map(test -> FunctionCall.operator(each, test, element(summary, 3)))
+        .map(test -> FunctionCall.operator(all ? "or" : "and", test, element(summary, 4)));
   }
 
-  private static Subquery reduced(String function, Subquery rows) {
+  /**
+   * Four values of a query: its least, its greatest, a truth value that is NULL if it has a NULL,
+   * and one that decides the comparison if it has no rows.
+   */
+  private static Subquery summary(Subquery rows, boolean all) {
+    Expression value = new Expression.Asterisk();
+    Expression hasNull = FunctionCall.of("max", FunctionCall.of("isNull", value));
     return new Subquery(
         Select.of(
-            List.of(FunctionCall.of(function, new Expression.Asterisk())),
+            List.of(
+                FunctionCall.of("min", value),
+                FunctionCall.of("max", value),
+                FunctionCall.of(
+                    "if",
+                    hasNull,
+                    new Literal.NullLiteral(),
+                    Literal.IntegerLiteral.of(all ? 1 : 0)),
+                FunctionCall.operator(
+                    all ? "equals" : "notEquals",
+                    FunctionCall.of("count"),
+                    Literal.IntegerLiteral.of(0))),
             new Select.Source.Subquery((Query.Body) rows.body(), Optional.empty())),
         false);
+  }
+
+  private static Expression element(Subquery row, int place) {
+    return FunctionCall.of("tupleElement", row, Literal.IntegerLiteral.of(place));
   }
 
   /** {@code IS [NOT] NULL}, TRUE, FALSE or UNKNOWN. */

@@ -3,6 +3,7 @@ package io.coppice.query.analyze;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -15,11 +16,11 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
-import io.coppice.query.clause.FloatEqualities;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.JoinRewrite;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
@@ -36,7 +37,6 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -52,11 +52,6 @@ import java.util.stream.Stream;
 final class CorrelatedSubquery {
   /** These count 0 for no rows. Other aggregate functions are NULL then. */
   private static final Pattern COUNTS = Pattern.compile("(?i)(count|uniq).*");
-
-  /** The usual functions that fail for some values. */
-  private static final Pattern FAILING =
-      Pattern.compile(
-          "(?i)(?!.*Or(Null|Zero|Default)$)((accurate)?cast|to\\w+|parse\\w+|intDiv|modulo|throwIf)");
 
   private final Context context;
   private final String name;
@@ -87,22 +82,38 @@ final class CorrelatedSubquery {
    * @param name of the column that it gives; its other columns begin with that
    * @param values the outer value of each identifier that stands for one in the body
    */
-  CorrelatedSubquery(Context context, String name, Body body, Map<Expression, Expression> values) {
+  CorrelatedSubquery(
+      Context context,
+      String name,
+      Body body,
+      Map<Expression, Expression> values,
+      Map<String, DataType> outerTypes) {
     this.context = context;
     this.name = name;
     this.exists = body.item().isEmpty();
     this.mark = Identifier.of(name + " matches");
     this.outer = List.copyOf(values.values());
-    Map<Boolean, List<Expression>> conjuncts =
-        body.where().stream()
-            .flatMap(where -> JoinRewrite.conjuncts(where).stream())
-            .collect(Collectors.partitioningBy(one -> Expressions.any(one, values::containsKey)));
+    Map<String, DataType> types = new HashMap<>(body.rows().types());
+    values.forEach(
+        (standIn, value) -> {
+          if (value instanceof Identifier column && outerTypes.containsKey(column.name())) {
+            types.put(((Identifier) standIn).name(), outerTypes.get(column.name()));
+          }
+        });
+    List<Expression> late =
+        new ArrayList<>(
+            body.where().map(where -> JoinRewrite.conjuncts(where, types)).orElse(List.of()));
+    Predicate<Expression> isOwn = one -> !Expressions.any(one, values::containsKey);
+    // A condition that is not repeatable has one value for each of the subquery's rows.
+    List<Expression> once =
+        late.stream().filter(isOwn.and(one -> !Effects.isRepeatable(one))).toList();
+    List<Expression> early = new Guards(types).take(late, isOwn, false);
+    late.removeAll(once);
+    early.addAll(once);
     PlanNode.Compute own =
         PlanNode.Compute.of(
             SelectAnalyzer.filter(
-                body.rows(),
-                Expressions.chain("and", conjuncts.get(false)),
-                PlanNode.Filter.Clause.WHERE));
+                body.rows(), Expressions.chain("and", early), PlanNode.Filter.Clause.WHERE));
     Map<String, Identifier> names = new HashMap<>();
     own.columns().forEach(one -> names.put(one.name(), Identifier.of(name + ": " + one.name())));
     this.rows = marked(own.input(), names);
@@ -111,7 +122,7 @@ final class CorrelatedSubquery {
             Expressions.replace(
                 Expressions.renamed(Expressions.withOwnParameters(one, name), names),
                 part -> Optional.ofNullable(values.get(part)));
-    this.conditions = conjuncts.get(true).stream().map(joined).toList();
+    this.conditions = late.stream().map(joined).toList();
     this.item = body.item().map(joined).map(one -> aggregated(one, body.single())).orElse(mark);
   }
 
@@ -171,10 +182,7 @@ final class CorrelatedSubquery {
     Map<String, DataType> both = new HashMap<>(input.types());
     both.putAll(rows.types());
     List<Expression> on =
-        conditions.stream()
-            .flatMap(
-                one -> JoinRewrite.conjuncts(FloatEqualities.asKeys(context, one, both)).stream())
-            .toList();
+        conditions.stream().flatMap(one -> JoinRewrite.conjuncts(one, both).stream()).toList();
     Map<String, Expression> columns = new LinkedHashMap<>();
     kept.forEach(one -> columns.put(one, Identifier.of(one)));
     if (exists) {
@@ -267,34 +275,31 @@ final class CorrelatedSubquery {
           || !groupsAsEquals(
               context.compiler(rows.types()).typeOf(key).bare(),
               context.compiler(input.types()).typeOf(value).bare())
-          || keys.put(value, key) != null) {
+          || keys.put(value, withoutSignedZero(key)) != null) {
         return Optional.empty();
       }
     }
-    return !keys.isEmpty() && calls.stream().allMatch(inner.and(call -> !mayFail(call)))
+    // Grouping first computes the arguments for rows that no outer row asks for. A mere overflow
+    // does not justify joining first, which can take quadratic time.
+    SafeCalls safe = new SafeCalls(rows.types()).ignoringOverflow();
+    return !keys.isEmpty()
+            && calls.stream()
+                .allMatch(inner.and(call -> call.children().stream().allMatch(safe::cannotFail)))
         ? Optional.of(keys)
         : Optional.empty();
   }
 
-  /** Grouping first computes the arguments for rows that no outer row asks for. */
-  private boolean mayFail(Expression call) {
-    return Expressions.any(
-        call,
-        part ->
-            part instanceof FunctionCall function
-                && Trees.hasColumns(function)
-                && FAILING.matcher(function.name()).matches()
-                && (function.name().matches("intDiv|modulo|throwIf|accurateCast")
-                    || readsText(function)));
-  }
-
-  private boolean readsText(FunctionCall conversion) {
-    return Needed.columns(List.of(conversion), rows.types()).stream()
-        .anyMatch(one -> rows.types().get(one).contains(DataType::isStringOrFixedString));
+  /** 0 and -0 are equal, but would be two groups. */
+  private Expression withoutSignedZero(Expression key) {
+    return context.compiler(rows.types()).typeOf(key).bare().isFloat()
+        ? FunctionCall.of("plus", key, Literal.IntegerLiteral.of(0))
+        : key;
   }
 
   private static boolean groupsAsEquals(DataType inner, DataType outer) {
-    return inner.equals(outer) || inner.isIntegerOrBool() && outer.isIntegerOrBool();
+    return inner.equals(outer) && !inner.contains(DataType::isFloat)
+        || inner.isFloat() && outer.isFloat()
+        || inner.isIntegerOrBool() && outer.isIntegerOrBool();
   }
 
   private PlanNode groupedFirst(

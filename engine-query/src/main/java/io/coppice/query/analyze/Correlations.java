@@ -63,7 +63,7 @@ final class Correlations {
     CorrelatedSubquery.Body body =
         new SelectAnalyzer(context, inner, select, analysis)
             .correlated(collecting, subquery.exists());
-    all.put(subquery, new CorrelatedSubquery(context, name, body, values));
+    all.put(subquery, new CorrelatedSubquery(context, name, body, values, scope.types()));
     return all.get(subquery).column();
   }
 

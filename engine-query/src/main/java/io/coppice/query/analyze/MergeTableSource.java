@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Hints;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -169,7 +170,7 @@ final class MergeTableSource extends DeclaredSource {
         condition instanceof FunctionCall call
                 && call.name().equals("indexHint")
                 && call.arguments().size() == 1
-            ? call.arguments().get(0)
+            ? Hints.prefiltered(call).orElse(call.arguments().get(0))
             : condition;
     if (!Effects.isRepeatable(test) || !nameColumns.containsAll(Conjuncts.names(test))) {
       return Optional.empty();

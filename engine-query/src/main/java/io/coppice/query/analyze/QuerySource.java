@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * A query that runs under other settings or rights than its reader, with the reader's conditions
@@ -34,6 +35,8 @@ import java.util.Optional;
 abstract class QuerySource extends DeclaredSource {
   /** Whether the reader must not learn of the rows that the query leaves out. */
   final boolean hidesRows;
+
+  private Optional<Consumer<Rows>> totalsOwner = Optional.empty();
 
   /**
    * @param context that of the reader
@@ -86,11 +89,11 @@ abstract class QuerySource extends DeclaredSource {
     PlanNode plan =
         declared(filtered(expandedInput(analyzed, analysis), inside, filter, late), needed, inside);
     Rows rows =
-        new PhysicalPlanner(inside)
-            .open(
-                hidesRows
-                    ? Optimizer.optimizeHiding(plan, inside.settings(), inside::compiler)
-                    : Optimizer.optimize(plan, inside.settings(), inside::compiler));
+        run(
+            inside,
+            hidesRows
+                ? Optimizer.optimizeHiding(plan, inside.settings(), inside::compiler)
+                : Optimizer.optimize(plan, inside.settings(), inside::compiler));
     try {
       return late.isEmpty()
           ? rows
@@ -102,6 +105,17 @@ abstract class QuerySource extends DeclaredSource {
       rows.close();
       throw e;
     }
+  }
+
+  @Override
+  public final void keepTotals(Consumer<Rows> owner) {
+    totalsOwner = Optional.of(owner);
+  }
+
+  /** The rows of the query's optimized plan. */
+  final Rows run(Context inside, PlanNode plan) throws IOException {
+    PhysicalPlanner planner = new PhysicalPlanner(inside);
+    return totalsOwner.isPresent() ? planner.open(plan, totalsOwner.get()) : planner.open(plan);
   }
 
   /** Some columns with their declared types, over the plan of the query. */

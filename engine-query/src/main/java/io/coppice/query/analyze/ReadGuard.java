@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.Restrictions;
+import io.coppice.expression.compile.Hints;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.access.Privilege;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * The columns of one table that a user may read, and the condition of the row policies. Every table
@@ -274,19 +276,21 @@ final class ReadGuard {
     List<Expression> all = new ArrayList<>(Expressions.operands("and", policy.get()));
     List<Expression> risky = new ArrayList<>();
     SafeCalls safe = new SafeCalls(types);
-    filter.ifPresent(
-        given ->
-            Expressions.operands("and", given)
-                .forEach(part -> (safe.cannotFail(part) ? all : risky).add(part)));
-    Expressions.chain("and", risky)
-        .ifPresent(
-            rest ->
-                all.add(
-                    Expression.FunctionCall.of(
-                        "if",
-                        searches.bound(policy.get()),
-                        searches.bound(rest),
-                        Literal.IntegerLiteral.of(0))));
+    UnaryOperator<Expression> guarded =
+        rest ->
+            Expression.FunctionCall.of(
+                "if",
+                searches.bound(policy.get()),
+                searches.bound(rest),
+                Literal.IntegerLiteral.of(0));
+    for (Expression part :
+        filter.map(given -> Expressions.operands("and", given)).orElse(List.of())) {
+      Hints.prefiltered(part)
+          .map(guarded)
+          .map(Hints::prefilter)
+          .ifPresentOrElse(all::add, () -> (safe.cannotFail(part) ? all : risky).add(part));
+    }
+    Expressions.chain("and", risky).map(guarded).ifPresent(all::add);
     return Expressions.chain("and", all);
   }
 

@@ -2,7 +2,6 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
@@ -15,7 +14,6 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.search.Searches;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
-import io.coppice.query.clause.FloatEqualities;
 import io.coppice.query.clause.JoinedRelation;
 import io.coppice.query.clause.KeyTypes;
 import io.coppice.query.clause.RandomColumns;
@@ -28,6 +26,7 @@ import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.SortKey;
 import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.SearchedIndex;
@@ -43,7 +42,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -85,6 +83,7 @@ final class SelectAnalyzer {
     try {
       if (planner.isRecursive()
           || ShardGuards.runsHere(context, shards, select)
+          || ShardJoins.needAllRows(context, shards, select, new JoinedTables()::selfContained)
           || !select.joins().isEmpty()
               && select.sources().stream()
                   .anyMatch(one -> TableFilters.of(context, one).isPresent())) {
@@ -243,20 +242,16 @@ final class SelectAnalyzer {
     names.correlate(Optional.empty());
     if (!correlations.isEmpty()) {
       // The conditions that need no subquery leave fewer rows to join.
-      Map<Boolean, List<Expression>> late =
-          where.stream()
-              .flatMap(all -> Expressions.operands("and", all).stream())
-              .collect(
-                  Collectors.partitioningBy(
-                      one ->
-                          correlations.in(one)
-                              || ArrayExpansions.in(one)
-                              || !Effects.isRepeatable(one)));
-      where = Expressions.chain("and", late.get(true));
+      List<Expression> late =
+          new ArrayList<>(where.map(all -> Expressions.operands("and", all)).orElse(List.of()));
+      List<Expression> early =
+          new Guards(rows.types())
+              .take(late, one -> !correlations.in(one) && !ArrayExpansions.in(one), false);
+      where = Expressions.chain("and", late);
       rows =
           correlations.join(
-              filter(rows, Expressions.chain("and", late.get(false)), PlanNode.Filter.Clause.WHERE),
-              Stream.of(late.get(true), keys, clauses.all()).flatMap(List::stream).toList());
+              filter(rows, Expressions.chain("and", early), PlanNode.Filter.Clause.WHERE),
+              Stream.of(late, keys, clauses.all()).flatMap(List::stream).toList());
       if (!keys.isEmpty() && select.subtotals().isEmpty()) {
         List<Expression> shown = clauses.all();
         keys =
@@ -268,10 +263,7 @@ final class SelectAnalyzer {
                 .toList();
       }
     }
-    if (scope instanceof JoinedRelation) {
-      Map<String, DataType> joined = rows.types();
-      where = where.map(condition -> FloatEqualities.asKeys(context, condition, joined));
-    }
+
     SelectSteps steps = new SelectSteps(context, select, rows, clauses);
     steps.where(where, keys);
     if (grouped) {
@@ -320,25 +312,42 @@ final class SelectAnalyzer {
     Optional<Expression> where =
         PlanNode.Filter.both(randomPrewhere, condition(select.where(), "WHERE"));
     Limits limits = limits();
-    boolean aggregates = items.stream().anyMatch(AggregatePlan::in);
+    List<Expression> order = order(items);
+    List<Expression> keys = keys(items);
+    boolean aggregates = Stream.concat(items.stream(), order.stream()).anyMatch(AggregatePlan::in);
     if (select.having().isPresent()
         || select.qualify().isPresent()
         || select.limitBy().isPresent()
         || limits.limit() == 0
         || limits.offset() > 0
         || !select.settings().isEmpty()
-        || Stream.concat(items.stream(), where.stream())
+        || select.orderBy().stream().anyMatch(element -> element.fill().isPresent())
+        || Stream.of(items, order, keys, where.stream().toList())
+            .flatMap(List::stream)
             .anyMatch(one -> WindowAnalyzer.in(one) || ArrayExpansions.in(one))
         || (exists
             ? aggregates && select.groupBy().isEmpty()
             : items.size() > 1
-                || !select.groupBy().isEmpty()
+                || !keys.isEmpty()
+                || select.subtotals().isPresent()
+                || aggregates && !AggregatePlan.in(items.get(0))
                 || select.distinct() && !aggregates
                 || !select.orderBy().isEmpty() && select.limit().isPresent())) {
       throw OuterNames.refused(
           exists && aggregates && select.groupBy().isEmpty()
               ? "behind EXISTS with an aggregate function and no GROUP BY, which always has a row"
               : "with more than a filter and an aggregate function or a value");
+    }
+    if (select
+        .subtotals()
+        .filter(
+            all ->
+                all.kind() == Select.Subtotals.Kind.GROUPING_SETS
+                    && all.sets().contains(List.<Integer>of()))
+        .isPresent()) {
+      // The empty grouping set has its row for any input.
+      rows = PlanNode.Read.of(analysis.own(planner.one()), "one");
+      where = Optional.empty();
     }
     return new CorrelatedSubquery.Body(
         rows, where, exists ? Optional.empty() : Optional.of(items.get(0)), limits.limit() == 1);

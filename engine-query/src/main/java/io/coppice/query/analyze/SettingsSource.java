@@ -6,7 +6,6 @@ import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.physical.PhysicalPlanner;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.source.DeclaredColumns;
@@ -70,7 +69,7 @@ final class SettingsSource extends QuerySource {
 
   @Override
   public Rows openAll() throws IOException {
-    return new PhysicalPlanner(inside)
-        .open(Optimizer.optimize(expanded(plan, analysis), inside.settings(), inside::compiler));
+    return run(
+        inside, Optimizer.optimize(expanded(plan, analysis), inside.settings(), inside::compiler));
   }
 }

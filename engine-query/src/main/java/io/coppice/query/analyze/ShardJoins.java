@@ -1,9 +1,17 @@
 package io.coppice.query.analyze;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.DistributedTable;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.QueryRewriter;
+import io.coppice.language.setting.ClusterKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Select;
+import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.shard.ShippedSets;
@@ -38,6 +46,83 @@ final class ShardJoins {
     this.contained = contained;
     first.forEach(name -> written.put(name, new Identifier(List.of(TABLE + 0, name))));
     written.remove(DistributedSource.SHARD_NUM);
+  }
+
+  /**
+   * Whether the joins must run on the initiator. Where all shards get the same right rows, none of
+   * them knows whether such a row has a partner on another.
+   *
+   * @throws EngineException NOT_IMPLEMENTED if another join needs the shards' own tables
+   */
+  static boolean needAllRows(
+      Context context,
+      DistributedSource shards,
+      Select select,
+      UnaryOperator<Select.Source> contained) {
+    List<Join.Table> tables =
+        select.joins().stream()
+            .filter(Join.Table.class::isInstance)
+            .map(Join.Table.class::cast)
+            .map(join -> join.withSource(contained.apply(join.source())))
+            .toList();
+    if (shards.table().cluster().shards().size() < 2
+        || tables.stream()
+            .noneMatch(join -> marksRight(context, join) && isShared(context, join))) {
+      return false;
+    }
+    if (tables.stream().allMatch(join -> isShared(context, join))) {
+      return true;
+    }
+    throw new EngineException(
+        ErrorCode.NOT_IMPLEMENTED,
+        "a RIGHT, FULL or ANY INNER join with the same rows for all shards runs on the initiator, which can't join the shards' own tables;"
+            + " write GLOBAL for each join, or put the others into a subquery");
+  }
+
+  private static boolean marksRight(Context context, Join.Table join) {
+    boolean any =
+        join.strictness()
+            .map(Join.Strictness.ANY::equals)
+            .orElseGet(
+                () -> QueryKeys.JOIN_DEFAULT_STRICTNESS.in(context.settings()).equals("ANY"));
+    return join.kind() == Join.Kind.RIGHT
+        || join.kind() == Join.Kind.FULL
+        || join.kind() == Join.Kind.INNER && any;
+  }
+
+  /** Whether the right side is GLOBAL, or reads no table of which each shard has its own. */
+  private static boolean isShared(Context context, Join.Table join) {
+    if (join.global() || ClusterKeys.PREFER_GLOBAL_IN_AND_JOIN.in(context.settings())) {
+      return true;
+    }
+    Select all = Trees.all(join.source(), false, Optional.empty());
+    List<Select.Source> read = new ArrayList<>();
+    new QueryRewriter() {
+      @Override
+      protected Select.Source source(Select.Source source, NameScope scope) {
+        read.add(source);
+        return super.source(source, scope);
+      }
+    }.query(all, NameScope.of(any -> Optional.empty()));
+    return read.stream().allMatch(source -> isSameOnAllShards(context, source))
+        || new ShardAccess(context).forShards(all).isEmpty();
+  }
+
+  private static boolean isSameOnAllShards(Context context, Select.Source source) {
+    if (source instanceof Select.Source.Table table) {
+      // A name that is no table is one of WITH, whose query is looked at too.
+      return context
+          .find(table.name())
+          .map(
+              stored ->
+                  stored instanceof DistributedTable
+                      && ClusterKeys.DISTRIBUTED_PRODUCT_MODE
+                          .in(context.settings())
+                          .matches("global|allow"))
+          .orElse(table.name().database().isEmpty());
+    }
+    return !(source instanceof Select.Source.Function function)
+        || function.call().name().matches("(?i)numbers|zeros|values|generate_?series");
   }
 
   /** Adds a table: the plan's name of each of its columns. */

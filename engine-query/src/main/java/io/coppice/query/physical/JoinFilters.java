@@ -1,5 +1,6 @@
 package io.coppice.query.physical;
 
+import io.coppice.expression.compile.Hints;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.language.expression.Expression;
@@ -156,7 +157,7 @@ final class JoinFilters {
   private void add(ProbedRead to, Expression condition, boolean forRows) {
     conditions
         .computeIfAbsent(to.read(), any -> new ArrayList<>())
-        .add(forRows ? condition : FunctionCall.of("indexHint", condition));
+        .add(forRows ? condition : Hints.forIndexes(condition));
   }
 
   /** The right side of IN for the first keys of a column; empty if all are NULL. */

@@ -21,6 +21,7 @@ import io.coppice.query.exec.FallbackRows;
 import io.coppice.query.exec.FillRows;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.GroupRows;
 import io.coppice.query.exec.GroupingSetRows;
@@ -53,6 +54,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -68,6 +70,9 @@ public final class PhysicalPlanner {
 
   /** The totals of the plan that is being opened, by the identity of their nodes. */
   private final List<Map.Entry<PlanNode, Totals>> totals = new ArrayList<>();
+
+  /** The rows of the sources that are queries with totals. */
+  private final Map<PlanNode, Rows> totalledSources = new IdentityHashMap<>(2);
 
   /** The aggregation that each use of a repeated one reads, and the rows of those that are open. */
   private Map<PlanNode, PlanNode.Aggregate> origins = Map.of();
@@ -98,21 +103,54 @@ public final class PhysicalPlanner {
       demands.add(plan);
       meters.add(plan);
       filters.opening(plan);
+      keepTotals(plan);
       if (QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(context.settings())) {
         origins = RepeatedGroups.of(plan);
         origins.keySet().forEach(filters::exclude);
       }
       Rows rows = rows(plan);
-      return new QueryRows(
-          rows, () -> totals.isEmpty() ? rows.totals() : totals(plan), held(), limited);
+      return new QueryRows(rows, () -> hasTotals() ? totals(plan) : rows.totals(), held(), limited);
     } catch (IOException | RuntimeException | Error e) {
       Closing.all(held());
       throw e;
     }
   }
 
+  /** As {@link #open(PlanNode)}. If the rows have totals, the owner gets them and closes them. */
+  public Rows open(PlanNode plan, Consumer<Rows> owner) throws IOException {
+    Rows rows = open(plan);
+    if (!hasTotals()) {
+      return rows;
+    }
+    owner.accept(rows);
+    return new ForwardedRows(rows) {
+      @Override
+      public Optional<Rows> totals() {
+        return Optional.empty();
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private boolean hasTotals() {
+    return !totals.isEmpty() || !totalledSources.isEmpty();
+  }
+
+  private void keepTotals(PlanNode node) {
+    if (node instanceof PlanNode.Read read) {
+      read.source().keepTotals(rows -> totalledSources.put(node, rows));
+    } else if (node instanceof PlanNode.Opaque opaque) {
+      opaque.source().keepTotals(rows -> totalledSources.put(node, rows));
+    } else if (!(node instanceof PlanNode.Aggregate)) {
+      node.inputs().forEach(this::keepTotals);
+    }
+  }
+
   private List<AutoCloseable> held() {
     List<AutoCloseable> held = new ArrayList<>(shared.values());
+    held.addAll(totalledSources.values());
     totals.forEach(known -> held.add(known.getValue()));
     return held;
   }
@@ -122,6 +160,9 @@ public final class PhysicalPlanner {
    * An aggregation ends it. A join puts those of its sides together, whatever their keys are.
    */
   private Optional<Rows> totals(PlanNode node) throws IOException {
+    if (totalledSources.containsKey(node)) {
+      return totalledSources.get(node).totals();
+    }
     for (Map.Entry<PlanNode, Totals> known : totals) {
       if (known.getKey() == node) {
         return Optional.of(known.getValue().row());
@@ -155,6 +196,7 @@ public final class PhysicalPlanner {
     boolean computes =
         node instanceof PlanNode.Project
             || node instanceof PlanNode.Trim
+            || node instanceof PlanNode.SemiJoin
             || node instanceof PlanNode.Window;
     return row.isPresent() && computes
         ? Optional.of(over(row.get(), one -> operator(unary, one)))

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Hints;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.predicate.Comparison;
@@ -83,8 +84,8 @@ final class Estimates {
     if (condition instanceof Predicate.Not) {
       return Math.max(0.1, 1 - shares.sum());
     }
-    if (condition instanceof Predicate.Hint) {
-      return 1;
+    if (condition instanceof Predicate.Hint hint) {
+      return Hints.prefiltered(hint.expression()).isPresent() ? 0.4 : 1;
     }
     if (condition instanceof Predicate.Comparing compare && !compare.comparison().isBound()) {
       return compare.comparison() == Comparison.EQUAL ? 0.1 : 0.9;

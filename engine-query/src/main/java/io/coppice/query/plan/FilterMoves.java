@@ -1,9 +1,9 @@
 package io.coppice.query.plan;
 
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Hints;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.search.TextIndexes;
 import java.util.ArrayList;
@@ -148,23 +148,24 @@ final class FilterMoves {
 
   private static PlanNode tested(
       PlanNode node, List<Expression> conditions, PlanNode.Filter.Clause clause) {
-    return Expressions.chain("and", conditions.stream().filter(one -> !isHint(one)).toList())
+    return Expressions.chain(
+            "and",
+            conditions.stream()
+                .filter(one -> !Hints.isHint(one) || Hints.prefiltered(one).isPresent())
+                .toList())
         .<PlanNode>map(all -> new PlanNode.Filter(node, all, clause))
         .orElse(node);
   }
 
   private boolean isSafe(Expression condition, Map<String, DataType> columns) {
-    return reach == Reach.ALL && (isHint(condition) || searching && TextIndexes.searches(condition))
+    return reach == Reach.ALL
+            && (Hints.isHint(condition) || searching && TextIndexes.searches(condition))
         || new SafeCalls(columns).cannotFail(condition);
-  }
-
-  private static boolean isHint(Expression condition) {
-    return condition instanceof FunctionCall call && call.name().equals("indexHint");
   }
 
   private Optional<Expression> hint(Expression condition) {
     return reach == Reach.ALL && Effects.isRepeatable(condition)
-        ? Optional.of(FunctionCall.of("indexHint", condition))
+        ? Optional.of(Hints.forIndexes(condition))
         : Optional.empty();
   }
 
@@ -176,7 +177,7 @@ final class FilterMoves {
     List<Expression> above = new ArrayList<>();
     for (Expression condition : conditions) {
       boolean safe = isSafe(condition, node.types());
-      boolean keepsConstants = safe && !isHint(condition);
+      boolean keepsConstants = safe && !Hints.isHint(condition);
       // A bound search must not get another meaning from the index of an operand.
       boolean stays = !searching && passages.size() > 1 && TextIndexes.searches(condition);
       List<Expression> inner =
@@ -191,7 +192,7 @@ final class FilterMoves {
       }
       boolean mayRisk =
           reach == Reach.ALL
-              && above.stream().allMatch(FilterMoves::isHint)
+              && above.stream().allMatch(Hints::isHint)
               && passages.stream().noneMatch(Passage::dropsRows);
       boolean passes =
           mayRisk

@@ -71,6 +71,17 @@ public record JoinCondition(
       Optional<Comparison> sides = sides(condition, left, all);
       boolean equality =
           sides.filter(one -> MIRRORED.get(one.function()).equals(one.function())).isPresent();
+      if (equality && hasFloats(condition, compiler)) {
+        FloatKeys floats = new FloatKeys(sides.get(), compiler);
+        floats
+            .key()
+            .flatMap(one -> converted(one, compiler))
+            .ifPresentOrElse(keys::add, () -> rest.add(condition));
+        if (floats.rounds()) {
+          rest.add(condition);
+        }
+        continue;
+      }
       sides
           .filter(one -> equality || asof)
           .flatMap(one -> converted(one, compiler))
@@ -91,7 +102,12 @@ public record JoinCondition(
     return new JoinCondition(
         keys,
         closest.stream().findFirst().map(one -> widened(one, compiler)),
-        Expressions.chain("and", rest));
+        new Guards(all).inTurn(rest));
+  }
+
+  private static boolean hasFloats(Expression comparison, ExpressionCompiler compiler) {
+    return comparison.children().stream()
+        .anyMatch(side -> compiler.typeOf(side).contains(DataType::isFloat));
   }
 
   /** Compares a BFloat16 as a Float32, in which the join recognizes a NaN. */
@@ -104,13 +120,14 @@ public record JoinCondition(
         : sides;
   }
 
-  /** An equality of tuples with NULL as those of their elements, so that NULL matches nothing. */
+  /** An equality of tuples as those of their elements, so that NULL and NaN match nothing. */
   private static Stream<Expression> byElement(Expression condition, ExpressionCompiler compiler) {
     if (!(condition instanceof FunctionCall call
         && call.name().equals("equals")
         && call.arguments().size() == 2
         && compiler.typeOf(call.arguments().get(0)).bare() instanceof DataType.TupleType tuple
-        && compiler.typeOf(call).nullable())) {
+        && compiler.typeOf(call.arguments().get(1)).bare().isTuple()
+        && (compiler.typeOf(call).nullable() || hasFloats(call, compiler)))) {
       return Stream.of(condition);
     }
     return IntStream.rangeClosed(1, tuple.elements().size())

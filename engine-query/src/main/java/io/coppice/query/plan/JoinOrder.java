@@ -2,11 +2,13 @@ package io.coppice.query.plan;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Hints;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -30,12 +32,21 @@ final class JoinOrder {
   /** The search takes time in the cube of the number of tables. */
   private static final int MAX_ORDERED = 24;
 
+  /** A join by a guarded key comes after all others but cross joins. */
+  private static final double GUARDED_COST = 1e18;
+
   private static final Set<String> TESTS =
       Set.of("equals", "in", "less", "lessOrEquals", "greater", "greaterOrEquals");
 
   private final JoinRewrite rewrite;
   private final Map<String, DataType> types;
   private final List<PlanNode> leaves = new ArrayList<>();
+  private final Guards guards;
+
+  /** All conditions, in the order of testing. */
+  private final List<Expression> written = new ArrayList<>();
+
+  /** The conditions that have no place yet. */
   private final List<Expression> conditions = new ArrayList<>();
 
   /** Sets of columns of one type that the conditions make equal. */
@@ -54,30 +65,29 @@ final class JoinOrder {
   private JoinOrder(JoinRewrite rewrite, Map<String, DataType> types) {
     this.rewrite = rewrite;
     this.types = types;
+    this.guards = new Guards(types);
   }
 
   static boolean reorders(PlanNode node) {
     return node instanceof PlanNode.Join join
         && join.kind() == Join.Kind.INNER
-        && join.strictness() == Join.Strictness.ALL;
+        && join.strictness() == Join.Strictness.ALL
+        && !join.dependsOnRowOrder();
   }
 
   /** The rows of a tree that fulfil further conditions. Its columns may come in another order. */
   static PlanNode of(JoinRewrite rewrite, PlanNode tree, List<Expression> where) {
     JoinOrder order = new JoinOrder(rewrite, tree.types());
     order.flatten(tree);
-    WhereKeys keys =
-        new WhereKeys(
-            where, order.types, order.leaves.stream().map(leaf -> leaf.types().keySet()).toList());
-    order.conditions.addAll(keys.forJoin());
-    return JoinRewrite.filtered(order.ordered(), keys.afterJoin());
+    order.written.addAll(where);
+    return order.ordered();
   }
 
   private void flatten(PlanNode node) {
     if (reorders(node) && node instanceof PlanNode.Join join) {
       flatten(join.left());
       flatten(join.right());
-      join.conditions().forEach(one -> conditions.addAll(JoinRewrite.conjuncts(one)));
+      join.conditions().forEach(one -> written.addAll(JoinRewrite.conjuncts(one, types)));
     } else {
       leaves.add(node);
     }
@@ -88,8 +98,7 @@ final class JoinOrder {
   }
 
   private PlanNode ordered() {
-    List<Expression> last = conditions.stream().filter(one -> !Effects.isRepeatable(one)).toList();
-    conditions.removeAll(last);
+    conditions.addAll(written);
     conditions.forEach(this::noteEquality);
     List.copyOf(conditions).forEach(this::addForEqualColumns);
     List<Input> inputs = new ArrayList<>();
@@ -101,7 +110,7 @@ final class JoinOrder {
     while (inputs.size() > 1) {
       joinBest(inputs, free);
     }
-    return JoinRewrite.filtered(inputs.get(0).node(), last);
+    return JoinRewrite.filtered(inputs.get(0).node(), conditions);
   }
 
   private void noteEquality(Expression condition) {
@@ -126,13 +135,18 @@ final class JoinOrder {
     }
   }
 
-  /** A column's comparison with constants holds for the columns that equal it. */
+  /**
+   * A column's comparison with constants holds for the columns that equal it. IN tells 0 from -0.
+   */
   private void addForEqualColumns(Expression condition) {
     if (condition instanceof FunctionCall call
         && TESTS.contains(call.name())
         && call.arguments().size() == 2
         && call.arguments().get(0) instanceof Identifier column
-        && columns(call.arguments().get(1)).isEmpty()) {
+        && columns(call.arguments().get(1)).isEmpty()
+        && !guards.canFail(condition)
+        && !(call.name().equals("in")
+            && types.getOrDefault(column.name(), PlainType.NOTHING).contains(DataType::isFloat))) {
       equal.stream()
           .filter(set -> set.contains(column.name()))
           .flatMap(Set::stream)
@@ -146,13 +160,15 @@ final class JoinOrder {
   /** A leaf with its own conditions, and with what an OR over several tables implies for it. */
   private Input input(PlanNode leaf) {
     Set<String> columns = leaf.types().keySet();
-    List<Expression> own = new ArrayList<>(take(columns));
+    List<Expression> own = new ArrayList<>(take(one -> guards.isReady(one, written, columns)));
     for (Expression condition : conditions) {
       List<List<Expression>> branches =
           Expressions.operands("or", condition).stream()
               .map(one -> Expressions.operands("and", one))
               .toList();
-      JoinRewrite.anyOf(branches, one -> columns.containsAll(columns(one))).ifPresent(own::add);
+      JoinRewrite.anyOf(branches, guards.within(columns).and(Effects::isRepeatable))
+          .map(one -> guards.canFail(one) ? Hints.prefilter(one) : one)
+          .ifPresent(own::add);
     }
     PlanNode node = rewrite.pushed(leaf, own);
     double all = Math.max(1, Estimates.unfiltered(node));
@@ -160,11 +176,10 @@ final class JoinOrder {
     return new Input(node, columns, Math.max(1, Estimates.rows(node)), all);
   }
 
-  /** Removes the conditions that need no other columns than these, and returns them. */
-  private List<Expression> take(Set<String> columns) {
-    Predicate<Expression> within = one -> columns.containsAll(columns(one));
-    List<Expression> taken = conditions.stream().filter(within).toList();
-    conditions.removeIf(within);
+  /** Removes some conditions, and returns them. */
+  private List<Expression> take(Predicate<Expression> chosen) {
+    List<Expression> taken = conditions.stream().filter(chosen).toList();
+    conditions.removeAll(taken);
     return taken;
   }
 
@@ -177,7 +192,10 @@ final class JoinOrder {
         Cancellation.spend(1L + equal.size());
         double keys = keyCount(inputs.get(a), inputs.get(b));
         double rows = free ? inputs.get(a).rows() * inputs.get(b).rows() / Math.max(1, keys) : 1;
-        double cost = keys == 0 ? rows * Float.MAX_VALUE : rows;
+        double cost =
+            keys == 0
+                ? rows * Float.MAX_VALUE
+                : hasFreeKey(inputs.get(a), inputs.get(b)) ? rows : rows * GUARDED_COST;
         if (cost < least) {
           least = cost;
           first = a;
@@ -195,49 +213,65 @@ final class JoinOrder {
     double smaller = Math.min(a.largest(), b.largest());
     double count = 0;
     for (Set<String> set : equal) {
-      if (!Collections.disjoint(set, a.columns()) && !Collections.disjoint(set, b.columns())) {
+      if (connects(set, a, b)) {
         count = Math.max(1, count) * set.stream().mapToDouble(tableRows::get).min().orElseThrow();
       }
     }
     if (count == 0) {
-      return conditions.stream().anyMatch(one -> connects(one, a, b) || connects(one, b, a))
+      return conditions.stream().anyMatch(one -> isKey(Hints.prefiltered(one).orElse(one), a, b))
           ? smaller
           : 0;
     }
     return Math.min(count, smaller);
   }
 
-  private boolean connects(Expression condition, Input a, Input b) {
-    return condition instanceof FunctionCall call
-        && call.name().equals("equals")
-        && call.arguments().size() == 2
-        && of(a, call.arguments().get(0))
-        && of(b, call.arguments().get(1));
+  private boolean isKey(Expression condition, Input a, Input b) {
+    return guards.isKey(condition, a.columns(), b.columns()) && Effects.isRepeatable(condition);
   }
 
-  private boolean of(Input input, Expression side) {
-    Set<String> columns = columns(side);
-    return !columns.isEmpty() && input.columns().containsAll(columns);
+  /** Whether a condition is a key that needs to wait for no guard. */
+  private boolean isFreeKey(Expression condition, Input a, Input b) {
+    return isKey(condition, a, b)
+        && !guards.isGuardedKey(condition, written, a.columns(), b.columns());
+  }
+
+  private boolean hasFreeKey(Input a, Input b) {
+    return equal.stream().anyMatch(set -> connects(set, a, b))
+        || conditions.stream().anyMatch(one -> isFreeKey(one, a, b));
+  }
+
+  private static boolean connects(Set<String> set, Input a, Input b) {
+    return !Collections.disjoint(set, a.columns()) && !Collections.disjoint(set, b.columns());
   }
 
   private Input joined(Input left, Input right) {
     double rows = Math.max(1, left.rows() * right.rows() / Math.max(1, keyCount(left, right)));
     Set<String> columns = new HashSet<>(left.columns());
     columns.addAll(right.columns());
-    List<Expression> on = new ArrayList<>(take(columns));
+    List<Expression> on = new ArrayList<>();
+    if (!hasFreeKey(left, right)) {
+      // Without a key the join would try every pair, so a guarded one must do.
+      take(one -> isKey(Hints.prefiltered(one).orElse(one), left, right))
+          .forEach(one -> on.add(Hints.prefiltered(one).orElse(one)));
+    }
+    take(guards.within(columns).and(Hints::isHint)); // no index serves several tables
+    on.addAll(take(one -> isFreeKey(one, left, right) || guards.isReady(one, written, columns)));
     for (Set<String> set : equal) {
       Optional<String> a = set.stream().filter(left.columns()::contains).findFirst();
       Optional<String> b = set.stream().filter(right.columns()::contains).findFirst();
-      boolean written =
+      boolean stated =
           on.stream()
-              .filter(one -> connects(one, left, right) || connects(one, right, left))
+              .filter(one -> isKey(one, left, right))
               .anyMatch(one -> set.containsAll(columns(one)));
-      if (a.isPresent() && b.isPresent() && !written) {
+      if (a.isPresent() && b.isPresent() && !stated) {
         on.add(FunctionCall.of("equals", Identifier.of(a.get()), Identifier.of(b.get())));
       }
     }
     return new Input(
-        PlanNode.Join.inner(left.node(), right.node(), on),
+        PlanNode.Join.inner(
+            left.node(),
+            right.node(),
+            guards.withoutGuardedKeys(on, written, left.columns(), right.columns())),
         columns,
         rows,
         Math.max(left.largest(), right.largest()));

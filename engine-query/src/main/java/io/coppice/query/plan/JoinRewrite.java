@@ -1,6 +1,7 @@
 package io.coppice.query.plan;
 
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Hints;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -50,23 +51,24 @@ public final class JoinRewrite {
       return others.pushed(node, conditions);
     }
     if (node instanceof PlanNode.Filter filter) {
-      return pushed(filter.input(), both(conjuncts(filter.condition()), conditions));
+      return pushed(filter.input(), both(conjuncts(filter.condition(), node.types()), conditions));
     }
-    List<Expression> movable = new ArrayList<>();
-    List<Expression> above = new ArrayList<>();
-    conditions.forEach(one -> (Effects.isRepeatable(one) ? movable : above).add(one));
+    if (node.dependsOnRowOrder()) {
+      return filtered(node.withInputs(others::of), conditions);
+    }
+    List<Expression> above = new ArrayList<>(conditions);
     PlanNode result;
     if (node instanceof PlanNode.Compute compute) {
-      result = belowCompute(compute, movable);
+      result = belowCompute(compute, above);
     } else if (node instanceof PlanNode.ArrayJoin arrays) {
-      List<Expression> below = take(movable, node.types(), names(arrays.kept()));
+      List<Expression> below = take(above, node.types(), names(arrays.kept()), !arrays.left());
       result = arrays.withInputs(input -> pushed(input, below));
     } else if (JoinOrder.reorders(node)) {
-      return filtered(JoinOrder.of(this, node, movable), above);
+      return JoinOrder.of(this, node, conditions);
     } else {
-      result = belowJoin((PlanNode.Join) node, movable);
+      result = belowJoin((PlanNode.Join) node, above);
     }
-    return filtered(result, both(movable, above));
+    return filtered(result, above);
   }
 
   static PlanNode filtered(PlanNode node, List<Expression> conditions) {
@@ -83,8 +85,12 @@ public final class JoinRewrite {
     return columns.stream().map(OutputColumn::name).collect(Collectors.toSet());
   }
 
-  /** The conjuncts of a condition. What all branches of an OR have in common is one too. */
-  public static List<Expression> conjuncts(Expression condition) {
+  /**
+   * The conjuncts of a condition. What all branches of an OR have in common is one too, unless it
+   * has a guard there.
+   */
+  public static List<Expression> conjuncts(Expression condition, Map<String, DataType> columns) {
+    Guards guards = new Guards(columns);
     List<Expression> all = new ArrayList<>();
     for (Expression conjunct : Expressions.operands("and", condition)) {
       List<List<Expression>> branches =
@@ -92,17 +98,30 @@ public final class JoinRewrite {
               .map(one -> Expressions.operands("and", one))
               .toList();
       List<Expression> common =
-          branches.get(0).stream()
+          branches.size() == 1
+              ? List.of()
+              : branches.get(0).stream()
+                  .filter(Effects::isRepeatable)
+                  .filter(one -> branches.stream().allMatch(b -> b.contains(one)))
+                  .toList();
+      List<Expression> unguarded =
+          common.stream()
               .filter(
                   one ->
-                      Effects.isRepeatable(one) && branches.stream().allMatch(b -> b.contains(one)))
+                      !guards.canFail(one)
+                          || branches.stream()
+                              .allMatch(b -> common.containsAll(b.subList(0, b.indexOf(one)))))
               .toList();
-      if (branches.size() == 1 || common.isEmpty()) {
+      common.stream()
+          .filter(one -> !unguarded.contains(one))
+          .map(Hints::prefilter)
+          .forEach(all::add);
+      if (unguarded.isEmpty()) {
         all.add(conjunct);
         continue;
       }
-      all.addAll(common);
-      anyOf(branches, one -> !common.contains(one)).ifPresent(all::add);
+      all.addAll(unguarded);
+      anyOf(branches, one -> !unguarded.contains(one)).ifPresent(all::add);
     }
     return all;
   }
@@ -118,13 +137,34 @@ public final class JoinRewrite {
     return parts.size() < branches.size() ? Optional.empty() : Expressions.chain("or", parts);
   }
 
-  /** Removes the conditions that need no other columns than these, and returns them. */
+  /** As {@link Guards#take}, for the conditions that need no other columns than these. */
   private static List<Expression> take(
-      List<Expression> conditions, Map<String, DataType> all, Set<String> columns) {
-    Predicate<Expression> within =
-        one -> Effects.isRepeatable(one) && columns.containsAll(Needed.columns(List.of(one), all));
-    List<Expression> taken = conditions.stream().filter(within).toList();
-    conditions.removeIf(within);
+      List<Expression> conditions,
+      Map<String, DataType> all,
+      Set<String> columns,
+      boolean dropsRows) {
+    Guards guards = new Guards(all);
+    return guards.take(conditions, guards.within(columns), dropsRows);
+  }
+
+  /** Whether the conditions of ON on one side choose its rows before they are matched. */
+  private static boolean filtersSidesFirst(PlanNode.Join join) {
+    return join.strictness() == Strictness.ASOF
+        || join.strictness() == Strictness.ANY && join.kind() == Kind.INNER;
+  }
+
+  /** Takes the conditions of ON on one side. */
+  private static List<Expression> takeOn(
+      PlanNode.Join join, List<Expression> on, Set<String> side) {
+    if (!filtersSidesFirst(join)) {
+      return take(on, join.types(), side, true);
+    }
+    List<Expression> taken =
+        on.stream()
+            .filter(new Guards(join.types()).within(side))
+            .filter(Effects::isRepeatable)
+            .toList();
+    on.removeAll(taken);
     return taken;
   }
 
@@ -137,7 +177,7 @@ public final class JoinRewrite {
       }
     }
     List<Expression> below =
-        take(conditions, compute.types(), renamed.keySet()).stream()
+        take(conditions, compute.types(), renamed.keySet(), false).stream()
             .map(one -> Expressions.renamed(one, renamed))
             .toList();
     return compute.withInputs(input -> pushed(input, below));
@@ -185,26 +225,30 @@ public final class JoinRewrite {
     boolean inner = kind == Kind.INNER;
     boolean semi = join.strictness() == Strictness.SEMI;
     List<Expression> on = new ArrayList<>();
-    join.conditions().forEach(one -> on.addAll(conjuncts(one)));
+    join.conditions().forEach(one -> on.addAll(conjuncts(one, all)));
+    List<Expression> written = List.copyOf(on);
+    boolean dropsRows = inner || semi || join.strictness() == Strictness.ANTI;
     List<Expression> ofLeft = new ArrayList<>();
     List<Expression> ofRight = new ArrayList<>();
     if (inner || semi || kind == Kind.RIGHT) {
-      ofLeft.addAll(take(on, all, left));
+      ofLeft.addAll(takeOn(join, on, left));
     }
     if (inner || semi || kind == Kind.LEFT) {
-      ofRight.addAll(take(on, all, right));
+      ofRight.addAll(takeOn(join, on, right));
     }
     if (inner || kind == Kind.LEFT) {
-      ofLeft.addAll(take(where, all, left));
+      ofLeft.addAll(take(where, all, left, dropsRows));
     }
     if (inner && join.strictness() != Strictness.ASOF || kind == Kind.RIGHT) {
-      ofRight.addAll(take(where, all, right));
+      ofRight.addAll(take(where, all, right, dropsRows));
     }
     if (inner || kind == Kind.LEFT) {
       ofRight.addAll(implied(ofLeft, on, join.left(), join.right()));
     } else if (kind == Kind.RIGHT) {
       ofLeft.addAll(implied(ofRight, on, join.right(), join.left()));
     }
+    List<Expression> conditions =
+        filtersSidesFirst(join) ? on : new Guards(all).withoutGuardedKeys(on, written, left, right);
     PlanNode first = pushed(join.left(), ofLeft);
     PlanNode second = pushed(join.right(), ofRight);
     // Probing is parallel in a left join only, so a right join must save more.
@@ -221,10 +265,10 @@ public final class JoinRewrite {
             first,
             kind == Kind.LEFT ? Kind.RIGHT : Kind.LEFT,
             join.strictness(),
-            on,
+            conditions,
             Map.of(),
             join.columns())
         : new PlanNode.Join(
-            first, second, kind, join.strictness(), on, join.filled(), join.columns());
+            first, second, kind, join.strictness(), conditions, join.filled(), join.columns());
   }
 }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -106,6 +107,12 @@ public interface Source extends Relation, AutoCloseable {
    * @param filter over the columns, resolved
    */
   Rows open(List<String> columns, Optional<Expression> filter) throws IOException;
+
+  /**
+   * Is called before the source is opened. A query WITH TOTALS then hands its rows to an owner, who
+   * can ask for the totals after their reader has closed them.
+   */
+  default void keepTotals(Consumer<Rows> owner) {}
 
   /** All rows, with all columns in their order, even those of equal names. */
   default Rows openAll() throws IOException {

@@ -39,6 +39,7 @@ import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.explain.WrittenFilter;
+import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
@@ -340,9 +341,11 @@ public final class FinalSource implements Source {
 
   /** The conditions that can be applied before the merge, or those that can't. */
   private List<Expression> conditions(Optional<Expression> filter, boolean early) {
-    return filter.map(WrittenFilter::conjuncts).orElse(List.of()).stream()
-        .filter(condition -> FinalRead.byKey(definition, condition) == early)
-        .toList();
+    List<Expression> late = new ArrayList<>(filter.map(WrittenFilter::conjuncts).orElse(List.of()));
+    // The merge drops the keys whose rows are deleted or cancel each other.
+    List<Expression> taken =
+        new Guards(types()).take(late, one -> FinalRead.byKey(definition, one), true);
+    return early ? taken : late;
   }
 
   private Scan scan(List<String> columns, Optional<Expression> filter) {

@@ -150,4 +150,18 @@ class MovedConditionsTest {
       assertThat(rows(query)).as(query).isNotEmpty().isEqualTo(expected);
     }
   }
+
+@Test void aRightRowHasOneAnswerForAllShards() throws IOException {
+session.update("CREATE TABLE t ENGINE = MergeTree ORDER BY id AS SELECT number AS id FROM numbers(2)");
+session.update("CREATE TABLE u ENGINE = MergeTree ORDER BY n AS SELECT number AS n FROM numbers(3)");
+session.update("CREATE TABLE d AS t ENGINE = Distributed(twice, currentDatabase(), t)");
+for (String kind : List.of("RIGHT", "FULL", "RIGHT SEMI", "RIGHT ANTI", "ANY RIGHT", "ANY INNER")) {
+List<String> expected = rows("SELECT n FROM (SELECT id FROM d) AS l " + kind + " JOIN u ON id = n");
+assertThat(rows("SELECT n FROM d GLOBAL " + kind + " JOIN u ON id = n")).isEqualTo(expected);
+assertThat(rows("WITH w AS (SELECT number AS n FROM numbers(3)) SELECT n FROM d " + kind + " JOIN w ON id = n")).isEqualTo(expected);
+}
+assertThat(rows("SELECT n FROM d RIGHT ANTI JOIN u ON id = n")).as("each shard's own table").containsExactly("2", "2");
+assertThat(rows("SELECT c FROM (SELECT id, count() AS c FROM d GROUP BY id WITH TOTALS)")).containsExactly("", "2", "2", "4");
+assertThat(rows("SELECT id FROM (SELECT id FROM d WHERE rowNumberInAllBlocks() = 0) WHERE id = 1")).isEmpty();
+}
 }
