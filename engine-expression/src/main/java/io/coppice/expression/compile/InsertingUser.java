@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDependencies;
@@ -48,7 +49,8 @@ public final class InsertingUser {
     if (user instanceof Literal.NullLiteral) {
       throw unknownOnShard(expression);
     }
-    return replaced(expression, user);
+    return ExpressionRewriter.replace(
+        expression, part -> TableDependencies.isUser(part) ? Optional.of(user) : Optional.empty());
   }
 
   /** The refusal of an expression that a shard would have to compute. */
@@ -57,27 +59,5 @@ public final class InsertingUser {
         ErrorCode.NOT_IMPLEMENTED,
         "a shard cannot compute %s, because it does not know who inserted into the Distributed table; give that table the DEFAULT or the constraint, or insert into the shard's table",
         expression.text());
-  }
-
-  private static Expression replaced(Expression expression, Literal user) {
-    if (TableDependencies.isUser(expression)) {
-      return user;
-    }
-    if (expression instanceof Expression.Parenthesized inner) {
-      return new Expression.Parenthesized(replaced(inner.inner(), user));
-    }
-    if (expression instanceof Expression.Aliased named) {
-      return new Expression.Aliased(replaced(named.inner(), user), named.alias());
-    }
-    if (expression instanceof Expression.Lambda lambda) {
-      return new Expression.Lambda(lambda.parameters(), replaced(lambda.body(), user));
-    }
-    return expression instanceof Expression.FunctionCall call
-        ? new Expression.FunctionCall(
-            call.name(),
-            call.parameters(),
-            call.arguments().stream().map(argument -> replaced(argument, user)).toList(),
-            call.operator())
-        : expression;
   }
 }

@@ -4,6 +4,7 @@ import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.TypeKeys;
@@ -97,7 +98,7 @@ public final class SettingEffects {
   private Optional<Expression> portable(Expression part, Map<Expression, TypedExpression> typed) {
     if (part instanceof Expression.Lambda lambda) {
       return portable(lambda.body(), typed)
-          .map(body -> new Expression.Lambda(lambda.parameters(), body));
+          .map(body -> ExpressionRewriter.withChildren(lambda, written -> body));
     }
     if (part instanceof Expression.Parenthesized || part instanceof Expression.Aliased) {
       return portable(part.bare(), typed).map(Expression.Parenthesized::new);

@@ -216,10 +216,11 @@ public final class SqlFunctions {
     return all;
   }
 
-  /** A parameter that an argument mentions gets another name. */
+  /** A parameter that would capture a name gets another one, also in subqueries. */
   private Expression lambda(Expression.Lambda lambda, Map<String, Expression> values, int depth) {
     Set<String> taken = new HashSet<>();
     values.values().forEach(value -> value.collectNames(taken));
+    lambda.collectNames(taken);
     List.copyOf(taken).forEach(name -> taken.add(name.split("\\.", 2)[0]));
     Map<String, Expression> inner = new HashMap<>(values);
     List<String> parameters = new ArrayList<>();

@@ -57,8 +57,8 @@ public abstract class QueryRewriter {
       return arguments(call, scope);
     }
     if (expression instanceof Expression.Lambda lambda) {
-      return new Expression.Lambda(
-          lambda.parameters(), expression(lambda.body(), scope.withVariables(lambda.parameters())));
+      return ExpressionRewriter.withChildren(
+          lambda, body -> expression(body, scope.withVariables(lambda.parameters())));
     }
     if (expression instanceof Expression.Parenthesized brackets) {
       return new Expression.Parenthesized(expression(brackets.inner(), scope));

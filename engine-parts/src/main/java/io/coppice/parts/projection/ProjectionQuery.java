@@ -7,6 +7,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
@@ -143,7 +144,7 @@ record ProjectionQuery(
   static Expression normal(Expression written, UnaryOperator<String> spelling) {
     Expression expression = written.bare();
     if (expression instanceof Expression.Lambda lambda) {
-      return new Expression.Lambda(lambda.parameters(), normal(lambda.body(), spelling));
+      return ExpressionRewriter.withChildren(lambda, body -> normal(body, spelling));
     }
     if (!(expression instanceof FunctionCall call)) {
       return expression;

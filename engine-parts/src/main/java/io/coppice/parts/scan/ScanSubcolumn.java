@@ -5,6 +5,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.TupleType;
@@ -152,16 +153,9 @@ public record ScanSubcolumn(
       return taken.test(found.get()) ? Identifier.of(found.get().name()) : expression;
     }
     if (expression.bare() instanceof Expression.Lambda lambda) {
-      Expression body =
-          asColumns(
-              lambda.body(),
-              types,
-              one ->
-                  lambda.parameters().stream().noneMatch(p -> one.name().startsWith(p + "."))
-                      && taken.test(one));
-      return body.equals(lambda.body())
-          ? expression
-          : new Expression.Lambda(lambda.parameters(), body);
+      Expression changed =
+          ExpressionRewriter.withScopedChildren(lambda, body -> asColumns(body, types, taken));
+      return changed.equals(lambda) ? expression : changed;
     }
     if (expression instanceof Expression.Over over) {
       return over.withChildren(child -> asColumns(child, types, taken));

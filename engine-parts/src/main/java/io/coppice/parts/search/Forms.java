@@ -3,6 +3,7 @@ package io.coppice.parts.search;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ConstantExpressions;
@@ -13,7 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 
 /** Compares expressions, and reads their constants. Stateless. */
 final class Forms {
@@ -31,20 +31,7 @@ final class Forms {
     }
     return bare instanceof Expression.Identifier name
         ? Expression.Identifier.of(name.name())
-        : withChildren(bare, Forms::plain);
-  }
-
-  static Expression withChildren(Expression expression, UnaryOperator<Expression> change) {
-    if (expression instanceof Expression.Lambda lambda) {
-      return new Expression.Lambda(lambda.parameters(), change.apply(lambda.body()));
-    }
-    return expression instanceof FunctionCall call
-        ? new FunctionCall(
-            call.name(),
-            call.parameters(),
-            call.arguments().stream().map(change).toList(),
-            call.operator())
-        : expression;
+        : ExpressionRewriter.withChildren(bare, Forms::plain);
   }
 
   /** An expression that names no column, compiled. */

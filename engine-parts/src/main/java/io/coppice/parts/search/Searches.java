@@ -3,6 +3,7 @@ package io.coppice.parts.search;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.textindex.Tokenizer;
@@ -40,7 +41,7 @@ public final class Searches {
       return condition;
     }
     if (TextIndexes.logical(call)) {
-      Expression changed = Forms.withChildren(call, this::bound);
+      Expression changed = ExpressionRewriter.withChildren(call, this::bound);
       return changed.equals(call) ? condition : changed;
     }
     if (!TextIndexes.isSearch(call)) {

@@ -7,6 +7,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -132,7 +133,9 @@ public final class TextIndex {
   }
 
   private Expression ofValue(Expression function) {
-    return function.equals(subject) ? VALUE : Forms.withChildren(function, this::ofValue);
+    return function.equals(subject)
+        ? VALUE
+        : ExpressionRewriter.withChildren(function, this::ofValue);
   }
 
   public CreateTable.Index declared() {

@@ -15,6 +15,7 @@ import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Window;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
@@ -420,7 +421,8 @@ public final class NameResolver {
     List<String> parameters = new ArrayList<>();
     for (String parameter : lambda.parameters()) {
       String free = parameter;
-      while (source.types().containsKey(free)
+      while (ExpressionRewriter.hides(free, source.types().keySet())
+          || parameters.contains(free)
           || aliases.containsKey(free)
           || outer.containsValue(free)) {
         free += "'";

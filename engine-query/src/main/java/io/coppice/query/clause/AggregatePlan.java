@@ -6,8 +6,8 @@ import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
@@ -33,7 +33,6 @@ import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,9 +57,6 @@ public final class AggregatePlan {
   private final List<List<Expression>> written = new ArrayList<>();
 
   private final Map<String, DataType> types = new LinkedHashMap<>();
-
-  /** Names that lambdas around what is rewritten give to elements. */
-  private final Set<String> parameters = new HashSet<>();
 
   /**
    * @param source types of the columns that are read
@@ -126,7 +122,7 @@ public final class AggregatePlan {
       return Identifier.of(known);
     }
     if (expression instanceof Identifier identifier) {
-      if (parameters.contains(identifier.parts().get(0))) {
+      if (ExpressionRewriter.isParameter(identifier)) {
         return identifier;
       }
       throw EngineException.of(
@@ -134,20 +130,16 @@ public final class AggregatePlan {
           "column %s is neither in GROUP BY nor in an aggregate function",
           identifier.text());
     }
-    if (expression instanceof Lambda lambda) {
-      Set<String> outer = Set.copyOf(parameters);
-      parameters.addAll(lambda.parameters());
-      Expression body = rewrite(lambda.body());
-      parameters.retainAll(outer);
-      return new Lambda(lambda.parameters(), body);
-    }
-    if (expression instanceof Expression.Over over) {
-      return over.withChildren(this::rewrite);
-    }
     if (!(expression instanceof FunctionCall call)) {
-      return expression;
+      return ExpressionRewriter.withScopedChildren(expression, this::rewrite);
     }
     if (AggregateFunctions.known(call.name())) {
+      if (ExpressionRewriter.freeNames(call).stream().anyMatch(ExpressionRewriter::isParameter)) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_IDENTIFIER,
+            "aggregate function %s cannot use the parameter of a lambda around it",
+            call.name());
+      }
       return Identifier.of(aggregate(call));
     }
     try {

@@ -4,7 +4,7 @@ import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import java.util.LinkedHashMap;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,29 +57,12 @@ public final class Expressions {
    */
   public static Expression replace(
       Expression expression, Function<Expression, Optional<Expression>> replacement) {
-    return replacement
-        .apply(expression)
-        .orElseGet(() -> withChildren(expression, child -> replace(child, replacement)));
+    return ExpressionRewriter.replace(expression, replacement);
   }
 
   /** An expression with each child replaced; the same object if none changes. */
   public static Expression withChildren(Expression expression, UnaryOperator<Expression> change) {
-    if (expression instanceof Expression.Over over) {
-      return over.withChildren(change);
-    }
-    List<Expression> children = expression.children().stream().map(change).toList();
-    if (children.equals(expression.children())) {
-      return expression;
-    }
-    if (expression instanceof Expression.Aliased aliased) {
-      return new Expression.Aliased(children.get(0), aliased.alias());
-    }
-    if (expression instanceof Expression.Parenthesized) {
-      return new Expression.Parenthesized(children.get(0));
-    }
-    return expression instanceof FunctionCall call
-        ? new FunctionCall(call.name(), call.parameters(), children, call.operator())
-        : new Expression.Lambda(((Expression.Lambda) expression).parameters(), children.get(0));
+    return ExpressionRewriter.withChildren(expression, change);
   }
 
   /**
@@ -112,19 +95,10 @@ public final class Expressions {
    * @param owner begins the new names
    */
   public static Expression withOwnParameters(Expression expression, String owner) {
-    return replace(
-        expression,
-        part -> {
-          if (!(part instanceof Expression.Lambda lambda)) {
-            return Optional.empty();
-          }
-          Map<String, Identifier> names = new LinkedHashMap<>();
-          lambda.parameters().forEach(name -> names.put(name, Identifier.of(owner + "'" + name)));
-          return Optional.of(
-              new Expression.Lambda(
-                  lambda.parameters().stream().map(name -> names.get(name).name()).toList(),
-                  renamed(withOwnParameters(lambda.body(), owner), names)));
-        });
+    Expression inner = withChildren(expression, child -> withOwnParameters(child, owner));
+    return inner instanceof Expression.Lambda lambda
+        ? ExpressionRewriter.withParameters(lambda, name -> owner + "'" + name)
+        : inner;
   }
 
   /** Whether an expression is a call of {@code arrayJoin}. */

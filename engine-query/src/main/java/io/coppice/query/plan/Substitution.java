@@ -4,6 +4,7 @@ import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.exec.OutputColumn;
@@ -53,7 +54,7 @@ final class Substitution {
     Expression apart =
         capturesNames(expression) ? Expressions.withOwnParameters(expression, "outer") : expression;
     List<Identifier> lacking = new ArrayList<>();
-    Expression inner = replaced(apart, Set.of(), keepsConstants, lacking);
+    Expression inner = replaced(apart, keepsConstants, lacking);
     return lacking.isEmpty() && size(inner) <= size(expression) + MAX_ADDED_PARTS
         ? Optional.of(inner)
         : Optional.empty();
@@ -66,25 +67,15 @@ final class Substitution {
         part ->
             part instanceof Expression.Lambda lambda
                 && lambda.parameters().stream()
-                    .anyMatch(
-                        name ->
-                            inputTypes.keySet().stream()
-                                .anyMatch(one -> one.equals(name) || one.startsWith(name + "."))));
+                    .anyMatch(name -> ExpressionRewriter.hides(name, inputTypes.keySet())));
   }
 
   private Expression replaced(
-      Expression expression, Set<String> bound, boolean keepsConstants, List<Identifier> lacking) {
+      Expression expression, boolean keepsConstants, List<Identifier> lacking) {
     return Expressions.replace(
         expression,
         part -> {
-          if (part instanceof Expression.Lambda lambda) {
-            Set<String> inner = new HashSet<>(bound);
-            inner.addAll(lambda.parameters());
-            return Optional.of(
-                new Expression.Lambda(
-                    lambda.parameters(), replaced(lambda.body(), inner, keepsConstants, lacking)));
-          }
-          if (!(part instanceof Identifier name) || bound.contains(name.parts().get(0))) {
+          if (!(part instanceof Identifier name)) {
             return Optional.empty();
           }
           Optional<Expression> value = value(name, keepsConstants);

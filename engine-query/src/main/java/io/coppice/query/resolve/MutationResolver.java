@@ -8,6 +8,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Subquery;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
@@ -126,7 +127,7 @@ public final class MutationResolver {
     }
     if (resolved instanceof Expression.Lambda lambda) {
       Expression body = written instanceof Expression.Lambda own ? own.body() : lambda.body();
-      return new Expression.Lambda(lambda.parameters(), asWritten(body, lambda.body(), columns));
+      return ExpressionRewriter.withChildren(lambda, inner -> asWritten(body, inner, columns));
     }
     if (!(resolved instanceof FunctionCall call)) {
       return resolved;

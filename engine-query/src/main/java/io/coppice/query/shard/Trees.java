@@ -1,10 +1,8 @@
 package io.coppice.query.shard;
 
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Expression.Lambda;
-import io.coppice.language.expression.Expression.Parenthesized;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -127,27 +125,7 @@ public final class Trees {
   /** An expression in which the outermost parts that have a replacement are replaced. */
   public static Expression replace(
       Expression expression, Function<Expression, Optional<Expression>> replacement) {
-    return replacement.apply(expression).orElseGet(() -> replaceWithin(expression, replacement));
-  }
-
-  /** As {@link #replace}, for the children of an expression only. */
-  static Expression replaceWithin(
-      Expression expression, Function<Expression, Optional<Expression>> replacement) {
-    if (expression instanceof Expression.Over over) {
-      return over.withChildren(child -> replace(child, replacement));
-    }
-    List<Expression> children =
-        expression.children().stream().map(child -> replace(child, replacement)).toList();
-    if (expression instanceof FunctionCall call) {
-      return new FunctionCall(call.name(), call.parameters(), children, call.operator());
-    }
-    if (expression instanceof Lambda lambda) {
-      return new Lambda(lambda.parameters(), children.get(0));
-    }
-    if (expression instanceof Aliased aliased) {
-      return new Aliased(children.get(0), aliased.alias());
-    }
-    return expression instanceof Parenthesized ? new Parenthesized(children.get(0)) : expression;
+    return ExpressionRewriter.replace(expression, replacement);
   }
 
   /** A SELECT with other expressions in its clauses; WITH, FROM and the limits stay. */

@@ -2,6 +2,7 @@ package io.coppice.query.source;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ColumnDefinition;
@@ -11,13 +12,10 @@ import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.shard.Trees;
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Makes the declared columns of a table from rows that may lack some, or have other types. A
@@ -70,26 +68,12 @@ public final class ColumnSupply {
 
   /** An expression of declared columns, over the given ones. */
   public Expression over(Expression expression) {
-    return over(expression, Set.of());
-  }
-
-  private Expression over(Expression expression, Set<String> bound) {
-    return Trees.replace(
+    return ExpressionRewriter.replaceNames(
         expression,
-        part -> {
-          if (part instanceof Expression.Lambda lambda) {
-            Set<String> inner = new HashSet<>(bound);
-            inner.addAll(lambda.parameters());
-            return Optional.of(
-                new Expression.Lambda(lambda.parameters(), over(lambda.body(), inner)));
-          }
-          return part instanceof Expression.Identifier name
-                  && !bound.contains(name.parts().get(0))
-                  && (declared.column(name.name()).isPresent()
-                      || constants.containsKey(name.name()))
-              ? Optional.of(value(name.name()))
-              : Optional.empty();
-        });
+        name ->
+            declared.column(name.name()).isPresent() || constants.containsKey(name.name())
+                ? value(name.name())
+                : name);
   }
 
   /** The named columns of those rows for which a condition holds. The rows are taken over. */

@@ -3,7 +3,7 @@ package io.coppice.query.source;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Expression.Lambda;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.SubcolumnCalls;
@@ -12,11 +12,9 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.context.Context;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /** Rewrites expressions over a table as expressions over an aggregating projection. Immutable. */
 final class ProjectionMatch {
@@ -55,43 +53,29 @@ final class ProjectionMatch {
 
   /** An expression over the keys; empty if it has other values than theirs. */
   Optional<Expression> ofKeys(Expression expression) {
-    return ofKeys(normal(context.surroundings().fixed(expression)), Set.of());
+    List<Expression> lacking = new ArrayList<>();
+    Expression rewritten =
+        ExpressionRewriter.replace(
+            normal(context.surroundings().fixed(expression)),
+            part -> {
+              Optional<Expression> key = key(part);
+              if (key.isEmpty()
+                  && (part instanceof Identifier
+                      || (part instanceof FunctionCall call
+                          && !ExpressionCompiler.deterministic(call.name())))) {
+                lacking.add(part);
+              }
+              return key;
+            });
+    return lacking.isEmpty() ? Optional.of(rewritten) : Optional.empty();
   }
 
-  private Optional<Expression> ofKeys(Expression expression, Set<String> parameters) {
-    Set<String> names = new HashSet<>();
-    expression.collectNames(names);
-    boolean bound = names.stream().anyMatch(name -> parameters.contains(name.split("\\.", 2)[0]));
-    for (Projection.Value key : projection.values()) {
-      if (!bound
-          && named(key.expression()).equals(expression)
-          && context.computesAsStored(expression, types)) {
-        return Optional.of(Identifier.of(key.column()));
-      }
-    }
-    if (expression instanceof Identifier) {
-      return Optional.of(expression).filter(name -> bound);
-    }
-    if (expression instanceof Lambda lambda) {
-      Set<String> inner = new HashSet<>(parameters);
-      inner.addAll(lambda.parameters());
-      return ofKeys(lambda.body(), inner).map(body -> new Lambda(lambda.parameters(), body));
-    }
-    if (!(expression instanceof FunctionCall call)) {
-      return Optional.of(expression);
-    }
-    if (!ExpressionCompiler.deterministic(call.name())) {
-      return Optional.empty();
-    }
-    List<Expression> arguments = new ArrayList<>();
-    for (Expression argument : call.arguments()) {
-      Optional<Expression> rewritten = ofKeys(argument, parameters);
-      if (rewritten.isEmpty()) {
-        return rewritten;
-      }
-      arguments.add(rewritten.get());
-    }
-    return Optional.of(new FunctionCall(call.name(), call.parameters(), arguments, false));
+  private Optional<Expression> key(Expression part) {
+    return projection.values().stream()
+        .filter(
+            key -> named(key.expression()).equals(part) && context.computesAsStored(part, types))
+        .findFirst()
+        .map(key -> Identifier.of(key.column()));
   }
 
   /** The call that merges the states which the projection has of a call; empty if it has none. */

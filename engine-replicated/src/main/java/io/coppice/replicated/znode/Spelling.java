@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.CreateTable.TtlAction;
 import io.coppice.language.text.Identifiers;
@@ -29,7 +30,7 @@ enum Spelling {
           : new Expression.Parenthesized(of(brackets.inner()));
     }
     if (expression instanceof Expression.Lambda lambda) {
-      return new Expression.Lambda(lambda.parameters(), of(lambda.body()));
+      return ExpressionRewriter.withChildren(lambda, this::of);
     }
     if (expression instanceof FunctionCall call) {
       String name = ExpressionCompiler.canonicalName(call.name());

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
@@ -160,7 +161,7 @@ public final class SessionZone {
     parameters.addAll(lambda.parameters());
     types.putAll(elements);
     try {
-      return new Expression.Lambda(lambda.parameters(), pinned(lambda.body(), parameters));
+      return ExpressionRewriter.withChildren(lambda, body -> pinned(body, parameters));
     } finally {
       types.clear();
       types.putAll(around);

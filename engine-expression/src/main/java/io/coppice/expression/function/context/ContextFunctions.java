@@ -19,6 +19,7 @@ import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Loops;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DateTimeType;
@@ -52,19 +53,8 @@ public final class ContextFunctions {
 
   /** The expression with the functions that give one value for all replaced by it. */
   public static Expression fixed(Expression expression, Surroundings surroundings) {
-    if (expression instanceof Expression.Parenthesized p) {
-      return new Expression.Parenthesized(fixed(p.inner(), surroundings));
-    }
-    if (expression instanceof Expression.Aliased a) {
-      return new Expression.Aliased(fixed(a.inner(), surroundings), a.alias());
-    }
-    if (expression instanceof Expression.Lambda lambda) {
-      return new Expression.Lambda(lambda.parameters(), fixed(lambda.body(), surroundings));
-    }
-    if (!(expression instanceof Expression.FunctionCall call)) {
-      return expression;
-    }
-    if (Functions.has(call.name(), CLOCK) || Functions.has(call.name(), RANDOM_ONCE)) {
+    if (expression instanceof Expression.FunctionCall call
+        && (Functions.has(call.name(), CLOCK) || Functions.has(call.name(), RANDOM_ONCE))) {
       TypedExpression moment = ExpressionCompiler.of(Map.of()).in(surroundings).compile(expression);
       long value = ((Values.Longs) moment.constantValue().orElseThrow()).values()[0];
       String type = moment.type().text();
@@ -75,11 +65,7 @@ public final class ContextFunctions {
               : Literal.IntegerLiteral.of(value);
       return Expression.FunctionCall.of("CAST", number, new Literal.StringLiteral(type));
     }
-    return new Expression.FunctionCall(
-        call.name(),
-        call.parameters(),
-        call.arguments().stream().map(e -> fixed(e, surroundings)).toList(),
-        call.operator());
+    return ExpressionRewriter.withChildren(expression, child -> fixed(child, surroundings));
   }
 
   /** Seconds since 1970 with their fraction, as an exact number. */
