@@ -18,7 +18,9 @@ import io.coppice.language.text.Identifiers;
 import io.coppice.language.text.Quoted;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -26,6 +28,24 @@ import java.util.stream.Collectors;
  * parentheses, whatever the precedence; those of {@link Parenthesized} are printed once.
  */
 final class ExpressionText {
+
+  /** The words that are constants or begin a construct, unless they are quoted. */
+  private static final Set<String> KEYWORDS =
+      Set.of(
+          "true",
+          "false",
+          "inf",
+          "infinity",
+          "nan",
+          "not",
+          "case",
+          "with",
+          "both",
+          "leading",
+          "trailing");
+
+  private static final Set<String> AFTER_INTERVAL = Set.of("plus", "minus", "arrayElement");
+
   /** Functions of two arguments that are printed between them. */
   private static final Map<String, String> INFIX =
       Map.ofEntries(
@@ -72,7 +92,9 @@ final class ExpressionText {
       identifier(identifier);
     } else if (expression instanceof FunctionCall call) {
       if (call.operator()) {
+        int start = out.length();
         operator(call);
+        quoteInterval(call, start);
       } else {
         call(call);
       }
@@ -84,7 +106,7 @@ final class ExpressionText {
       out.append(')');
     } else if (expression instanceof Aliased aliased) {
       any(aliased.inner());
-      out.append(" AS ").append(Identifiers.backQuoteIfNeeded(aliased.alias()));
+      out.append(" AS ").append(name(aliased.alias()));
     } else if (expression instanceof Asterisk) {
       out.append('*');
     } else if (expression instanceof Columns columns) {
@@ -165,8 +187,28 @@ final class ExpressionText {
   private void identifier(Identifier identifier) {
     String dot = "";
     for (String part : identifier.parts()) {
-      out.append(dot).append(dot.isEmpty() ? Identifiers.backQuoteIfNeeded(part) : step(part));
+      out.append(dot).append(dot.isEmpty() ? name(part) : step(part));
       dot = ".";
+    }
+  }
+
+  /** A name in an expression. Unlike ClickHouse, it quotes all that would not read back. */
+  private static String name(String name) {
+    return KEYWORDS.contains(name.toLowerCase(Locale.ROOT))
+        ? Identifiers.backQuote(name)
+        : Identifiers.backQuoteIfNeeded(name);
+  }
+
+  /**
+   * Quotes a column {@code interval} at an offset, if the operator after it could begin a value.
+   */
+  private void quoteInterval(FunctionCall call, int start) {
+    if (!call.arguments().isEmpty()
+        && call.arguments().get(0) instanceof Identifier column
+        && column.name().equalsIgnoreCase("interval")
+        && AFTER_INTERVAL.contains(call.name())
+        && out.indexOf(column.name(), start) == start) {
+      out.replace(start, start + column.name().length(), Identifiers.backQuote(column.name()));
     }
   }
 
@@ -289,11 +331,11 @@ final class ExpressionText {
 
   private void lambda(Lambda lambda) {
     if (lambda.parameters().size() == 1) {
-      out.append(Identifiers.backQuoteIfNeeded(lambda.parameters().get(0)));
+      out.append(name(lambda.parameters().get(0)));
     } else {
       out.append(
           lambda.parameters().stream()
-              .map(Identifiers::backQuoteIfNeeded)
+              .map(ExpressionText::name)
               .collect(Collectors.joining(", ", "(", ")")));
     }
     out.append(" -> ");
