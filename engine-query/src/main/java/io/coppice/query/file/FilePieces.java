@@ -295,8 +295,12 @@ final class FilePieces {
               .collect(
                   Collectors.partitioningBy(
                       one -> filtered.isEmpty() || filtered.get().contains(one.name())));
-      this.leading = new GroupColumns(context, table, input, own, leads.get(true));
-      this.rest = new GroupColumns(context, table, input, own, leads.get(false));
+      GroupColumns ofFilter = new GroupColumns(context, table, input, own, leads.get(true));
+      // Two readers would each draw a random default that both need.
+      boolean together = ofFilter.isRandom();
+      this.leading = together ? new GroupColumns(context, table, input, own, columns) : ofFilter;
+      this.rest =
+          new GroupColumns(context, table, input, own, together ? List.of() : leads.get(false));
       this.read = Stream.concat(leading.read().stream(), rest.read().stream()).toList();
     }
 

@@ -19,6 +19,7 @@ import io.coppice.rowformat.read.ColumnarInput;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,10 @@ final class GroupColumns {
   private final List<String> read;
   private final Schema readSchema;
   private final Map<String, TypedExpression> missing = new HashMap<>();
+  private final List<RandomDefault> random = new ArrayList<>();
+
+  /** A column that is added to those read. The schema is that of the batch which has it. */
+  private record RandomDefault(TypedExpression value, Schema schema) {}
 
   /**
    * @param constants the values of the file's path
@@ -56,6 +61,22 @@ final class GroupColumns {
     this.schema = Batches.schema(columns);
     Map<String, DataType> given = input.types();
     Set<String> names = new LinkedHashSet<>();
+    ColumnSupply supply =
+        new ColumnSupply(
+            new DeclaredColumns(TableName.of("file"), Optional.empty(), table.columns()),
+            given,
+            Map.of());
+    Map<OutputColumn, TypedExpression> drawn = new LinkedHashMap<>();
+    for (OutputColumn column :
+        supply.randomColumns(
+            columns.stream()
+                .map(OutputColumn::name)
+                .filter(name -> !constants.containsKey(name))
+                .toList())) {
+      drawn.put(column, supply.compile(context, column.name()));
+      names.addAll(drawn.get(column).columns());
+      supply = supply.with(column);
+    }
     for (OutputColumn column : columns) {
       if (constants.containsKey(column.name())) {
         continue;
@@ -64,18 +85,24 @@ final class GroupColumns {
         names.add(column.name());
         continue;
       }
-      DeclaredColumns declared =
-          new DeclaredColumns(TableName.of("file"), Optional.empty(), table.columns());
-      TypedExpression value =
-          context
-              .compiler(given)
-              .compile(new ColumnSupply(declared, given, Map.of()).value(column.name()));
+      TypedExpression value = supply.compile(context, column.name());
       missing.put(column.name(), value);
       names.addAll(value.columns());
     }
-    this.read = List.copyOf(names);
-    this.readSchema =
-        Batches.schema(read.stream().map(name -> new OutputColumn(name, given.get(name))).toList());
+    this.read = names.stream().filter(given::containsKey).toList();
+    List<OutputColumn> present = new ArrayList<>();
+    read.forEach(name -> present.add(new OutputColumn(name, given.get(name))));
+    this.readSchema = Batches.schema(present);
+    drawn.forEach(
+        (column, value) -> {
+          present.add(column);
+          random.add(new RandomDefault(value, Batches.schema(present)));
+        });
+  }
+
+  /** Whether a column depends on a random default. */
+  boolean isRandom() {
+    return !random.isEmpty();
   }
 
   /** The columns of the file that they need. */
@@ -114,6 +141,11 @@ final class GroupColumns {
     ColumnBatch next(int maxRows, BatchMemory memory) throws IOException {
       int rows = reader.next(maxRows, memory);
       ColumnBatch stored = new ColumnBatch(readSchema, reader.columns(), rows, results);
+      for (RandomDefault column : random) {
+        List<BatchColumn> more = new ArrayList<>(stored.columns());
+        more.add(column.value().column(new TypedExpression.Batch(stored, memory)));
+        stored = stored.with(column.schema(), more, rows);
+      }
       List<BatchColumn> all = new ArrayList<>(columns.size());
       for (OutputColumn column : columns) {
         Values constant = constants.get(column.name());

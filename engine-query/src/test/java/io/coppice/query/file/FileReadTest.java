@@ -67,6 +67,22 @@ class FileReadTest extends FileStatements {
   }
 
   @Test
+  void aRandomDefaultHasOneValueForAllThatNameIt() throws IOException {
+    String columns =
+        "'k UInt64, a UInt64 DEFAULT rand64(), b UInt64 DEFAULT a, c UInt64 DEFAULT rand64(), d UInt64 DEFAULT arraySum(k -> b + k, [0]), e UInt64 DEFAULT bitXor(a, k)'";
+    run(
+        "INSERT INTO FUNCTION file('DIR/lacking.parquet') SELECT number AS k FROM numbers(1000)",
+        "INSERT INTO FUNCTION file('DIR/whole.parquet', Parquet, "
+            + columns
+            + ") (k) SELECT number FROM numbers(1000)");
+    for (String name : List.of("lacking", "whole")) {
+      String from = " FROM file('DIR/" + name + ".parquet', Parquet, " + columns + ")";
+      assertThat(rows("SELECT countIf(a = b AND a = d AND a != c)" + from)).isEqualTo("1000");
+      assertThat(rows("SELECT max(bitXor(e, k) % 2)" + from + " WHERE b % 2 = 0")).isEqualTo("0");
+    }
+  }
+
+  @Test
   @Timeout(60)
   void aPatternOfManyStarsDoesNotBacktrack() {
     assertThat(new PathPattern("*a".repeat(60) + "b").matches("a".repeat(250))).isFalse();
