@@ -79,6 +79,43 @@ class RoutesPropertyTest {
     assertThat(answered.keySet()).containsExactlyInAnyOrderElementsOf(routes.keySet());
   }
 
+  /** A parameter may be named after any column or alias that the lambda's body does not mention. */
+  @Test
+  void theNameOfAParameterChangesNoResult() throws IOException {
+    // The ALIAS column hour reads at, and the alias twice reads k.
+    String form = "(k * 2 AS twice) >= 0 AND arrayExists(# -> (# + hour + twice) % 3 = 0, [1])";
+    List<String> names = new ArrayList<>(List.of("at", "k"));
+    List<String> others = List.of("x", "n", "s", "day", "list", "doc", "mark", "number", "t");
+    names.add(others.get(Math.floorMod(Seeds.seed(), others.size())));
+    try (FileServer web = new FileServer(directory.resolve("files"));
+        OneHostCluster started = new OneHostCluster(directory, web)) {
+      cluster = started;
+      createTables();
+      addRoutes();
+      addFileRoutes(web);
+      List<String> session = List.of("USE shop");
+      List<String> expected = selected(session, form.replace("#", "unused")).orElseThrow();
+      assertThat(expected).isNotEmpty();
+      List<String> wrong = new ArrayList<>();
+      for (String name : names) {
+        Trial trial = new Trial(form.replace("#", name), session, session);
+        routes.forEach(
+            (route, rows) -> {
+              try {
+                if (!rows.apply(trial).equals(expected)) {
+                  wrong.add(route + " with " + name + "\n");
+                }
+              } catch (EngineException e) {
+                if (!REFUSALS.matcher(e.getMessage()).find()) {
+                  wrong.add(route + " with " + name + ": " + e.getMessage() + "\n");
+                }
+              }
+            });
+      }
+      assertThat(wrong).isEmpty();
+    }
+  }
+
   private void compare(long seed, Map<String, Integer> answered, List<String> wrong) {
     RandomConditions random = new RandomConditions(seed);
     Trial trial;

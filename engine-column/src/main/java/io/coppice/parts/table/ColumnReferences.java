@@ -54,7 +54,7 @@ public final class ColumnReferences {
    * The subcolumn that {@code identifier} names, taken from {@code value} instead of from {@code
    * column}. Subcolumns have no function of their own, so a lambda gives the value a name.
    */
-  static Expression subcolumn(Expression value, String column, Identifier identifier) {
+  public static Expression subcolumn(Expression value, String column, Identifier identifier) {
     List<String> parts = new ArrayList<>(List.of(ELEMENT));
     parts.addAll(List.of(identifier.name().substring(column.length() + 1).split("\\.")));
     return FunctionCall.of(

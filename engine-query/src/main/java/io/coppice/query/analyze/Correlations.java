@@ -43,7 +43,15 @@ final class Correlations {
     if (!(subquery.body() instanceof Select select)) {
       throw OuterNames.refused("with UNION, INTERSECT or EXCEPT");
     }
-    String name = Expressions.free("subquery " + (all.size() + 1), scope.types()::containsKey);
+    String name =
+        Expressions.free(
+            "subquery " + (all.size() + 1),
+            prefix ->
+                scope.types().keySet().stream()
+                    .anyMatch(
+                        column ->
+                            (column + " ").startsWith(prefix + " ")
+                                || column.startsWith(prefix + ":")));
     Map<Expression, Expression> values = new LinkedHashMap<>();
     OuterNames collecting =
         identifier ->
@@ -54,7 +62,8 @@ final class Correlations {
                       if (AggregatePlan.in(value) || WindowAnalyzer.in(value)) {
                         throw OuterNames.refused("with an aggregate of the outer query");
                       }
-                      Identifier standIn = Identifier.of("outer " + identifier.name());
+                      // No column of the subquery has an unpaired surrogate in its name.
+                      Identifier standIn = Identifier.of("outer\uD800" + identifier.name());
                       values.put(standIn, value);
                       return standIn;
                     });

@@ -29,6 +29,7 @@ import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
 import io.coppice.query.clause.JoinedRelation;
+import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.clause.WindowAnalyzer;
 import io.coppice.query.clause.WindowPlan;
@@ -49,6 +50,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Resolves the names of one SELECT. Every clause sees the aliases. An alias hides a column of its
@@ -229,7 +231,7 @@ public final class NameResolver {
                 .map(one -> Map.entry(one.name(), named(one.name())))
                 .toList();
     for (Map.Entry<String, Aliased> column : all) {
-      String name = column.getKey();
+      String name = RepeatedNames.shown(column.getKey());
       if (columns.except().contains(name)
           || pattern.filter(p -> !p.isFoundIn(name)).isPresent()
           || excepted.stream().anyMatch(p -> p.isFoundIn(name))) {
@@ -251,10 +253,13 @@ public final class NameResolver {
     for (Expression function : functions) {
       Expression argument = value;
       if (function instanceof Lambda lambda) {
-        Identifier parameter = Identifier.of(lambda.parameters().get(0));
         value =
-            Trees.replace(
-                lambda.body(), part -> Optional.of(argument).filter(any -> part.equals(parameter)));
+            ExpressionRewriter.replaceNames(
+                lambda.body(),
+                name ->
+                    lambda.parameters().contains(name.parts().get(0))
+                        ? LambdaAliases.subcolumn(argument, name)
+                        : name);
       } else if (function instanceof FunctionCall call) {
         value = new FunctionCall(call.name(), call.arguments(), List.of(argument), false);
       } else {
@@ -415,6 +420,13 @@ public final class NameResolver {
             Literal.IntegerLiteral.of(1)));
   }
 
+  /** Whether a name means a column even if its first part is an alias. */
+  private boolean prefersColumn(Identifier name) {
+    return (name.parts().size() > 1
+            || QueryKeys.PREFER_COLUMN_NAME_TO_ALIAS.in(subqueries.settings()))
+        && column(name).isPresent();
+  }
+
   /** Parameters that hide a column or an alias get names of their own. */
   private Expression lambda(Lambda lambda) {
     Map<String, String> outer = Map.copyOf(bound);
@@ -433,7 +445,9 @@ public final class NameResolver {
       bound.put(lambda.parameters().get(i), parameters.get(i));
     }
     try {
-      return new Lambda(parameters, resolve(lambda.body()));
+      return new Lambda(
+          parameters,
+          resolve(LambdaAliases.body(lambda, this::prefersColumn, subqueries.elements())));
     } finally {
       bound.clear();
       bound.putAll(outer);
@@ -511,13 +525,23 @@ public final class NameResolver {
         continue;
       }
       if (argument instanceof Asterisk || argument instanceof Columns) {
-        expand(argument).forEach(column -> resolved.add(resolveItem(column)));
+        boolean inScope = usesParameter(argument);
+        expand(argument)
+            .forEach(column -> resolved.add(inScope ? resolveItem(column) : unbound(column)));
       } else {
         resolved.add(resolve(argument));
       }
     }
     List<Expression> parameters = call.parameters().stream().map(this::resolve).toList();
     return new FunctionCall(implementation(call.name()), parameters, resolved, false);
+  }
+
+  /** Whether the REPLACE or APPLY of a {@code *} names the parameter of a lambda around it. */
+  private boolean usesParameter(Expression item) {
+    return item instanceof Columns columns
+        && Stream.concat(columns.replaced().stream(), columns.applied().stream())
+            .flatMap(one -> ExpressionRewriter.freeNames(one).stream())
+            .anyMatch(name -> bound.containsKey(name.parts().get(0)));
   }
 
   /** The function that a name stands for under {@code count_distinct_implementation}. */

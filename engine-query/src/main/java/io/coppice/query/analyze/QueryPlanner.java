@@ -14,6 +14,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.InputTable;
+import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.clause.WithQueries;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.CountedRows;
@@ -322,7 +323,7 @@ public final class QueryPlanner {
   Relation relation(Select.Source from, Analysis analysis) throws IOException {
     if (from instanceof Select.Source.Subquery subquery) {
       return new PlanNode.Subquery(
-          renamed(analyze(subquery.body(), analysis), subquery.columns()),
+          RepeatedNames.apart(renamed(analyze(subquery.body(), analysis), subquery.columns())),
           subquery.alias().stream().map(List::of).toList());
     }
     if (from instanceof Select.Source.Table named) {
@@ -331,6 +332,7 @@ public final class QueryPlanner {
         PlanNode plan =
             new QueryPlanner(context, query.get().visible(), steps, outer, values, own, true)
                 .named(query.get().query(), analysis);
+        plan = RepeatedNames.apart(plan);
         analysis.reads(named.name().table(), plan);
         return new PlanNode.Subquery(
             plan, List.of(List.of(named.alias().orElse(named.name().table()))));

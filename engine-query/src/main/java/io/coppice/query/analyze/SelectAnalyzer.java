@@ -17,6 +17,7 @@ import io.coppice.query.clause.ArrayExpansions;
 import io.coppice.query.clause.JoinedRelation;
 import io.coppice.query.clause.KeyTypes;
 import io.coppice.query.clause.RandomColumns;
+import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.clause.SelectClauses;
 import io.coppice.query.clause.WindowAnalyzer;
 import io.coppice.query.context.Context;
@@ -194,7 +195,11 @@ final class SelectAnalyzer {
 
   private List<String> itemNames() {
     return givenNames.orElseGet(
-        () -> rawItems.stream().map(item -> ColumnNames.of(names.unqualified(item))).toList());
+        () ->
+            rawItems.stream()
+                .map(item -> ColumnNames.of(names.unqualified(item)))
+                .map(RepeatedNames::shown)
+                .toList());
   }
 
   private static void refuse(boolean asked, String what) {

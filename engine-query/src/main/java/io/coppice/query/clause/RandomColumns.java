@@ -60,7 +60,10 @@ public final class RandomColumns {
     List<Expression> expressions = new ArrayList<>(kept.expressions());
     for (Expression call : calls) {
       if (!columns.containsKey(call)) {
-        String name = Expressions.free("random " + ColumnNames.of(call), rows.types()::containsKey);
+        String name =
+            Expressions.free(
+                "random " + ColumnNames.of(call),
+                taken -> all.stream().anyMatch(one -> one.name().equals(taken)));
         all.add(new OutputColumn(name, context.compiler(rows.types()).typeOf(call)));
         expressions.add(call);
         columns.put(call, Expression.Identifier.of(name));

@@ -41,20 +41,23 @@ public record KeyOrder(int elements, boolean reversed) {
     int elements = 0;
     Boolean reversed = null;
     for (int place = 0; place < key.size() && elements < order.size(); place++) {
-      String text = ColumnNames.of(key.get(place));
-      SortKey element = written.get(elements);
-      boolean same = ColumnNames.of(order.get(elements)).equals(text);
-      boolean down = element.descending() != table.descending().get(place);
       // What a function makes of columns is not compared while parts are merged.
+      if (!(key.get(place).bare() instanceof Identifier column)) {
+        break;
+      }
+      SortKey element = written.get(elements);
+      boolean same =
+          order.get(elements).bare() instanceof Identifier wanted
+              && wanted.name().equals(column.name());
+      boolean down = element.descending() != table.descending().get(place);
       boolean fits =
           same
-              && key.get(place).bare() instanceof Identifier
               && (reversed == null || reversed == down)
               && ordered(compiler.typeOf(key.get(place)), element, down);
       if (fits) {
         reversed = down;
         elements++;
-      } else if (!fixed.contains(text)) {
+      } else if (!fixed.contains(column.name())) {
         break;
       }
     }
@@ -67,7 +70,7 @@ public record KeyOrder(int elements, boolean reversed) {
     return !special || !down && !element.descending() && !element.nullsFirst();
   }
 
-  /** Adds the texts of what a condition fixes to one value. */
+  /** Adds the columns that a condition fixes to one value. */
   private static void fixed(Expression condition, ExpressionCompiler compiler, Set<String> to) {
     if (!(condition.bare() instanceof FunctionCall call)) {
       return;
@@ -77,10 +80,10 @@ public record KeyOrder(int elements, boolean reversed) {
     } else if (call.name().equals("equals") && call.arguments().size() == 2) {
       Expression left = call.arguments().get(0).bare();
       Expression right = call.arguments().get(1).bare();
-      if (left instanceof Identifier && fixes(right, left, compiler)) {
-        to.add(ColumnNames.of(left));
-      } else if (right instanceof Identifier && fixes(left, right, compiler)) {
-        to.add(ColumnNames.of(right));
+      if (left instanceof Identifier column && fixes(right, left, compiler)) {
+        to.add(column.name());
+      } else if (right instanceof Identifier column && fixes(left, right, compiler)) {
+        to.add(column.name());
       }
     }
   }

@@ -14,6 +14,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
@@ -157,7 +158,7 @@ public final class LambdaRewrites {
 
   /** A lambda of a key and a value, for one that takes both as a tuple. */
   private static Lambda ofEntry(Lambda lambda) {
-    List<String> names = List.of("'key", "'value");
+    List<String> names = List.of(unused("'key", lambda), unused("'value", lambda));
     Expression entry =
         FunctionCall.of("tuple", Identifier.of(names.get(0)), Identifier.of(names.get(1)));
     Expression applied = FunctionCall.of("arrayMap", lambda, FunctionCall.of("array", entry));
@@ -169,10 +170,17 @@ public final class LambdaRewrites {
   private static Expression rearranged(
       String function, Lambda lambda, Expression keys, Expression values) {
     List<String> names = new ArrayList<>(lambda.parameters());
-    names.add(0, "'entry");
+    names.add(0, unused("'entry", lambda));
     Expression entries = FunctionCall.of("arrayZip", keys, values);
     return ofPairs(
         FunctionCall.of(function, new Lambda(names, lambda.body()), entries, keys, values));
+  }
+
+  /** A name for a further parameter, which hides nothing that the lambda reads. */
+  private static String unused(String name, Lambda lambda) {
+    List<String> used =
+        ExpressionRewriter.freeNames(lambda.body()).stream().map(Identifier::name).toList();
+    return ExpressionRewriter.hides(name, used) ? unused(name + "_", lambda) : name;
   }
 
   private static Expression apply(Lambda lambda, Expression keys, Expression values) {
