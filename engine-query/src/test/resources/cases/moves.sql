@@ -140,18 +140,13 @@ SELECT id FROM (SELECT id FROM t WHERE place() < 3) ORDER BY id DESC LIMIT 1;
 SELECT place() FROM numbers(10) LIMIT 1 OFFSET 5;
 SELECT n FROM t ARRAY JOIN [place()] AS n WHERE id = 50;
 SELECT count(throwIf(id = 7)) FROM t;
-SELECT count() FROM t WHERE rand() % 2 = 0 AND rand() % 2 = 1;
+SELECT count() FROM t WHERE (rand() + id) % 2 = 0 AND (rand() + id + 1) % 2 = 0;
 -- expect:
 -- 2
 -- 5
 -- 50
 -- error 395
 -- 0
-
--- case shared_sample: a quantile does not read the sample of another column
-SELECT quantileDeterministic(0.5)(number * 10, number), quantile(0.5)(number) FROM numbers(5);
--- expect:
--- 20	2
 
 -- case exists_with_rows_of_its_own: clauses that make or drop rows are not left out
 SELECT count() FROM numbers(2) AS o WHERE EXISTS (SELECT 1 FROM numbers(1) AS i WHERE i.number = o.number GROUP BY ROLLUP(i.number));

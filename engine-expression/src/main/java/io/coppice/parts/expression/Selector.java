@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -90,6 +91,17 @@ public final class Selector {
         .map(Selector::new)
         .sorted(Comparator.comparingInt(Selector::cost))
         .toList();
+  }
+
+  /** As {@link #of}, but a call such as {@code rand()} has one value in all the conditions. */
+  @Internal
+  public static List<Selector> sharingValues(TypedExpression condition) {
+    List<Selector> all = of(condition);
+    return all.stream().filter(one -> !one.repeatable).count() < 2
+        ? all
+        : Stream.concat(
+                all.stream().takeWhile(Selector::repeatable), Stream.of(new Selector(condition)))
+            .toList();
   }
 
   /** The same conditions, with the bounds of one column joined, so that one pass tests them. */

@@ -1,5 +1,7 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -14,12 +16,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
 
 /** Forms of SQL that the parser turns into calls of functions, as ClickHouse's does. Stateless. */
 final class StandardForms {
+  private static final int MAX_NESTED_QUANTIFIERS = 6;
+
   private static final Set<String> FIRST_OR_LAST =
       Set.of("any", "anylast", "any_value", "first_value", "last_value");
 
@@ -89,6 +96,23 @@ final class StandardForms {
   static boolean isQuantifier(ClickHouseParser.ValueContext operand) {
     return operand.getChild(0) instanceof ClickHouseParser.QueryCallPrimaryContext call
         && call.getStart().getText().matches("(?i)ALL|ANY|SOME");
+  }
+
+  /** Each level of such comparisons repeats the queries inside it. */
+  static void requireFewQuantifiers(ParserRuleContext comparison) {
+    long depth =
+        Stream.iterate(comparison, Objects::nonNull, ParserRuleContext::getParent)
+            .filter(
+                node ->
+                    node instanceof ClickHouseParser.ValueContext operand && isQuantifier(operand))
+            .count();
+    if (depth >= MAX_NESTED_QUANTIFIERS) {
+      throw EngineException.of(
+          ErrorCode.TOO_BIG_AST,
+          "%s: more than %d levels of ANY and ALL",
+          SyntaxErrors.position(comparison.getStart()),
+          MAX_NESTED_QUANTIFIERS);
+    }
   }
 
   /** A comparison with ALL, ANY or SOME rows of a query; empty if it is another. */

@@ -349,6 +349,9 @@ final class TreeBuilder {
     String function = BINARY.get(node.op.getText());
     if (function != null) {
       boolean quantified = StandardForms.isQuantifier(leftmost(node.value(1), new ArrayDeque<>()));
+      if (quantified) {
+        StandardForms.requireFewQuantifiers(node);
+      }
       Expression right = value(quantified ? leftmost(node.value(1), chain) : node.value(1));
       return StandardForms.quantified(function, left, right)
           .orElseGet(() -> FunctionCall.operator(function, left, right));

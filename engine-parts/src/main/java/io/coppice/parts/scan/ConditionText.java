@@ -221,11 +221,21 @@ final class ConditionText {
     return atom;
   }
 
+  private boolean isFalse(Predicate operand) {
+    return operand instanceof Predicate.Constant
+        && !compiler.truth(operand.expression()).orElse(true);
+  }
+
   private Term joined(List<Predicate> operands, boolean and, boolean negated) {
     String operator = and ? "and" : "or";
-    disjunction |= !and;
+    List<Predicate> counted =
+        and || negated ? operands : operands.stream().filter(one -> !isFalse(one)).toList();
+    if (counted.isEmpty()) {
+      return UNKNOWN;
+    }
+    disjunction |= !and && counted.size() > 1;
     Term all = null;
-    for (Predicate operand : operands) {
+    for (Predicate operand : counted) {
       Term next = term(operand, negated);
       if (all == null) {
         all = next;

@@ -33,7 +33,7 @@ final class RowFilter {
       Optional<TypedExpression> hinted,
       Optional<ConditionCache.Entries> cached) {
     this.condition = condition;
-    this.selectors = Selector.withRanges(Selector.of(compiled));
+    this.selectors = Selector.withRanges(Selector.sharingValues(compiled));
     this.ofParts = hinted.map(Selector::of).orElse(selectors);
     this.cached = cached.filter(entries -> selectors.stream().allMatch(Selector::repeatable));
   }

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import java.util.Map;
@@ -10,8 +11,8 @@ record MetadataAggregation(Function<Map<String, DataType>, ExpressionCompiler> c
     implements Rule {
   @Override
   public PlanNode apply(PlanNode node) {
-    if (!(node instanceof PlanNode.Aggregate groups
-        && groups.input() instanceof PlanNode.Read read)) {
+    if (!(node instanceof PlanNode.Aggregate groups && groups.input() instanceof PlanNode.Read read)
+        || node.expressions().stream().anyMatch(Effects::hasSideEffect)) {
       return node;
     }
     if (read.condition().isEmpty()

@@ -392,7 +392,6 @@ public sealed interface PlanNode {
               .allMatch(
                   call ->
                       call.name().equalsIgnoreCase("count")
-                          && !Effects.hasSideEffect(call)
                           && call.arguments().stream()
                               .noneMatch(
                                   argument -> compiler.typeOf(argument).storage().nullable()));

@@ -1,5 +1,6 @@
 package io.coppice.query.source;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -105,6 +106,7 @@ final class ProjectionMatch {
 
   private boolean countsRows(FunctionCall call) {
     return call.name().equals("count")
+        && !Effects.hasSideEffect(call)
         && call.arguments().stream()
             .noneMatch(argument -> compiler.typeOf(argument).storage().nullable());
   }

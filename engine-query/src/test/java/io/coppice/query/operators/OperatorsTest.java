@@ -55,12 +55,28 @@ class OperatorsTest {
           .reading()
           .formatted(String.join(",", lambda.parameters()), reading(lambda.body()));
     }
+    // Unlike ClickHouse, ALL also asks its query for NULLs and for no rows.
+    if (isOfQuery(expression)) {
+      return "query";
+    }
+    if (expression instanceof FunctionCall call
+        && call.name().matches("and|or")
+        && isOfQuery(call.arguments().get(1))) {
+      return reading(call.arguments().get(0));
+    }
     if (expression instanceof FunctionCall call) {
       return call.arguments().stream()
           .map(OperatorsTest::reading)
           .collect(Collectors.joining(",", call.name() + "(", ")"));
     }
     return expression instanceof Expression.Subquery ? "query" : expression.text();
+  }
+
+  private static boolean isOfQuery(Expression expression) {
+    return expression instanceof FunctionCall call
+        && call.name().equals("tupleElement")
+        && call.arguments().get(0) instanceof Expression.Subquery query
+        && query.text().contains("min(*)");
   }
 
   /** The reading of a text, if the printed tree has the same one; else what went wrong. */
