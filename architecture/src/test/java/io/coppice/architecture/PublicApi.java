@@ -44,7 +44,12 @@ final class PublicApi {
   static List<ClassFile> among(List<ClassFile> types, Set<String> packages) {
     for (ClassFile type : types) {
       type.getFields().removeIf(field -> isInternal(field.getAttributes()));
-      type.getMethods().removeIf(method -> isInternal(method.getAttributes()));
+      // An abstract method stays, or the comparison would take it for one that implementers lack.
+      type.getMethods()
+          .removeIf(
+              method ->
+                  isInternal(method.getAttributes())
+                      && (method.getAccessFlags() & AccessFlag.ABSTRACT) == 0);
     }
     Map<String, ClassFile> byName =
         types.stream().collect(Collectors.toMap(ClassFile::getName, type -> type));
