@@ -16,6 +16,7 @@ import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Context;
+import io.coppice.query.context.StatementSnapshot;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.Extremes;
 import io.coppice.query.exec.OutputColumn;
@@ -209,6 +210,7 @@ public final class QueryResult implements AutoCloseable {
         if (totals.isPresent()) {
           totals.get().next();
         }
+        context.snapshot().release();
       }
       return false;
     } catch (OutOfMemoryException | OversizedAllocationException e) {
@@ -326,7 +328,7 @@ public final class QueryResult implements AutoCloseable {
     }
     closed = true;
     if (rows != null) {
-      try {
+      try (StatementSnapshot snapshot = context.snapshot()) {
         release();
         extremes.ifPresent(Extremes::close);
         Closing.all(Stream.concat(totals.stream(), Stream.of(rows)).toList());

@@ -38,6 +38,7 @@ import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.ProfileConstraints;
 import io.coppice.query.context.SettingChanges;
+import io.coppice.query.context.StatementSnapshot;
 import io.coppice.query.context.TableScope;
 import io.coppice.query.context.TemporaryTables;
 import io.coppice.query.exec.ReadProgress;
@@ -601,6 +602,7 @@ public final class Session {
                 engine.allocator());
     BufferAllocator allocator = running.allocator();
     memory = Optional.of(allocator);
+    StatementSnapshot snapshot = new StatementSnapshot(engine);
     boolean handedOver = false;
     try {
       FormatSettings formats =
@@ -617,7 +619,7 @@ public final class Session {
               allocator,
               client,
               client.map(Caller::distributedDepth).orElse(0),
-              TableScope.of(temporary),
+              TableScope.of(snapshot, temporary),
               state.login(),
               access,
               onBehalfOf);
@@ -644,7 +646,9 @@ public final class Session {
       throw DirectMemory.lacking(e, "the statement");
     } finally {
       if (!handedOver) {
-        running.close();
+        try (running) {
+          snapshot.close();
+        }
       }
     }
   }

@@ -12,6 +12,7 @@ import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
@@ -21,9 +22,11 @@ import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.access.ReaderViews;
 import io.coppice.query.analyze.Analysis;
+import io.coppice.query.analyze.ExpectedTables;
 import io.coppice.query.analyze.ViewQuery;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.DefinerLimits;
+import io.coppice.query.context.StatementSnapshot;
 import io.coppice.query.context.TableScope;
 import io.coppice.query.context.TemporaryTables;
 import io.coppice.query.context.ViewSecurity;
@@ -40,6 +43,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -59,21 +63,18 @@ public final class SqlViewQueries implements ViewQueries {
     T run(Context context) throws IOException;
   }
 
-  private static <T> T with(Engine engine, Permissions rights, Optional<NewRows> rows, Work<T> work)
-      throws IOException {
-    return with(engine, rights, Optional.empty(), rows, work);
-  }
-
   /**
    * Runs some work with a view's rights, within the limits of their holder.
    *
    * @param defaultTime the time limit, unless the holder has one
+   * @param borrowed the snapshot to read; without one the query takes its own
    */
   private static <T> T with(
       Engine engine,
       Permissions rights,
       Optional<Duration> defaultTime,
       Optional<NewRows> rows,
+      Optional<EngineSnapshot> borrowed,
       Work<T> work)
       throws IOException {
     Map<String, Literal> settings =
@@ -85,7 +86,10 @@ public final class SqlViewQueries implements ViewQueries {
     Optional<UUID> definer = rights.user().map(user -> user.user().id());
     try (Cancellation.Binding bound = cancellation.bind();
         UserLimits.RunningStatement running =
-            engine.access().limits().begin(definer, settings, false, false, engine.allocator())) {
+            engine.access().limits().begin(definer, settings, false, false, engine.allocator());
+        StatementSnapshot snapshot =
+            new StatementSnapshot(
+                engine, rows.map(NewRows::committed).orElse(Set.of()), borrowed)) {
       return work.run(
           new Context(
               engine,
@@ -98,7 +102,7 @@ public final class SqlViewQueries implements ViewQueries {
               running.allocator(),
               Optional.empty(),
               0,
-              new TableScope(new TemporaryTables(), rows, List.of()),
+              new TableScope(snapshot, new TemporaryTables(), rows, List.of()),
               definer.map(id -> new Login(id, Optional.empty(), "", "")),
               rights,
               Optional.empty()));
@@ -124,8 +128,11 @@ public final class SqlViewQueries implements ViewQueries {
     return with(
         engine,
         Permissions.ALL,
+        Optional.empty(),
         rows,
+        Optional.empty(),
         context -> {
+          ExpectedTables.of(context, Query.of(query));
           List<OutputColumn> columns;
           try (Analysis analysis = new Analysis(false)) {
             ViewQuery view = ViewQuery.of(context.checkingView(), query);
@@ -159,7 +166,7 @@ public final class SqlViewQueries implements ViewQueries {
 
   @Override
   public boolean readsSource(Engine engine, ViewTable view) {
-    Permissions rights = ViewSecurity.rightsOf(engine, view, Permissions.ALL);
+    Permissions rights = ViewSecurity.rightsOf(engine, view.create(), Permissions.ALL);
     return QueryTables.of(view.query()).first().stream()
         .allMatch(source -> rights.hasAny(Privilege.SELECT, AccessPaths.of(engine, source)));
   }
@@ -180,7 +187,7 @@ public final class SqlViewQueries implements ViewQueries {
     if (!(owner instanceof ViewTable view)) {
       return Permissions.ALL;
     }
-    Permissions rights = ViewSecurity.rightsOf(engine, view, Permissions.ALL);
+    Permissions rights = ViewSecurity.rightsOf(engine, view.create(), Permissions.ALL);
     if (!rights.has(Privilege.INSERT, List.of()) && !AccessPaths.hasInnerTable(view)) {
       AccessPaths.written(engine, view.target().orElseThrow())
           .forEach(target -> rights.require(Privilege.INSERT, target));
@@ -202,7 +209,9 @@ public final class SqlViewQueries implements ViewQueries {
         rights,
         ReaderViews.timeLimit(engine, rights, query, rows.source()),
         Optional.of(rows),
+        Optional.empty(),
         context -> {
+          ExpectedTables.of(context, Query.of(query));
           ViewQuery view = ViewQuery.of(context, query);
           try (Rows result = view.planner().plan(view.body())) {
             TargetRows.pass(view.context(), result, target, 0, outside);
@@ -225,9 +234,12 @@ public final class SqlViewQueries implements ViewQueries {
         engine,
         rights,
         Optional.empty(),
+        Optional.empty(),
+        reading.snapshot(),
         outer -> {
           Context context =
               reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());
+          ExpectedTables.of(context, Query.of(reading.query()));
           ViewQuery view = ViewQuery.of(context, reading.query());
           try (Rows result = view.planner().plan(view.body())) {
             TargetRows.pass(

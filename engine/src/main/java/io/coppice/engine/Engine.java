@@ -28,6 +28,7 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.ClassPreloading;
 import io.coppice.engine.runtime.ScratchDirectories;
 import io.coppice.engine.scan.SharedRead;
+import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.storage.DiskInfo;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.table.ChangedRows;
@@ -240,6 +241,12 @@ public final class Engine implements AutoCloseable {
   @Internal
   public EngineObjects objects() {
     return registry.objects();
+  }
+
+  /** Gives the tables as of one moment. */
+  @Internal
+  public SnapshotSource snapshots() {
+    return registry.snapshots();
   }
 
   /** The users, roles and grants. */

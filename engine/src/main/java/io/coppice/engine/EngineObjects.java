@@ -10,6 +10,7 @@ import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.view.PlannedLookup;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -39,7 +40,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -179,25 +181,31 @@ public final class EngineObjects {
 
   /** What names mean in a database. */
   public StoredObjects in(String database) {
-    return in(database, lookups::rows);
+    return scope(
+        (name, join) -> {
+          Storage table = lookups.find(name(name, database), join);
+          return new Found(() -> lookups.shape(table), () -> lookups.rows(table));
+        });
   }
 
-  private StoredObjects in(String database, Function<Storage, LookupRows> rowsOf) {
+  private record Found(Supplier<LookupShape> shapes, Supplier<LookupRows> loader)
+      implements StoredObjects.Lookup {
+    @Override
+    public LookupShape shape() {
+      return shapes.get();
+    }
+
+    @Override
+    public LookupRows rows() {
+      return loader.get();
+    }
+  }
+
+  private StoredObjects scope(BiFunction<String, Boolean, Found> finder) {
     return new StoredObjects() {
       @Override
       public Lookup lookup(String name, boolean join) {
-        Storage table = lookups.find(name(name, database), join);
-        return new Lookup() {
-          @Override
-          public LookupShape shape() {
-            return lookups.shape(table);
-          }
-
-          @Override
-          public LookupRows rows() {
-            return rowsOf.apply(table);
-          }
-        };
+        return finder.apply(name, join);
       }
 
       @Override
@@ -214,20 +222,12 @@ public final class EngineObjects {
     return bound(call, name, in(name.database().orElseThrow()));
   }
 
-  /**
-   * Loads a dictionary or a Join table for one query, and returns the scope of its calls there. A
-   * DIRECT dictionary is read now, and not again by each of those calls.
-   */
-  public StoredObjects loaded(TableName name, boolean join) {
-    Storage table = lookups.find(name, join);
-    LookupRows rows = lookups.rows(table);
-    String database = name.database().orElseThrow();
-    return Lookups.isDirect(table)
-        ? in(database, found -> found.equals(table) ? rows : lookups.rows(found))
-        : in(database);
+  /** The scope of the calls of a dictionary or a Join table that all read the same rows. */
+  public StoredObjects fixed(TableVersion table, LookupRows rows) {
+    return scope((name, join) -> new Found(() -> lookups.shape(table), () -> rows));
   }
 
-  /** As the other {@code bound}, with a scope that {@link #loaded} has given. */
+  /** As the other {@code bound}, with a scope that {@link #fixed} has given. */
   public FunctionCall bound(FunctionCall call, TableName name, StoredObjects scope) {
     List<Expression> arguments = new ArrayList<>(call.arguments());
     arguments.set(0, new Literal.StringLiteral(name.text(), Optional.of(scope)));

@@ -49,6 +49,13 @@ public final class InsertRoute {
     return version.storage();
   }
 
+  /** Whether the table has the same name and columns in the routes of another moment. */
+  public boolean isOf(Routes other) {
+    TableVersion there = other.of(version.storage());
+    return there.entry().equals(version.entry())
+        && there.definition().columns().equals(definition().columns());
+  }
+
   /** The columns that the rows must have. */
   public TableDefinition definition() {
     return version.definition();

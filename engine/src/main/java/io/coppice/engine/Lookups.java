@@ -7,9 +7,14 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.view.DictionaryDefinition;
 import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column;
@@ -17,6 +22,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.LookupRows;
 import io.coppice.parts.expression.LookupShape;
+import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.HashSet;
@@ -28,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
  * Loads the rows of an engine's dictionaries and Join tables when they are first needed, and again
@@ -78,17 +85,23 @@ public final class Lookups {
 
   /** The dictionary, or the table of engine Join, of a name. */
   public Storage find(TableName name, boolean join) {
-    Optional<ManagedStorage> found =
-        join ? Optional.of(tables.storage(name)) : tables.findAnywhere(name);
-    if (!join
-        && found.isEmpty()
-        && tables.unserved().stream().anyMatch(other -> other.name().equals(name.text()))) {
-      throw tables.missing(name);
+    return find(tables.snapshots().catalog(), Tables.inDefault(name), join).storage();
+  }
+
+  /** The dictionary, or the table of engine Join, that has a name in a version of the catalog. */
+  public static TableVersion find(CatalogVersion catalog, TableName name, boolean join) {
+    Optional<TableVersion> found = catalog.find(name);
+    if (found.isEmpty()
+        && (join
+            || catalog.unserved().stream().anyMatch(other -> other.name().equals(name.text())))) {
+      throw catalog.missing(name);
     }
     return found
         .filter(
             table ->
-                join ? SmallEngines.isAnyJoin(table.create()) : table instanceof DictionaryStorage)
+                join
+                    ? SmallEngines.isAnyJoin(table.create())
+                    : table.storage() instanceof DictionaryStorage)
         .orElseThrow(
             () ->
                 join
@@ -102,9 +115,14 @@ public final class Lookups {
 
   /** The columns and keys of what {@link #find} has given. */
   public LookupShape shape(Storage table) {
-    return table instanceof DictionaryStorage dictionary
+    return shape(((ManagedStorage) table).version());
+  }
+
+  /** The columns and keys of a version of a dictionary or a Join table. */
+  public LookupShape shape(TableVersion table) {
+    return table.storage() instanceof DictionaryStorage dictionary
         ? dictionary.dictionary().shape()
-        : SmallEngines.shape(table);
+        : SmallEngines.shape(table.name(), table.definition());
   }
 
   /** What a dictionary reads, for people. */
@@ -129,6 +147,22 @@ public final class Lookups {
 
   /** While a dictionary is loaded again, or if that fails, others get the rows that it has. */
   public LookupRows rows(Storage table) {
+    if (table.table().isPresent()) {
+      ManagedStorage join = (ManagedStorage) table;
+      try (EngineSnapshot now =
+          tables
+              .snapshots()
+              .open(
+                  Set.of(),
+                  moment ->
+                      moment
+                          .catalog()
+                          .find(join.name())
+                          .ifPresent(one -> moment.expect(one, false)))) {
+        return rows(now.catalog().routes().of(join), now);
+      }
+    }
+
     if (isDirect(table)) {
       return reload(table);
     }
@@ -136,8 +170,7 @@ public final class Lookups {
     if (current.isPresent()) {
       return current.get();
     }
-    Optional<LookupRows> old =
-        status(table).rows().filter(any -> table instanceof DictionaryStorage);
+    Optional<LookupRows> old = status(table).rows();
     if (old.isEmpty()) {
       lock();
     } else if (!loading.tryLock()) {
@@ -156,6 +189,49 @@ public final class Lookups {
     } finally {
       loading.unlock();
     }
+  }
+
+  /**
+   * The rows for a statement. A Join table and a DIRECT dictionary are read in its snapshot, and so
+   * is a dictionary that has lost its name since.
+   */
+  public LookupRows rows(TableVersion table, EngineSnapshot snapshot) {
+    if (table.present().isPresent()) {
+      return ofJoin(table, snapshot);
+    }
+    if (!isDirect(table.storage())
+        && tables.findAnywhere(table.name()).equals(Optional.of(table.storage()))) {
+      return rows(table.storage());
+    }
+    lock();
+    try {
+      return load(table, List.of(), Optional.of(snapshot));
+    } finally {
+      loading.unlock();
+    }
+  }
+
+  private LookupRows ofJoin(TableVersion join, EngineSnapshot snapshot) {
+    HeldTable table = snapshot.parts(join);
+    Object version =
+        List.of(
+            table.definition().columns(), table.storedParts().stream().map(Part::name).toList());
+    Supplier<Optional<LookupRows>> known =
+        () ->
+            Optional.ofNullable(held.get(join.storage()))
+                .filter(one -> one.version().equals(version))
+                .flatMap(one -> one.status().rows());
+    return known
+        .get()
+        .orElseGet(
+            () -> {
+              lock();
+              try {
+                return known.get().orElseGet(() -> load(join, version, Optional.of(snapshot)));
+              } finally {
+                loading.unlock();
+              }
+            });
   }
 
   /** Loads a dictionary now. If that fails, it keeps its rows. */
@@ -182,7 +258,7 @@ public final class Lookups {
 
   private Optional<LookupRows> current(Storage table) {
     Held now = held.get(table);
-    if (now == null || !now.version().equals(version(table))) {
+    if (now == null) {
       return Optional.empty();
     }
     if (table instanceof DictionaryStorage storage) {
@@ -204,18 +280,16 @@ public final class Lookups {
     return now.status().rows();
   }
 
-  private static Object version(Storage table) {
-    return table
-        .table()
-        .map(rows -> List.<Object>of(table.columns(), rows.parts()))
-        .orElse(List.of());
-  }
-
   private long millis() {
     return resources.config().time().wallMillis();
   }
 
   private LookupRows load(Storage table) {
+    return load(((ManagedStorage) table).version(), List.of(), Optional.empty());
+  }
+
+  private LookupRows load(TableVersion defined, Object version, Optional<EngineSnapshot> snapshot) {
+    Storage table = defined.storage();
     if (!within.add(table)) {
       throw EngineException.of(
           ErrorCode.INFINITE_LOOP, "dictionary %s reads itself", table.name().text());
@@ -224,8 +298,8 @@ public final class Lookups {
     Reserved memory = new Reserved(resources.allocator(), "the rows of " + table.name().text());
     boolean kept = false;
     try {
-      Object version = version(table);
-      LookupRows rows = read(table, memory);
+
+      LookupRows rows = read(defined, snapshot, memory);
       Optional.ofNullable(
               held.put(
                   table,
@@ -268,10 +342,10 @@ public final class Lookups {
     }
   }
 
-  private LookupRows read(Storage table, Reserved memory) {
+  private LookupRows read(TableVersion table, Optional<EngineSnapshot> snapshot, Reserved memory) {
     LookupShape shape = shape(table);
     Optional<DictionaryDefinition> dictionary =
-        table instanceof DictionaryStorage storage
+        table.storage() instanceof DictionaryStorage storage
             ? Optional.of(storage.dictionary())
             : Optional.empty();
     Map<String, Literal> settings =
@@ -292,13 +366,14 @@ public final class Lookups {
               new ViewQueries.Reading(
                   dictionary
                       .map(DictionaryDefinition::query)
-                      .orElseGet(() -> SmallEngines.query(table)),
+                      .orElseGet(() -> SmallEngines.query(table.name(), shape)),
                   Optional.of(table.name())
                       .filter(
                           any -> dictionary.filter(DictionaryDefinition::readsOutside).isEmpty()),
                   settings,
                   names,
-                  shape.columns().size() - shape.attributes().size()),
+                  shape.columns().size() - shape.attributes().size(),
+                  snapshot),
               shape.columns().stream()
                   .map(column -> ColumnDefinition.of(column.name(), column.type()))
                   .toList(),

@@ -140,10 +140,6 @@ public final class SmallEngines {
         .toList();
   }
 
-  static LookupShape shape(Storage table) {
-    return shape(table.name(), table.definition());
-  }
-
   public static LookupShape shape(TableName named, TableDefinition table) {
     Set<String> order = new LinkedHashSet<>(key(table));
     table.columns().stream()
@@ -185,10 +181,10 @@ public final class SmallEngines {
                         "")));
   }
 
-  static Query.Body query(Storage table) {
+  static Query.Body query(TableName table, LookupShape shape) {
     return DictionaryDefinition.parsed(
-        shape(table).columns().stream()
+        shape.columns().stream()
             .map(column -> Identifiers.backQuote(column.name()))
-            .collect(Collectors.joining(", ", "SELECT ", " FROM " + table.name().text())));
+            .collect(Collectors.joining(", ", "SELECT ", " FROM " + table.text())));
   }
 }

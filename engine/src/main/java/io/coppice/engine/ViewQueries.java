@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
@@ -12,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.UUID;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -27,12 +30,23 @@ public interface ViewQueries {
    * @param columns those of that name
    * @param held the columns of the table that got the rows; others only if the source is a view
    * @param batches the stored ones among {@code held}; borrowed
+   * @param committed the tables to which the insert has committed rows that are still hidden
    */
   record NewRows(
       TableName source,
       List<ColumnDefinition> columns,
       List<ColumnDefinition> held,
-      List<VectorSchemaRoot> batches) {}
+      List<VectorSchemaRoot> batches,
+      Set<UUID> committed) {
+    /** Rows of an insert that has committed nothing. */
+    public NewRows(
+        TableName source,
+        List<ColumnDefinition> columns,
+        List<ColumnDefinition> held,
+        List<VectorSchemaRoot> batches) {
+      this(source, columns, held, batches, Set.of());
+    }
+  }
 
   /**
    * The query of a dictionary or a refreshable view.
@@ -41,20 +55,22 @@ public interface ViewQueries {
    *     servers than those of clusters
    * @param names for the columns of the result, if it has as many and lacks one of these; else none
    * @param keyCount how many columns of the target, from the first on, must not change a value
+   * @param snapshot borrowed; without one the query takes its own
    */
   record Reading(
       Query.Body query,
       Optional<TableName> owner,
       Map<String, Literal> settings,
       List<String> names,
-      int keyCount) {
+      int keyCount,
+      Optional<EngineSnapshot> snapshot) {
     /** A query whose target has no keys. */
     public Reading(
         Query.Body query,
         Optional<TableName> owner,
         Map<String, Literal> settings,
         List<String> names) {
-      this(query, owner, settings, names, 0);
+      this(query, owner, settings, names, 0, Optional.empty());
     }
   }
 

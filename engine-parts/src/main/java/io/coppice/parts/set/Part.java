@@ -23,6 +23,7 @@ public final class Part {
   int leases;
   int formerLeases;
   long relocation;
+  long rewrite;
   long outdatedNanos;
   boolean waitsForLifetime = true;
 

@@ -2,6 +2,7 @@ package io.coppice.parts.set;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -107,6 +109,17 @@ public final class PartSet {
   /** Counts the parts that have gone to another disk, and so orders snapshots and moves. */
   @GuardedBy("lock")
   private long relocations;
+
+  /** Counts the parts that have got other files under their names. */
+  @GuardedBy("lock")
+  private long rewrites;
+
+  @GuardedBy("lock")
+  private Consumer<Version> observer = version -> {};
+
+  /** The active parts of one moment. Nothing holds them. */
+  @Internal
+  public record Version(List<Part> parts, long rewrites) {}
 
   /**
    * Reads a table's directory, which is made if it is not there. Parts are opened on {@code
@@ -315,6 +328,37 @@ public final class PartSet {
     }
   }
 
+  /** Reports the present version and each later one, under the set's lock. */
+  @Internal
+  public void observe(Consumer<Version> given) {
+    lock.lock();
+    try {
+      observer = given;
+      publish(active);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Holds the parts of a version; empty if one of them has been deleted or rewritten since. */
+  @Internal
+  public Optional<PartSnapshot> hold(Version version) {
+    lock.lock();
+    try {
+      for (Part part : version.parts()) {
+        if (part.state() == PartState.DELETING
+            || part.state() == PartState.GONE
+            || part.rewrite > version.rewrites()) {
+          return Optional.empty();
+        }
+      }
+      version.parts().forEach(part -> part.leases++);
+      return Optional.of(new PartSnapshot(this, relocations, version.parts()));
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** The active part that has the rows of a name: that part itself, or one that was made of it. */
   public Optional<Part> covering(PartName name) {
     List<Part> now = active();
@@ -457,6 +501,8 @@ public final class PartSet {
           throw e;
         }
         part.loaded(loaded.at(disk.within(name.text())));
+        part.rewrite = ++rewrites;
+        publish(active);
       }
     } finally {
       lock.unlock();
@@ -817,7 +863,7 @@ public final class PartSet {
         arriving.remove(part);
         next.add(place(next, part.name()), part);
       }
-      active = Collections.unmodifiableList(next);
+      publish(Collections.unmodifiableList(next));
     } finally {
       lock.unlock();
     }
@@ -888,6 +934,17 @@ public final class PartSet {
    * @throws EngineException NO_SUCH_DATA_PART when there is no such active part
    */
   public DetachedName detach(PartName name, Optional<String> reason) throws IOException {
+    return copyToDetached(name, reason, true);
+  }
+
+  /** Copies an active part to {@code detached/}. The caller removes it, together with others. */
+  @Internal
+  public void copyToDetached(PartName name) throws IOException {
+    copyToDetached(name, Optional.empty(), false);
+  }
+
+  private DetachedName copyToDetached(PartName name, Optional<String> reason, boolean removing)
+      throws IOException {
     Part held;
     long since;
     lock.lock();
@@ -903,7 +960,7 @@ public final class PartSet {
       detached = new Detached(disk).copy(name, reason);
       lock.lock();
       try {
-        if (held.state() == PartState.ACTIVE) {
+        if (removing && held.state() == PartState.ACTIVE) {
           outdate(held, false);
           publish();
         }
@@ -959,7 +1016,13 @@ public final class PartSet {
 
   @GuardedBy("lock")
   private void publish() {
-    active = parts.values().stream().filter(p -> p.state() == PartState.ACTIVE).toList();
+    publish(parts.values().stream().filter(p -> p.state() == PartState.ACTIVE).toList());
+  }
+
+  @GuardedBy("lock")
+  private void publish(List<Part> next) {
+    active = next;
+    observer.accept(new Version(next, rewrites));
   }
 
   @GuardedBy("lock")

@@ -6,6 +6,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
 import io.coppice.language.expression.Expression;
@@ -160,7 +161,7 @@ public final class DefinitionRules {
   }
 
   private Optional<Storage> find(TableName name) {
-    return context.find(name);
+    return context.find(name).map(TableVersion::storage);
   }
 
   /** CREATE or DROP of a kind. Who may do it to a table may do it to a view. */

@@ -6,6 +6,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.ViewTable;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.catalog.Unserved;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -403,7 +404,7 @@ public final class Descriptions {
     } else if (exists.kind() == TableKind.DICTIONARY) {
       found = context.find(exists.name()).flatMap(table -> table.create().dictionary()).isPresent();
     } else if (exists.kind() == TableKind.VIEW) {
-      found = context.find(exists.name()).orElse(null) instanceof ViewTable;
+      found = context.find(exists.name()).flatMap(TableVersion::view).isPresent();
     } else if (exists.kind() == TableKind.TEMPORARY_TABLE
         || context.scope().temporary().find(exists.name()).isPresent()) {
       found = context.scope().temporary().find(exists.name()).isPresent();

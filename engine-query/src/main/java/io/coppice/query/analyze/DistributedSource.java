@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.DistributedTable;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -101,14 +102,15 @@ final class DistributedSource implements Relation {
     types.put(SHARD_NUM, PlainType.UINT32);
   }
 
-  static DistributedSource of(Context context, DistributedTable table, Optional<String> alias) {
+  static DistributedSource of(Context context, TableVersion table, Optional<String> alias) {
+    DistributedTable shards = (DistributedTable) table.storage();
     String name = table.name().table();
     DistributedSource source =
         new DistributedSource(
             new ShardedTable(
-                table.cluster(),
-                new Select.Source.Table(table.remoteTable(), Optional.empty()),
-                table.shardingKey()),
+                shards.cluster(),
+                new Select.Source.Table(shards.remoteTable(), Optional.empty()),
+                shards.shardingKey()),
             table.columns(),
             alias
                 .map(one -> List.of(List.of(one)))
@@ -117,7 +119,7 @@ final class DistributedSource implements Relation {
                         List.of(
                             List.of(table.name().database().orElseThrow(), name), List.of(name))));
     context
-        .find(table.remoteTable().in(table.name().database().orElseThrow()))
+        .find(shards.remoteTable().in(table.name().database().orElseThrow()))
         .ifPresent(shard -> shard.columns().forEach(source::compareType));
     return source;
   }

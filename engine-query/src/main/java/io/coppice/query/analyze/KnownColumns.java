@@ -2,7 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.Storage;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Select;
@@ -38,7 +38,7 @@ public final class KnownColumns implements NameScope.Tables {
   @Override
   public Optional<Set<String>> columns(Select.Source source) {
     if (source instanceof Select.Source.Table table && !context.isOfSession(table.name())) {
-      Optional<Storage> stored = context.find(table.name());
+      Optional<TableVersion> stored = context.find(table.name());
       if (stored.isPresent()) {
         Set<String> names = new HashSet<>();
         stored.get().columns().stream()
@@ -46,7 +46,7 @@ public final class KnownColumns implements NameScope.Tables {
             .forEach(column -> names.add(column.name()));
         stored
             .get()
-            .table()
+            .present()
             .ifPresent(one -> names.addAll(Scan.virtualColumns(one.definition()).keySet()));
         return Optional.of(names);
       }

@@ -2,7 +2,6 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.parse.Parser;
@@ -88,7 +87,7 @@ final class MergeFunction {
 
   private static List<ColumnDefinition> shownColumns(Context context, TableName member) {
     List<String> path = context.accessPath(member);
-    return context.engine().storage(member).columns().stream()
+    return context.table(member).columns().stream()
         .filter(column -> context.access().shows(List.of(path.get(0), path.get(1), column.name())))
         .toList();
   }
@@ -120,20 +119,16 @@ final class MergeFunction {
       String given = count == 1 ? "" : functions.text(call, 0, "database");
       String database = given.isEmpty() ? context.database() : given;
       if (!database.equals(SystemTables.DATABASE)
-          && !context.engine().databases().contains(database)) {
+          && !context.snapshot().get().catalog().has(database)) {
         throw Catalog.unknownDatabase(database, context.engine().databases());
       }
       databases = database::equals;
     }
     // A table that is not available is among them, and fails: its rows would be missing.
-    return Stream.of(
+    return Stream.concat(
             SystemTables.all().stream()
                 .map(table -> TableName.of(SystemTables.DATABASE, table.name())),
-            context.engine().storages().stream().map(Storage::name),
-            context.engine().unserved().stream()
-                .filter(other -> other.name().contains("."))
-                .map(other -> Parser.tableName(other.name())))
-        .flatMap(names -> names)
+            context.snapshot().get().catalog().names())
         .filter(
             name -> name.database().filter(databases).isPresent() && tables.isFoundIn(name.table()))
         .toList();

@@ -1,6 +1,8 @@
 package io.coppice.query.analyze;
 
 import io.coppice.engine.EngineObjects;
+import io.coppice.engine.Lookups;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.statement.TableName;
@@ -47,8 +49,16 @@ public final class ObjectCalls {
       return objects.bound(call, name);
     }
     if (!loaded.containsKey(name)) {
-      loaded.put(name, objects.loaded(name, call.name().startsWith("join")));
+      TableVersion table = find(context, name, call.name().startsWith("join"));
+      loaded.put(name, objects.fixed(table, context.snapshot().rows(table)));
     }
     return objects.bound(call, name, loaded.get(name));
+  }
+
+  /** A dictionary, or a table of engine Join, in the statement's snapshot. */
+  static TableVersion find(Context context, TableName name, boolean join) {
+    TableVersion table = Lookups.find(context.snapshot().get().catalog(), name, join);
+    ReadGuard.requireRestrictionsApply(context, name);
+    return table;
   }
 }

@@ -3,10 +3,9 @@ package io.coppice.query.analyze;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.EngineObjects;
-import io.coppice.engine.Lookups;
 import io.coppice.engine.SmallEngines;
-import io.coppice.engine.Storage;
-import io.coppice.engine.ViewTable;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -45,19 +44,19 @@ final class ObjectRelations {
   private ObjectRelations() {}
 
   /** The relation of a dictionary, or of a Join table with one row for each key. */
-  static Optional<Relation> ofTable(Context context, Storage table, Optional<String> alias) {
+  static Optional<Relation> ofTable(Context context, TableVersion table, Optional<String> alias) {
     // The query that loads a Join table reads its parts.
     if (table.create().dictionary().isEmpty()
         && (!SmallEngines.isAnyJoin(table.create())
             || context.scope().within().contains(table.name()))) {
       return Optional.empty();
     }
-    Lookups lookups = context.engine().objects().lookups();
+
     return Optional.of(
         new DeclaredSource(context, new DeclaredColumns(table.name(), alias, table.columns())) {
           @Override
           public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
-            LookupRows rows = lookups.forQuery(table);
+            LookupRows rows = context.snapshot().rows(table);
             List<OutputColumn> stored =
                 table.columns().stream()
                     .filter(ColumnDefinition::stored)
@@ -89,15 +88,25 @@ final class ObjectRelations {
               : new TableFunctions(context).text(call, 0, "name");
       TableName full = EngineObjects.name(name, context.database());
       ReadGuard.requireSome(context, full);
-      Storage dictionary = context.engine().objects().lookups().find(full, false);
+      TableVersion dictionary = ObjectCalls.find(context, full, false);
       return ofTable(context, dictionary, alias)
           .map(whole -> ReadGuard.around(context, full, dictionary.columns(), whole, analysis));
     }
-    Optional<Storage> found = context.find(EngineObjects.name(call.name(), context.database()));
-    if (!(found.orElse(null) instanceof ViewTable view)
-        || !QueryTables.isParameterized(view.query())) {
+    Optional<TableVersion> found =
+        context
+            .snapshot()
+            .get()
+            .catalog()
+            .find(EngineObjects.name(call.name(), context.database()));
+    Optional<Query.Body> written =
+        found
+            .flatMap(TableVersion::view)
+            .map(ViewStorage.Links::query)
+            .filter(QueryTables::isParameterized);
+    if (written.isEmpty()) {
       return Optional.empty();
     }
+    TableVersion view = found.orElseThrow();
     List<String> path = context.accessPath(view.name());
     context.access().require(Privilege.SELECT, path);
     context.access().unfiltered("a view with parameters can't apply it").rowFilter(path);
@@ -117,7 +126,7 @@ final class ObjectRelations {
       }
       values.put(name.name(), Subqueries.inSession(context, pair.arguments().get(1)));
     }
-    Template template = new Template(view.query().text(0));
+    Template template = new Template(written.get().text(0));
     Query query =
         (Query)
             template

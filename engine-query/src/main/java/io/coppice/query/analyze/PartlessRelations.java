@@ -4,11 +4,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.MemoryTable;
 import io.coppice.engine.MergeTable;
-import io.coppice.engine.Storage;
-import io.coppice.engine.Table;
 import io.coppice.engine.ViewQueries;
-import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.context.Context;
@@ -19,7 +18,6 @@ import io.coppice.query.source.DeclaredColumns;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The relations for a view, a temporary table, and the engines Null, Memory and Merge. */
 final class PartlessRelations {
@@ -37,27 +35,18 @@ final class PartlessRelations {
               context,
               new DeclaredColumns(full, named.alias(), rows.get().columns()),
               rows.get().held(),
-              context.engine().findStorage(full).flatMap(Storage::table).map(Table::definition),
-              () -> borrowed(rows.get().batches()));
+              context
+                  .find(full)
+                  .filter(table -> table.present().isPresent())
+                  .map(TableVersion::definition),
+              rows.get().batches());
       return Optional.of(ReadGuard.around(context, full, rows.get().columns(), block, analysis));
     }
     return context
         .scope()
         .temporary()
         .find(named.name())
-        .map(table -> inMemory(context, table, named.alias()));
-  }
-
-  private static MemoryTable.Snapshot borrowed(List<VectorSchemaRoot> batches) {
-    return new MemoryTable.Snapshot() {
-      @Override
-      public List<VectorSchemaRoot> batches() {
-        return batches;
-      }
-
-      @Override
-      public void close() {}
-    };
+        .map(table -> inMemory(context, ((ManagedStorage) table).version(), named.alias()));
   }
 
   private static Context inside(Context context, TableName table) {
@@ -66,28 +55,39 @@ final class PartlessRelations {
         .inside(table);
   }
 
-  private static Relation inMemory(Context context, Storage table, Optional<String> alias) {
+  private static Relation inMemory(Context context, TableVersion table, Optional<String> alias) {
     return new BatchSource(
         context,
         new DeclaredColumns(table.name(), alias, table.columns()),
         table.columns(),
-        table instanceof MemoryTable memory ? memory::snapshot : () -> borrowed(List.of()));
+        table.storage() instanceof MemoryTable
+            ? context.snapshot().get().batches(table)
+            : List.of());
   }
 
   /** The relation of a table that is neither a MergeTree nor a Distributed table. */
-  static Relation of(Context context, Storage table, Optional<String> alias, Analysis analysis)
+  static Relation of(Context context, TableVersion table, Optional<String> alias, Analysis analysis)
       throws IOException {
     DeclaredColumns columns = new DeclaredColumns(table.name(), alias, table.columns());
-    if (table instanceof MergeTable merge) {
+    if (table.storage() instanceof MergeTable) {
       return new MergeTableSource(
           inside(context, table.name()),
           columns,
-          merge.members().stream().map(Storage::name).toList(),
+          context.snapshot().get().catalog().members(table),
           Optional.of(analysis));
     }
-    if (!(table instanceof ViewTable view)) {
-      return inMemory(context, table, alias);
-    }
+    return table.view().isEmpty()
+        ? inMemory(context, table, alias)
+        : ofView(context, table, columns, alias, analysis);
+  }
+
+  private static Relation ofView(
+      Context context,
+      TableVersion view,
+      DeclaredColumns columns,
+      Optional<String> alias,
+      Analysis analysis)
+      throws IOException {
     if (view.columns().isEmpty()) {
       throw EngineException.of(
           ErrorCode.UNKNOWN_QUERY_PARAMETER,
@@ -96,7 +96,7 @@ final class PartlessRelations {
           view.name().table());
     }
     if (view.target().isEmpty()) {
-      return new ViewSource(context, columns, view, view.query());
+      return new ViewSource(context, columns, view, view.view().orElseThrow().query());
     }
     Permissions reader = ViewSecurity.ofReader(context, view);
     // The conditions of the reader's filters must not be computed with the definer's grants.
@@ -114,8 +114,7 @@ final class PartlessRelations {
         ? target
         : new MergeTableSource(
             inside,
-            new DeclaredColumns(
-                table.name(), alias, context.engine().route(table).definition().columns()),
+            new DeclaredColumns(view.name(), alias, view.definition().columns()),
             List.of(view.target().get()),
             widened ? Optional.empty() : Optional.of(analysis));
   }

@@ -4,7 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.EngineObjects;
-import io.coppice.engine.ViewTable;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -289,8 +289,8 @@ public final class QualifiedNames extends TableRewriter {
         ? call
         : context
             .find(TableName.of(call.name()))
-            .filter(
-                view -> view instanceof ViewTable one && QueryTables.isParameterized(one.query()))
+            .flatMap(TableVersion::view)
+            .filter(view -> QueryTables.isParameterized(view.query()))
             .map(
                 view ->
                     new FunctionCall(

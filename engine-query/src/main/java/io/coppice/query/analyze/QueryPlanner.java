@@ -4,7 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
-import io.coppice.engine.Storage;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -382,9 +382,9 @@ public final class QueryPlanner {
             qualifiers(full, named.alias()));
       }
       ReadGuard.requireSome(context, full);
-      Storage storage = context.engine().storage(full);
-      Relation whole = stored(full, storage, named.alias(), analysis);
-      return ReadGuard.around(context, full, storage.columns(), whole, analysis);
+      TableVersion table = context.table(full);
+      Relation whole = stored(table, named.alias(), analysis);
+      return ReadGuard.around(context, full, table.columns(), whole, analysis);
     }
     Select.Source.Function function = (Select.Source.Function) from;
     TableFunctionRules.check(context, function.call().name());
@@ -430,22 +430,19 @@ public final class QueryPlanner {
   }
 
   /** All rows and columns of a table of the catalog. */
-  private Relation stored(
-      TableName name, Storage storage, Optional<String> alias, Analysis analysis)
+  private Relation stored(TableVersion table, Optional<String> alias, Analysis analysis)
       throws IOException {
-    Optional<Relation> keyed = ObjectRelations.ofTable(context, storage, alias);
+    Optional<Relation> keyed = ObjectRelations.ofTable(context, table, alias);
     if (keyed.isPresent()) {
       return keyed.get();
     }
-    if (storage instanceof DistributedTable distributed) {
-      return ShardGuards.around(
-          context, DistributedSource.of(context, distributed, alias), analysis);
+    if (table.storage() instanceof DistributedTable) {
+      return ShardGuards.around(context, DistributedSource.of(context, table, alias), analysis);
     }
-    if (storage.table().isEmpty()) {
-      return PartlessRelations.of(context, storage, alias, analysis);
+    if (table.present().isEmpty()) {
+      return PartlessRelations.of(context, table, alias, analysis);
     }
-    return new TableSource(
-        context, new StoredTable.OfEngine(context.engine().table(name), context.settings()), alias);
+    return new TableSource(context, StoredTable.of(context, table), alias);
   }
 
   /** The plan of a query of WITH, whose name this planner does not know. */
@@ -537,6 +534,6 @@ public final class QueryPlanner {
                 || context.inputs().containsKey(name.table()))
         || full.database().orElseThrow().equals(SystemTables.DATABASE)
         || context.scope().temporary().find(name).isPresent()
-        || context.engine().findStorage(full).isPresent();
+        || context.snapshot().get().catalog().find(full).isPresent();
   }
 }

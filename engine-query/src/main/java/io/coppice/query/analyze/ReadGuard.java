@@ -85,6 +85,13 @@ final class ReadGuard {
     }
   }
 
+  /** Refuses a table whose grants and policies may have gone to another name since the snapshot. */
+  static void requireRestrictionsApply(Context context, TableName name) {
+    if (!context.access().readsAll()) {
+      context.snapshot().get().requireRestrictionsApply(name);
+    }
+  }
+
   private static boolean readsAsDictionary(Context context, TableName name, List<String> path) {
     return context.access().has(Privilege.DICT_GET, path)
         && context.find(name).flatMap(table -> table.create().dictionary()).isPresent();
@@ -101,6 +108,7 @@ final class ReadGuard {
       return relation;
     }
     List<String> path = context.accessPath(name);
+    requireRestrictionsApply(context, name);
     return around(
         context,
         path,
@@ -152,7 +160,7 @@ final class ReadGuard {
                 allColumns,
                 policy,
                 relation.types(),
-                policy.isPresent() && BlendedRows.in(context.engine(), path)));
+                policy.isPresent() && BlendedRows.in(context.snapshot().get().catalog(), path)));
   }
 
   /** A policy means the same whatever the reader's settings, rights and temporary tables are. */

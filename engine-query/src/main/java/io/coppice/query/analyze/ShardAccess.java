@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.setting.ClusterKeys;
@@ -125,7 +126,7 @@ public final class ShardAccess
 
   @Override
   public Optional<Storage> storage(TableName table) {
-    return context.engine().findStorage(table);
+    return context.find(table).map(TableVersion::storage);
   }
 
   @Override

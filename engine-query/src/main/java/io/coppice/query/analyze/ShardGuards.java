@@ -7,6 +7,7 @@ import io.coppice.engine.MergeTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.ClusterKeys;
@@ -78,8 +79,9 @@ public final class ShardGuards {
   static Relation around(Context context, DistributedSource shards, Analysis analysis)
       throws IOException {
     for (TableName name : requireSome(context, shards.table())) {
-      Optional<Storage> local = context.find(name);
-      if (local.filter(ShardGuards::readsOthers).isPresent()) {
+      ReadGuard.requireRestrictionsApply(context, name);
+      Optional<TableVersion> local = context.find(name);
+      if (local.map(TableVersion::storage).filter(ShardGuards::readsOthers).isPresent()) {
         Context shard =
             context.ofLocalShard(name.database().orElseThrow(), Map.of()).as(context.access());
         new ShardAccess(shard).shardContext(); // ends a loop of Distributed tables
@@ -95,7 +97,12 @@ public final class ShardGuards {
       boolean whole =
           path.get(0).equals(SystemTables.DATABASE) || context.access().has(Privilege.SELECT, path);
       ReadGuard.of(
-              context, path, local.map(Storage::columns).orElse(List.of()), whole, shards, analysis)
+              context,
+              path,
+              local.map(TableVersion::columns).orElse(List.of()),
+              whole,
+              shards,
+              analysis)
           .ifPresent(guard -> shards.guardedBy(guard, true));
     }
     return shards;

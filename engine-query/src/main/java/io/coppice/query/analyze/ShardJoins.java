@@ -115,7 +115,7 @@ final class ShardJoins {
           .find(table.name())
           .map(
               stored ->
-                  stored instanceof DistributedTable
+                  stored.storage() instanceof DistributedTable
                       && ClusterKeys.DISTRIBUTED_PRODUCT_MODE
                           .in(context.settings())
                           .matches("global|allow"))

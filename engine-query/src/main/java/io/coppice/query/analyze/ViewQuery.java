@@ -1,9 +1,9 @@
 package io.coppice.query.analyze;
 
 import io.coppice.engine.Engine;
-import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.QueryKeys;
@@ -108,8 +108,8 @@ public record ViewQuery(Context context, Query.Body body) {
    *
    * @param query that of the view, with values for its parameters
    */
-  static ViewQuery read(Context reader, ViewTable view, Query.Body query) {
-    Permissions rights = ViewSecurity.rightsOf(reader.engine(), view, reader.access());
+  static ViewQuery read(Context reader, TableVersion view, Query.Body query) {
+    Permissions rights = ViewSecurity.rightsOf(reader.engine(), view.create(), reader.access());
     boolean isolated = hasOwnRights(view);
     Context inside = reader.inside(view.name());
     Map<String, Literal> all =
@@ -124,7 +124,7 @@ public record ViewQuery(Context context, Query.Body body) {
   }
 
   /** Whether the reader's conditions and settings must not reach the rows that the view hides. */
-  static boolean hasOwnRights(ViewTable view) {
+  static boolean hasOwnRights(TableVersion view) {
     return view.create()
         .view()
         .filter(one -> !one.security().isEmpty())

@@ -2,7 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.ViewTable;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Query;
 import io.coppice.parts.search.TextIndex;
@@ -27,7 +27,7 @@ final class ViewSource extends QuerySource {
    * @param context that of the reader
    * @param written the view's query, with values for its parameters
    */
-  ViewSource(Context context, DeclaredColumns columns, ViewTable view, Query.Body written) {
+  ViewSource(Context context, DeclaredColumns columns, TableVersion view, Query.Body written) {
     super(context, columns, ViewQuery.hasOwnRights(view));
     this.written = written;
     this.query = ViewQuery.read(context, view, written);

@@ -8,6 +8,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.access.Privilege;
@@ -56,7 +57,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * @param allocator of the statement
  * @param client the user of a server whose statement it is
  * @param distributedDepth how often the query has been passed on to a shard
- * @param scope the tables that can be named beside those of the catalog
+ * @param scope the tables that can be named
  * @param login the session's user, if it has one
  * @param access the rights in force; within a view with a definer, those of that user
  * @param onBehalfOf the user of a DDL entry, who has no session here
@@ -215,7 +216,7 @@ public record Context(
         allocator,
         client,
         distributedDepth,
-        TableScope.of(new TemporaryTables()),
+        TableScope.of(snapshot(), new TemporaryTables()),
         login,
         access,
         onBehalfOf);
@@ -235,7 +236,7 @@ public record Context(
         allocator,
         client,
         distributedDepth,
-        new TableScope(new TemporaryTables(), Optional.empty(), scope.within())
+        new TableScope(snapshot(), new TemporaryTables(), Optional.empty(), scope.within())
             .inside(TableName.of(table.database().orElseThrow(), "row policy on " + table.table())),
         login,
         Permissions.ALL,
@@ -289,12 +290,19 @@ public record Context(
     return scope.temporary().find(name).orElseGet(() -> engine.storage(name.in(database)));
   }
 
+  /** The tables as the statement reads them. */
+  public StatementSnapshot snapshot() {
+    return scope.snapshot();
+  }
+
+  /** A table or view that the statement reads. Throws if its snapshot has none of that name. */
+  public TableVersion table(TableName name) {
+    return snapshot().get().catalog().require(name.in(database));
+  }
+
   /** A table or view of the catalog. Its database need not exist. */
-  public Optional<Storage> find(TableName name) {
-    TableName full = name.in(database);
-    return engine.databases().contains(full.database().orElseThrow())
-        ? engine.findStorage(full)
-        : Optional.empty();
+  public Optional<TableVersion> find(TableName name) {
+    return snapshot().catalog().find(name.in(database));
   }
 
   /** This context with the temporary tables that another one sees. */
@@ -310,7 +318,7 @@ public record Context(
         allocator,
         client,
         distributedDepth,
-        new TableScope(other.scope.temporary(), scope.newRows(), scope.within()),
+        new TableScope(snapshot(), other.scope.temporary(), scope.newRows(), scope.within()),
         login,
         access,
         onBehalfOf);
@@ -341,8 +349,8 @@ public record Context(
    */
   public void requireNotUnattended(String what) {
     for (TableName owner : scope.within()) {
-      if (engine
-          .findStorage(owner)
+      if (find(owner)
+          .map(TableVersion::storage)
           .filter(
               table ->
                   table.create().dictionary().isPresent() || engine.refreshOf(table).isPresent())
@@ -395,7 +403,7 @@ public record Context(
         allocator,
         client,
         distributedDepth + 1,
-        TableScope.of(new TemporaryTables()),
+        TableScope.of(snapshot(), new TemporaryTables()),
         login,
         Permissions.ALL,
         onBehalfOf);

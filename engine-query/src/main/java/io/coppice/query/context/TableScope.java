@@ -10,19 +10,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The tables that a query can name beside those of the catalog.
+ * The tables that a query can name.
  *
+ * @param snapshot has the tables of the catalog
  * @param temporary the tables of the session, which hide those of the current database
  * @param newRows what a materialized view reads in place of its source
  * @param within the views and Merge tables that are being read, the outermost first
  */
 public record TableScope(
-    TemporaryTables temporary, Optional<ViewQueries.NewRows> newRows, List<TableName> within) {
+    StatementSnapshot snapshot,
+    TemporaryTables temporary,
+    Optional<ViewQueries.NewRows> newRows,
+    List<TableName> within) {
   private static final int MAX_NESTED = 100;
 
   /** That of a session's statement. */
-  public static TableScope of(TemporaryTables temporary) {
-    return new TableScope(temporary, Optional.empty(), List.of());
+  public static TableScope of(StatementSnapshot snapshot, TemporaryTables temporary) {
+    return new TableScope(snapshot, temporary, Optional.empty(), List.of());
   }
 
   /** That of a stored query, to which nothing of the session is visible. */
@@ -35,6 +39,6 @@ public record TableScope(
           MAX_NESTED,
           path.stream().map(TableName::text).collect(Collectors.joining(" -> ")));
     }
-    return new TableScope(new TemporaryTables(), Optional.empty(), path);
+    return new TableScope(snapshot, new TemporaryTables(), Optional.empty(), path);
   }
 }

@@ -3,12 +3,11 @@ package io.coppice.query.context;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
-import io.coppice.engine.Storage;
-import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
 import io.coppice.language.access.Privilege;
@@ -62,11 +61,11 @@ public record ViewSecurity(String kind, Optional<String> definer) {
    *
    * @throws EngineException ACCESS_DENIED if the definer of a materialized view is gone
    */
-  public static Permissions rightsOf(Engine engine, Storage table, Permissions invoker) {
-    if (table.create().view().isEmpty()) {
+  public static Permissions rightsOf(Engine engine, CreateTable table, Permissions invoker) {
+    if (table.view().isEmpty()) {
       return invoker; // a Buffer
     }
-    CreateTable.Source.View view = table.create().view().get();
+    CreateTable.Source.View view = table.view().get();
     if (view.security().isEmpty()) {
       return view.materialized() ? Permissions.ALL : invoker;
     }
@@ -102,18 +101,18 @@ public record ViewSecurity(String kind, Optional<String> definer) {
    * The rights with which a view is read. The rows of a materialized view are those of its target,
    * so the reader's policies on that apply, and so do the columns that are revoked there.
    */
-  public static Permissions ofReader(Context context, ViewTable view) {
+  public static Permissions ofReader(Context context, TableVersion view) {
     Permissions reader = context.access();
     if (view.target().isEmpty() || view.create().view().isEmpty()) {
-      return rightsOf(context.engine(), view, reader);
+      return rightsOf(context.engine(), view.create(), reader);
     }
-    if (AccessPaths.hasInnerTable(view)) {
+    if (AccessPaths.hasInnerTable(view.storage())) {
       return reader.withGrantsOf(Permissions.ALL);
     }
     List<String> target = context.accessPath(view.target().get());
     return reader.begins(Privilege.SELECT, target) && !reader.has(Privilege.SELECT, target)
         ? reader
-        : reader.withGrantsOf(rightsOf(context.engine(), view, reader));
+        : reader.withGrantsOf(rightsOf(context.engine(), view.create(), reader));
   }
 
   /** The clauses for a definer. */

@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.zip.ZipException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -74,16 +75,18 @@ public final class Inserts {
     if (insert.function().isPresent()) {
       return new InsertResult(new FunctionInserts(context, insert, data).run(), List.of(), 0, 0, 0);
     }
-    InsertRoute table = route(insert.table().orElseThrow());
+    TableName name = insert.table().orElseThrow();
+    InsertRoute table =
+        insert.source() instanceof Insert.Source.Rows ? routeInSnapshot(name) : route(name);
     List<ColumnDefinition> columns = columns(table, insert.columns());
     if (insert.source() instanceof Insert.Source.Rows rows) {
       Query.Body query = rows.query().body();
       if (!insert.takesData()) {
-        return insert(table, columns, query, () -> {});
+        return insert(table, columns, query, found -> {}, () -> {});
       }
       try (SentRows sent = SentRows.ofInput(context, insert, data, Optional.of(columns))) {
         return new Inserts(sent.readableIn(context))
-            .insert(table, columns, query, sent::receiveRest);
+            .insert(table, columns, query, found -> {}, sent::receiveRest);
       }
     }
     if (data.blocks().isPresent()) {
@@ -102,6 +105,18 @@ public final class Inserts {
     try (StorageInsert into = begin(table, columns, true)) {
       read(insert, all, table.definition(), columns, into::add);
       return into.finish();
+    }
+  }
+
+  /** Takes the snapshot of INSERT SELECT, and a route in which the table has the same columns. */
+  private InsertRoute routeInSnapshot(TableName name) {
+    while (true) {
+      InsertRoute route = route(name);
+      if (route.isOf(context.snapshot().get().catalog().routes())) {
+        return route;
+      }
+      context.snapshot().release();
+      context.read().cancellation().check();
     }
   }
 
@@ -258,20 +273,31 @@ public final class Inserts {
 
   /** Puts the rows of a query into all columns of a table. */
   public InsertResult insert(InsertRoute table, Query.Body query) throws IOException {
-    return insert(table, columns(table, List.of()), query, () -> {});
+    return insert(table, query, found -> {});
+  }
+
+  /** As {@link #insert(InsertRoute, Query.Body)}, after a check of the query's columns. */
+  public InsertResult insert(
+      InsertRoute table, Query.Body query, Consumer<List<OutputColumn>> check) throws IOException {
+    return insert(table, columns(table, List.of()), query, check, () -> {});
   }
 
   /**
    * @param source closed after the last row of the query, before the rows are committed
    */
   private InsertResult insert(
-      InsertRoute table, List<ColumnDefinition> columns, Query.Body query, Closeable source)
+      InsertRoute table,
+      List<ColumnDefinition> columns,
+      Query.Body query,
+      Consumer<List<OutputColumn>> check,
+      Closeable source)
       throws IOException {
     List<OutputColumn> named =
         columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
     QueryPlanner planner = QueryPlanner.of(context);
     Rows rows = planner.planResult(RandomTable.withStructure(query, named));
     try {
+      check.accept(rows.columns());
       if (rows.columns().size() != columns.size()) {
         throw mismatch(table.table().name().text(), rows.columns().size(), columns.size());
       }

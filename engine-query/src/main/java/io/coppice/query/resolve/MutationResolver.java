@@ -94,8 +94,7 @@ public final class MutationResolver {
   }
 
   private Expression resolve(Expression written) {
-    Relation columns =
-        new DeclaredColumns(table, Optional.empty(), context.engine().storage(table).columns());
+    Relation columns = new DeclaredColumns(table, Optional.empty(), context.table(table).columns());
     Expression resolved;
     try (Subqueries subqueries = new Subqueries(context, planner, Subqueries.Left.FOR_MUTATION)) {
       // The engine knows the virtual columns, and those that the same ALTER adds.

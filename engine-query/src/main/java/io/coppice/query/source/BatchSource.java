@@ -1,8 +1,5 @@
 package io.coppice.query.source;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.MemoryTable;
 import io.coppice.language.expression.Expression;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.search.TextIndexes;
@@ -19,25 +16,24 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.apache.arrow.vector.VectorSchemaRoot;
-import org.apache.arrow.vector.types.pojo.Field;
 
 /** Rows in memory: those of a Memory table, or the new rows that a materialized view reads. */
 public final class BatchSource extends DeclaredSource {
   private final List<OutputColumn> stored;
   private final Optional<TableDefinition> table;
-  private final Supplier<MemoryTable.Snapshot> snapshots;
+  private final List<VectorSchemaRoot> batches;
 
   /**
    * @param held the columns of the table whose stored ones the batches have
+   * @param batches borrowed until the statement ends
    */
   public BatchSource(
       Context context,
       DeclaredColumns columns,
       List<ColumnDefinition> held,
-      Supplier<MemoryTable.Snapshot> snapshots) {
-    this(context, columns, held, Optional.empty(), snapshots);
+      List<VectorSchemaRoot> batches) {
+    this(context, columns, held, Optional.empty(), batches);
   }
 
   /**
@@ -48,10 +44,10 @@ public final class BatchSource extends DeclaredSource {
       DeclaredColumns columns,
       List<ColumnDefinition> held,
       Optional<TableDefinition> table,
-      Supplier<MemoryTable.Snapshot> snapshots) {
+      List<VectorSchemaRoot> batches) {
     super(context, columns);
     this.table = table;
-    this.snapshots = snapshots;
+    this.batches = batches;
     this.stored =
         held.stream()
             .filter(ColumnDefinition::stored)
@@ -66,22 +62,10 @@ public final class BatchSource extends DeclaredSource {
 
   @Override
   public Rows open(List<String> wanted, Optional<Expression> filter) throws IOException {
-    MemoryTable.Snapshot snapshot = snapshots.get();
-    List<VectorSchemaRoot> batches = snapshot.batches();
-    if (!batches.isEmpty()
-        && !batches.get(0).getSchema().getFields().stream()
-            .map(Field::getName)
-            .toList()
-            .equals(stored.stream().map(OutputColumn::name).toList())) {
-      snapshot.close();
-      throw new EngineException(ErrorCode.ABORTED, "the table was altered meanwhile; try again");
-    }
     Rows rows =
-        new RowsWithResource(
-            batches.isEmpty()
-                ? FixedRows.empty(stored, context.allocator())
-                : new CountedRows(new NamedRows(new BorrowedRows(batches), stored), context.read()),
-            snapshot);
+        batches.isEmpty()
+            ? FixedRows.empty(stored, context.allocator())
+            : new CountedRows(new NamedRows(new BorrowedRows(batches), stored), context.read());
     return new ColumnSupply(columns, rows.types(), Map.of())
         .rows(
             context,

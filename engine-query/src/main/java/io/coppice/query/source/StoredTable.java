@@ -1,17 +1,21 @@
 package io.coppice.query.source;
 
-import io.coppice.engine.Table;
-import io.coppice.language.expression.Literal;
+import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
-import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
-import io.coppice.query.settings.ReplicationSettings;
+import io.coppice.query.context.Context;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The parts that a {@link TableSource} reads. */
 public interface StoredTable {
@@ -31,16 +35,28 @@ public interface StoredTable {
 
   Scan scan();
 
-  /** A table of the engine, as a query with these settings reads it. */
-  record OfEngine(Table table, Map<String, Literal> settings) implements StoredTable {
+  /** A MergeTree table in the snapshot of a statement. */
+  static StoredTable of(Context context, TableVersion table) {
+    EngineSnapshot snapshot = context.snapshot().get();
+    return new InSnapshot(
+        table.create(),
+        snapshot.parts(table),
+        QueryKeys.SELECT_SEQUENTIAL_CONSISTENCY.in(context.settings()) > 0
+            ? snapshot.confirmed(table)
+            : Optional.empty());
+  }
+
+  /**
+   * A table of the engine at one moment.
+   *
+   * @param confirmed tells the parts to read, if not all are read
+   */
+  record InSnapshot(
+      CreateTable create, HeldTable table, Optional<Supplier<Predicate<PartName>>> confirmed)
+      implements StoredTable {
     @Override
     public TableName name() {
-      return table.name();
-    }
-
-    @Override
-    public CreateTable create() {
-      return table.create();
+      return create.name();
     }
 
     @Override
@@ -50,40 +66,22 @@ public interface StoredTable {
 
     @Override
     public List<LoadedPart> parts() {
-      return table.activeParts().stream().flatMap(part -> part.loaded().stream()).toList();
+      return table.parts().stream().flatMap(part -> part.loaded().stream()).toList();
     }
 
     @Override
     public OptionalLong rowCount() {
-      if (ReplicationSettings.consistent(table, settings)) {
-        return OptionalLong.empty();
-      }
-      boolean restoring = table.restoring();
-      List<Part> parts = table.activeParts();
-      if (restoring || table.restoring()) {
-        return OptionalLong.empty(); // the scan refuses
-      }
-      long rows = 0;
-      for (Part part : parts) {
-        LoadedPart loaded = part.loaded().orElse(null);
-        if (loaded == null || loaded.holds("_row_exists")) {
-          return OptionalLong.empty();
-        }
-        rows += part.name().patch() ? 0 : loaded.rowCount();
-      }
-      return OptionalLong.of(rows);
+      return confirmed.isPresent() ? OptionalLong.empty() : table.rowCount();
     }
 
     @Override
     public long estimatedRows() {
-      return table.totals().rows();
+      return table.storedRows();
     }
 
     @Override
     public Scan scan() {
-      return ReplicationSettings.consistent(table, settings)
-          ? table.scanConsistent()
-          : table.scan();
+      return table.scan(confirmed.map(Supplier::get).orElse(part -> true));
     }
   }
 }

@@ -77,6 +77,8 @@ final class CatalogStatements {
       return StatementResult.DONE;
     }
     List<Column> columns = create.columns().isEmpty() ? columns(source.body()) : create.columns();
+    context.snapshot().release();
+
     CreateTable complete =
         StatementResolver.qualified(context, create).with(columns).from(Optional.empty());
     Map<String, Literal> allowing = Settings.allowing(context.settings());
@@ -97,14 +99,39 @@ final class CatalogStatements {
           }
 
           @Override
+          public void open() {
+            context.snapshot().release(); // the rows that waited in buffers are in their tables now
+          }
+
+          @Override
           public InsertResult insert(InsertRoute table) throws IOException {
-            return new Inserts(context).insert(table, source.body());
+            try {
+              return new Inserts(context)
+                  .insert(table, source.body(), found -> requireSame(create, columns, found));
+            } finally {
+              context.snapshot().release();
+            }
           }
         };
     return engine
         .createStorage(complete, allowing, rows)
         .map(StatementResult::of)
         .orElse(StatementResult.DONE);
+  }
+
+  /** The columns of a new table are found before its rows are read, and must still fit them. */
+  private static void requireSame(
+      CreateTable create, List<Column> columns, List<OutputColumn> found) {
+    if (create.columns().isEmpty()
+        && !columns.stream()
+            .map(one -> new OutputColumn(one.name(), one.type().orElseThrow()))
+            .toList()
+            .equals(found)) {
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "can't create %s: the columns of its query changed while the statement ran; run it again",
+          create.name().text());
+    }
   }
 
   /** The columns of a table for the result of a query. */

@@ -7,6 +7,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.protocol.Revision;
 import io.coppice.query.access.StatementRules;
 import io.coppice.query.analyze.Descriptions;
+import io.coppice.query.analyze.ExpectedTables;
 import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.context.BoundedRows;
 import io.coppice.query.context.Context;
@@ -41,6 +42,7 @@ public record Execution(
    * @param entersHere false if another server has resolved the statement already
    */
   public StatementResult run(Statement given, boolean entersHere) throws IOException {
+    ExpectedTables.of(context, given);
     DatabaseStatements databases = new DatabaseStatements(context);
     Statement resolved =
         new AccessStatements(context)
@@ -54,6 +56,9 @@ public record Execution(
     if (checked) {
       StatementRules rules = new StatementRules(context);
       declaration.check(logged ? rules.onOtherServers() : rules, statement);
+    }
+    if (declaration.effect().changes()) {
+      context.snapshot().release();
     }
     if (logged) {
       return StatementResult.of(databases.submit(statement));

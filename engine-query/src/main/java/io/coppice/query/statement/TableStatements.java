@@ -39,6 +39,7 @@ final class TableStatements {
 
   private <S extends Statement> StatementResult change(
       S statement, boolean counts, Consumer<S> uncounted) throws IOException {
+    context.snapshot().release(); // the results of its subqueries are constants now
     if (counts) {
       return StatementResult.written(engine.changeRows(statement));
     }

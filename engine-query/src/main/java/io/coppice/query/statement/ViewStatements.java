@@ -158,6 +158,8 @@ final class ViewStatements {
 
     @Override
     public void open() throws IOException {
+      context.snapshot().release();
+      context.snapshot().get(); // now, also if the plan reads its tables later
       rows = Optional.of(query.planner().plan(query.body()));
     }
 

@@ -5,6 +5,8 @@ import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.engine.ViewTable;
+import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayList;
@@ -54,19 +56,22 @@ public final class AccessPaths {
    * Buffer or a view passes the rows unchanged.
    */
   public static List<List<String>> written(Engine engine, TableName name) {
+    return reached(engine.snapshots().catalog(), name).stream()
+        .map(table -> of(engine, table))
+        .toList();
+  }
+
+  /** A table, and those to which it passes its rows unchanged. */
+  static List<TableName> reached(CatalogVersion catalog, TableName name) {
     List<TableName> tables = new ArrayList<>(List.of(name));
     for (int i = 0; i < tables.size(); i++) {
-      TableName one = tables.get(i);
-      Storage table =
-          engine.databases().contains(one.database().orElseThrow())
-              ? engine.findStorage(one).orElse(null)
-              : null;
+      Optional<TableVersion> table = catalog.find(tables.get(i));
       List<TableName> next =
-          table instanceof DistributedTable shards
+          table.map(TableVersion::storage).orElse(null) instanceof DistributedTable shards
               ? onShards(shards.cluster(), shards.remoteTable())
-              : table instanceof ViewTable view ? view.target().stream().toList() : List.of();
+              : table.flatMap(TableVersion::target).stream().toList();
       next.stream().filter(other -> !tables.contains(other)).forEach(tables::add);
     }
-    return tables.stream().map(table -> of(engine, table)).toList();
+    return tables;
   }
 }

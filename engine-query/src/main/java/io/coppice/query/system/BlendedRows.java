@@ -4,6 +4,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.access.Entity;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.TableName;
@@ -31,11 +32,10 @@ public final class BlendedRows {
   private BlendedRows() {}
 
   /** Whether a table blends rows, or the table behind it does. */
-  public static boolean in(Engine engine, List<String> path) {
-    return AccessPaths.written(engine, TableName.of(path.get(0), path.get(1))).stream()
-        .filter(one -> engine.databases().contains(one.get(0)))
-        .flatMap(one -> engine.findStorage(TableName.of(one.get(0), one.get(1))).stream())
-        .anyMatch(BlendedRows::blends);
+  public static boolean in(CatalogVersion catalog, List<String> path) {
+    return AccessPaths.reached(catalog, TableName.of(path.get(0), path.get(1))).stream()
+        .flatMap(name -> catalog.find(name).stream())
+        .anyMatch(table -> blends(table.storage()));
   }
 
   private static boolean blends(Storage table) {

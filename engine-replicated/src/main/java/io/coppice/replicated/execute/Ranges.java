@@ -41,7 +41,7 @@ final class Ranges {
         if (replica.local().directory().exists(part.text())
             && !detachedAlready(part)
             && !detachAsItReads(part)) {
-          replica.parts().detach(part, Optional.empty());
+          replica.parts().copyToDetached(part);
         }
       }
     }

@@ -535,6 +535,13 @@ public final class ReplicatedTable {
         });
   }
 
+  /** Tells which of the parts that were active before this call wait for no quorum. */
+  @Internal
+  public Predicate<PartName> withoutPendingQuorum() {
+    Quorums quorums = restarter.during(Quorums::read);
+    return part -> quorums.required(part) == 0;
+  }
+
   /**
    * FETCH PARTITION: brings parts of another replicated table to {@code detached/}.
    *

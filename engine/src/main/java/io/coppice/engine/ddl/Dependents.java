@@ -92,6 +92,9 @@ public record Dependents(
     Map<String, String> files = FunctionRewrites.files(ofFunctions);
     files.putAll(restrictions.files());
     T result = commit.run(new Catalog.Followers(DefinitionRewrites.rewrites(changes), files));
+    if (!restrictions.files().isEmpty()) {
+      registry.snapshots().moveRestrictions();
+    }
     restrictions.stored().run();
     functions().stored(ofFunctions);
     definitions.stored(changes);

@@ -301,6 +301,9 @@ public record NewTables(
       open.serve(table.name(), table);
     }
     open.adoptEntries();
+    if (!old.isEmpty()) {
+      registry.publish(); // a reader that finds the old table closed then finds the new one
+    }
     for (int i = 0; i < old.size(); i++) {
       open.retire(replaced.get(i), old.get(i), "was replaced");
     }

@@ -29,7 +29,10 @@ import io.coppice.engine.replicated.AbandonedReplicas;
 import io.coppice.engine.replicated.ReplicatedFactory;
 import io.coppice.engine.replicated.SharedDrops;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.TableMoves;
+import io.coppice.engine.version.JointPublications;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.PartlessDefinitions;
@@ -66,6 +69,7 @@ import java.util.stream.Stream;
 public final class TableRegistry implements Tables {
   private final DdlQueue ddl;
   private final CatalogLock lock;
+  private final SnapshotSource snapshots;
   private final StorageContext context;
   private final ViewDefinitions views;
   private final EngineObjects objects;
@@ -89,27 +93,7 @@ public final class TableRegistry implements Tables {
   private final OpenTables open;
 
   /** The databases and tables after the last change; null when the engine is closed. */
-  private volatile View view;
-
-  /**
-   * The databases and tables of one moment.
-   *
-   * @param databases in the order of their names
-   * @param tables that are served, by database and name
-   */
-  private record View(
-      List<DatabaseEntry> databases,
-      List<String> replicated,
-      Map<TableName, ManagedStorage> tables,
-      List<Unserved> unserved,
-      Map<TableName, Unserved> unservedTables,
-      Set<TableName> waiting,
-      Routes routes) {
-
-    boolean has(String database) {
-      return databases.stream().anyMatch(entry -> entry.name().equals(database));
-    }
-  }
+  private volatile CatalogVersion view;
 
   /** Reads the catalog and opens the tables. Their background work begins with {@link #start}. */
   public TableRegistry(Engine engine, EngineResources resources) throws IOException {
@@ -140,6 +124,7 @@ public final class TableRegistry implements Tables {
       jointCommits.recover();
     }
     lock = new CatalogLock(catalog, this::publish);
+    snapshots = new SnapshotSource(resources.versions(), lock);
     following = new DefinitionRewrites(catalog, disk, objects);
     Scheduler scheduler =
         config
@@ -159,6 +144,7 @@ public final class TableRegistry implements Tables {
             objects,
             running,
             jointCommits,
+            new JointPublications(resources.versions(), scheduler.signal()),
             ddl);
     leaving = new LeavingReplicas(this, context);
     open = new OpenTables(this, context, following, detaching, abandoned);
@@ -173,6 +159,11 @@ public final class TableRegistry implements Tables {
     abandoned.remove();
     sharedDrops.start();
     leaving.start();
+  }
+
+  public SnapshotSource snapshots() {
+    requireOpen();
+    return snapshots;
   }
 
   public LeavingReplicas leaving() {
@@ -258,7 +249,7 @@ public final class TableRegistry implements Tables {
 
   @Override
   public Collection<ManagedStorage> open() {
-    View now = view;
+    CatalogVersion now = view;
     return now == null ? List.of() : now.tables().values();
   }
 
@@ -285,13 +276,13 @@ public final class TableRegistry implements Tables {
 
   /** The names of the Replicated databases; none when the engine is closed. */
   List<String> replicatedDatabases() {
-    View now = view;
+    CatalogVersion now = view;
     return now == null ? List.of() : now.replicated();
   }
 
   /** The error of a table that waits for its object store; empty for any other name. */
   public Optional<String> waitsForStore(TableName name) {
-    View now = view;
+    CatalogVersion now = view;
     return now != null && now.waiting().contains(name)
         ? Optional.of(missing(name).getMessage())
         : Optional.empty();
@@ -306,15 +297,16 @@ public final class TableRegistry implements Tables {
     return now().unservedTables();
   }
 
-  private View now() {
-    View now = view;
+  private CatalogVersion now() {
+    CatalogVersion now = view;
     if (now == null) {
       throw new IllegalStateException("the engine is closed");
     }
     return now;
   }
 
-  private void publish() {
+  /** Shows the catalog to lookups. Under the lock. */
+  void publish() {
     List<DatabaseEntry> databases = List.copyOf(catalog.databases());
     Map<TableName, ManagedStorage> served = new LinkedHashMap<>();
     for (DatabaseEntry database : databases) {
@@ -331,9 +323,9 @@ public final class TableRegistry implements Tables {
               unserved.add(table);
               unservedTables.put(name, table);
             });
-    View before = view;
-    view =
-        new View(
+    CatalogVersion before = view;
+    CatalogVersion next =
+        new CatalogVersion(
             databases,
             databases.stream().filter(DatabaseEntry::replicated).map(DatabaseEntry::name).toList(),
             Collections.unmodifiableMap(served),
@@ -344,7 +336,10 @@ public final class TableRegistry implements Tables {
                     name ->
                         catalog.table(name).filter(entry -> open.waits(entry.uuid())).isPresent())
                 .collect(Collectors.toUnmodifiableSet()),
-            new Routes(served.values(), open.populating()));
+            new Routes(served.values(), open.populating()),
+            snapshots.restrictionMoves());
+    snapshots.publish(next); // first, so that no insert uses a definition that readers lack
+    view = next;
     objects.lookups().releaseUnused();
     watches.published(before == null ? Map.of() : before.tables(), served);
   }
@@ -356,7 +351,7 @@ public final class TableRegistry implements Tables {
 
   @Override
   public Routes routes() {
-    View now = view;
+    CatalogVersion now = view;
     return now == null ? new Routes(List.of(), List.of()) : now.routes();
   }
 
@@ -436,31 +431,13 @@ public final class TableRegistry implements Tables {
 
   @Override
   public EngineException missing(TableName full) {
-    View now = now();
-    String database = full.database().orElseThrow();
-    if (!now.has(database)) {
-      return Catalog.unknownDatabase(database, List.of());
-    }
-    return now.unserved().stream()
-        .filter(there -> there.name().equals(full.text()))
-        .map(
-            there ->
-                EngineException.of(
-                    now.waiting().contains(full) ? ErrorCode.S3_ERROR : ErrorCode.NOT_IMPLEMENTED,
-                    "table %s is not available: %s",
-                    full.text(),
-                    there.reason()))
-        .findFirst()
-        .orElseGet(
-            () ->
-                EngineException.of(
-                    ErrorCode.UNKNOWN_TABLE, "table %s does not exist", full.text()));
+    return now().missing(full);
   }
 
   @Override
   public Optional<ManagedStorage> find(TableName name) {
     TableName full = Tables.inDefault(name);
-    View now = now();
+    CatalogVersion now = now();
     String database = full.database().orElseThrow();
     if (!now.has(database)) {
       throw Catalog.unknownDatabase(database, List.of());

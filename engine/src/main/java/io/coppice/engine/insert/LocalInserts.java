@@ -6,6 +6,7 @@ import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.version.JointPublications;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
@@ -27,6 +28,7 @@ public final class LocalInserts {
   private final TableState table;
   private final PartSet parts;
   private final JointCommits jointCommits;
+  private final JointPublications publications;
   private final Runnable afterCommit;
 
   /** Guards itself. */
@@ -35,8 +37,13 @@ public final class LocalInserts {
   /**
    * @param afterCommit runs after each attempt to commit
    */
-  public LocalInserts(TableState table, JointCommits jointCommits, Runnable afterCommit)
+  public LocalInserts(
+      TableState table,
+      JointCommits jointCommits,
+      JointPublications publications,
+      Runnable afterCommit)
       throws IOException {
+    this.publications = publications;
     this.jointCommits = jointCommits;
     this.table = table;
     this.parts = table.partSet();
@@ -60,7 +67,8 @@ public final class LocalInserts {
    *     definition since changes them too
    */
   public PlainCommit plan(String temporary, List<WrittenPart> written, long known) {
-    return new PlainCommit(table, temporary, names(written), known, this::numbered);
+    return new PlainCommit(
+        table, temporary, names(written), known, this::numbered, publications.current());
   }
 
   private static List<PartName> names(List<WrittenPart> written) {
@@ -98,6 +106,7 @@ public final class LocalInserts {
     synchronized (deduplication) {
       deduplication.window(remembered());
       List<Optional<PartName>> earlier = blocks.stream().map(deduplication::find).toList();
+      revealWithRetry(earlier.stream().flatMap(Optional::stream).toList());
       List<WrittenPart> fresh = new ArrayList<>();
       List<String> freshBlocks = new ArrayList<>();
       for (int i = 0; i < written.size(); i++) {
@@ -125,6 +134,17 @@ public final class LocalInserts {
     }
   }
 
+  /**
+   * A retry that overtakes its first attempt must not be acknowledged while the rows are hidden.
+   */
+  private void revealWithRetry(List<PartName> holders) {
+    if (!holders.isEmpty()) {
+      try (JointPublications.Publication joint = publications.begin()) {
+        joint.add(table.uuid(), () -> table.publisher().reveal(holders));
+      }
+    }
+  }
+
   /** Puts the part of a group of inserts into the table, with a block number for each of them. */
   public TableInsert.Committed commitGroup(
       String temporary, List<WrittenPart> written, int inserts, long known) throws IOException {
@@ -134,7 +154,8 @@ public final class LocalInserts {
           long first = table.nextBlocks(inserts);
           return new PartName(name.partition(), first, first + inserts - 1, 1);
         };
-    return commit(new PlainCommit(table, temporary, names(written), known, merged));
+    return commit(
+        new PlainCommit(table, temporary, names(written), known, merged, Optional.empty()));
   }
 
   /** A crash can leave some of the parts. The retry then knows their blocks, and adds the rest. */
@@ -169,7 +190,7 @@ public final class LocalInserts {
 
       throw e;
     } finally {
-      afterCommit.run();
+      publications.current().ifPresentOrElse(joint -> joint.last(afterCommit), afterCommit);
     }
   }
 

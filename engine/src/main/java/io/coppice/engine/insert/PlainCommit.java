@@ -7,6 +7,7 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.version.JointPublications;
 import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
@@ -31,6 +33,7 @@ public final class PlainCommit implements AutoCloseable {
   private final String temporary;
   private final List<PartName> written;
   private final UnaryOperator<PartName> numbering;
+  private final Optional<JointPublications.Publication> publication;
 
   /** Where each numbered part lies until it is placed. */
   private final Map<PartName, String> directories = new LinkedHashMap<>();
@@ -44,13 +47,16 @@ public final class PlainCommit implements AutoCloseable {
   /**
    * @param written the parts, each in a directory named {@link #prefix} and its name
    * @param lastMutation the table's when the rows' definition was taken
+   * @param publication hides the parts until it ends
    */
   PlainCommit(
       TableState table,
       String temporary,
       List<PartName> written,
       long lastMutation,
-      UnaryOperator<PartName> numbering) {
+      UnaryOperator<PartName> numbering,
+      Optional<JointPublications.Publication> publication) {
+    this.publication = publication;
     this.table = table;
     this.temporary = temporary;
     this.written = List.copyOf(written);
@@ -118,6 +124,9 @@ public final class PlainCommit implements AutoCloseable {
   /** Gives the parts their names in the table, once, and returns those. */
   List<PartName> number() {
     if (directories.isEmpty()) {
+      // The publication is told first, so that OPTIMIZE finds every insert that has a number.
+      publication.ifPresent(
+          joint -> joint.add(table(), () -> table.publisher().reveal(directories.keySet())));
       for (PartName part : written) {
         directories.put(table.arriving().add(() -> numbering.apply(part)), prefix() + part);
       }
@@ -132,9 +141,10 @@ public final class PlainCommit implements AutoCloseable {
     placed = true;
   }
 
-  /** Makes all parts visible at once. */
+  /** Makes all parts active at once. */
   void activate() {
     if (!prepared.isEmpty()) {
+      publication.ifPresent(any -> table.publisher().hide(directories.keySet()));
       table.partSet().replace(prepared, List.of());
     }
     activated = true;
@@ -155,7 +165,9 @@ public final class PlainCommit implements AutoCloseable {
         takeBack();
       }
     } finally {
-      table.arriving().remove(directories.keySet());
+      // A merge would reveal hidden rows.
+      Runnable arrived = () -> table.arriving().remove(directories.keySet());
+      publication.ifPresentOrElse(joint -> joint.afterwards(arrived), arrived);
       table.commits().readLock().unlock();
     }
   }

@@ -280,7 +280,12 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public TableVersion version() {
     TableState.Present now = table.present();
     return new TableVersion(
-        this, now.entry().name(), now.definition(), Optional.of(now), Optional.empty());
+        this,
+        now.entry(),
+        now.definition().columns(),
+        now.definition(),
+        Optional.of(now),
+        Optional.empty());
   }
 
   @Override
@@ -302,6 +307,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   @Override
   public void become(TableEntry entry) {
     table.become(entry);
+  }
+
+  @Override
+  public void list(boolean listed) {
+    table.publisher().list(listed);
   }
 
   @Override

@@ -73,7 +73,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   public MergeTreeStorage(TableState table, StorageContext context) throws IOException {
     super(table, context);
-    this.localInserts = new LocalInserts(table, context.jointCommits(), this::lookAfterInsert);
+    this.localInserts =
+        new LocalInserts(
+            table, context.jointCommits(), context.publications(), this::lookAfterInsert);
     table.beforeMerges(localInserts::saveForgotten);
     this.positions = new LocalPositions(table, context.jointCommits());
     this.origins = new BlockOrigins(table);
@@ -235,6 +237,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings)
       throws IOException {
+    context.publications().await(uuid()); // parts behind a hidden one cannot be merged
     mutating.finishChanges();
     return merges.optimize(options);
   }

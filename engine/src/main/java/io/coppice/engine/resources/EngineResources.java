@@ -19,6 +19,7 @@ import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.DirectoryLock;
 import io.coppice.engine.runtime.WorkerPool;
+import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.scan.ConditionCache;
 import io.coppice.parts.scan.FrameCache;
@@ -55,6 +56,7 @@ public final class EngineResources {
   private final Disks disks;
   private final DiskSpace space;
   private final ViewCommitGate viewCommits;
+  private final VersionStore versions = new VersionStore();
   private final AtomicLong temporaries = new AtomicLong();
   private final AtomicLong scratches = new AtomicLong();
   private final Optional<DirectoryLock> directoryLock;
@@ -201,6 +203,11 @@ public final class EngineResources {
 
   public ViewCommitGate viewCommits() {
     return viewCommits;
+  }
+
+  /** The state of all tables that readers see. */
+  public VersionStore versions() {
+    return versions;
   }
 
   public Disks disks() {

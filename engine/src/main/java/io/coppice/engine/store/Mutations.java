@@ -151,6 +151,13 @@ public final class Mutations {
     }
   }
 
+  /** A copy of the mutations that reads apply. It does not follow this object. */
+  public Mutations frozenForReads() {
+    Mutations copy = new Mutations(directory, concerns);
+    all().stream().filter(one -> !one.ofDefinition().isEmpty()).forEach(copy::add);
+    return copy;
+  }
+
   /** The numbers of all. */
   public List<Long> numbers() {
     lock.lock();

@@ -56,7 +56,7 @@ public final class ChangedRows implements Closeable {
             .among(table.objects());
     found =
         new SnapshotReader(table)
-            .scan(part -> true)
+            .scanCommitted(part -> true)
             .usingColumnCache(false)
             .in(here)
             .columns()

@@ -1,6 +1,5 @@
 package io.coppice.engine.table;
 
-import io.coppice.base.error.Closing;
 import io.coppice.base.object.ObjectDisk;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.catalog.Layout;
@@ -8,7 +7,6 @@ import io.coppice.engine.disks.StorageDisk;
 import io.coppice.engine.scan.ScanPlan;
 import io.coppice.engine.scan.ScanSource;
 import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartSnapshot;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,35 +28,24 @@ public record OpenTableSource(TableState table) implements ScanSource {
 
   @Override
   public ScanPlan plan(Planner planner) throws IOException {
-    table.beginReading();
-    List<AutoCloseable> lease = new ArrayList<>();
-    AutoCloseable release =
-        () -> {
-          try {
-            Closing.all(lease);
-          } finally {
-            table.endReading();
-          }
-        };
+    HeldTable held = table.publisher().hold(false);
     boolean planned = false;
     try {
-      // Under the lock, so that the definition, the parts and their pending changes agree.
-      ScanPlan plan = planner.plan(table.locked(() -> snapshot(lease, release)));
+      ScanPlan plan = planner.plan(snapshot(held));
       planned = true;
       return plan;
     } finally {
       if (!planned) {
-        Closing.all(release);
+        held.close();
       }
     }
   }
 
-  private Snapshot snapshot(List<AutoCloseable> lease, AutoCloseable release) {
-    TableState.Present present = table.present();
-    PartSnapshot held = table.completeSnapshot();
-    lease.add(held);
+  private Snapshot snapshot(HeldTable held) {
+    held.requireComplete();
+    TableState.Present present = held.schema();
     List<StoredPart> parts = new ArrayList<>();
-    for (Part part : held.parts()) {
+    for (Part part : held.storedParts()) {
       parts.add(
           new StoredPart(
               part.name(),
@@ -70,7 +57,7 @@ public record OpenTableSource(TableState table) implements ScanSource {
     EngineConfig config = table.resources().config();
     Map<String, Optional<Path>> elsewhere = new HashMap<>();
     Map<String, ObjectDisk> inS3 = new HashMap<>();
-    for (Part part : held.parts()) {
+    for (Part part : held.storedParts()) {
       StorageDisk disk = table.disks().of(part).disk();
       if (table.disks().of(part).directory() instanceof ObjectDisk objects
           && objects.store().address().startsWith("http")) {
@@ -90,6 +77,6 @@ public record OpenTableSource(TableState table) implements ScanSource {
         config.graphiteRollups(),
         table.resources().marks(),
         table.allocator(),
-        chosen -> Held.inPlace(directory, elsewhere, inS3, release));
+        chosen -> Held.inPlace(directory, elsewhere, inS3, held));
   }
 }

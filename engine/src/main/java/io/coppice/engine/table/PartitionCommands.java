@@ -211,16 +211,7 @@ public final class PartitionCommands {
       try {
         if (!renames.isEmpty()) {
           commit(
-              of,
-              renames,
-              files,
-              () -> {
-                for (Map.Entry<TableState, List<Part>> placed : staged.entrySet()) {
-                  PartSet parts = placed.getKey().partSet();
-                  placed.getValue().forEach(parts::placed);
-                  parts.replace(placed.getValue(), List.of());
-                }
-              });
+              of, renames, files, () -> TablePublisher.together(staged.keySet(), this::activate));
         }
         done = true;
       } finally {
@@ -228,6 +219,14 @@ public final class PartitionCommands {
           giveUp();
         }
       }
+    }
+
+    private void activate() {
+      staged.forEach(
+          (table, parts) -> {
+            parts.forEach(table.partSet()::placed);
+            table.partSet().replace(parts, List.of());
+          });
     }
 
     void giveUp() {

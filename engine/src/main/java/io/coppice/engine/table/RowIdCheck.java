@@ -70,7 +70,11 @@ final class RowIdCheck {
     for (long from = part.minBlock(); from <= part.maxBlock(); from += BLOCKS_PER_PASS) {
       Map<Long, BitSet> seen = new HashMap<>();
       try (BatchStream rows =
-          reader.scan(part::equals).usingColumnCache(false).columns(IDS).open(table.allocator())) {
+          reader
+              .scanCommitted(part::equals)
+              .usingColumnCache(false)
+              .columns(IDS)
+              .open(table.allocator())) {
         while (rows.next()) {
           Cancellation.current().check();
           BaseIntVector blocks = (BaseIntVector) rows.batch().getVector(0);

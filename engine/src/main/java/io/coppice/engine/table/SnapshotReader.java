@@ -6,7 +6,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.PartInfo;
 import io.coppice.engine.PartTotals;
 import io.coppice.engine.resources.EngineResources;
-import io.coppice.engine.store.Patches;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
@@ -14,11 +13,10 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -37,12 +35,30 @@ public final class SnapshotReader {
     this.parts = table.partSet();
   }
 
-  /** A scan of the parts that are active and visible when it is opened. */
-  public Scan scan(Predicate<PartName> visible) {
-    EngineResources resources = table.resources();
-    TableState.Present present = table.present();
-    return Scan.of(() -> hold(present.dataVersion(), visible), resources.marks())
-        .table(present.definition())
+  /** A scan of some of the parts that readers see when it is opened. */
+  public Scan scan(Predicate<PartName> wanted) {
+    return scan(wanted, false);
+  }
+
+  /**
+   * As {@link #scan}, for a writer. It also has the rows of inserts that still commit to other
+   * tables.
+   */
+  Scan scanCommitted(Predicate<PartName> wanted) {
+    return scan(wanted, true);
+  }
+
+  private Scan scan(Predicate<PartName> wanted, boolean withHidden) {
+    TableState.Present schema = table.publisher().schema();
+    return scan(
+        table.resources(),
+        schema.definition(),
+        () -> take(schema.dataVersion(), wanted, withHidden));
+  }
+
+  static Scan scan(EngineResources resources, TableDefinition definition, Scan.Source parts) {
+    return Scan.of(parts, resources.marks())
+        .table(definition)
         .frameCache(resources.frames())
         .columnCache(resources.columns())
         .conditionCache(resources.conditions())
@@ -58,7 +74,8 @@ public final class SnapshotReader {
       return rowCount();
     }
     long count = 0;
-    try (BatchStream rows = scan(any -> true).columns().open(table.resources().allocator())) {
+    try (BatchStream rows =
+        scanCommitted(any -> true).columns().open(table.resources().allocator())) {
       while (rows.next()) {
         count += rows.batch().getRowCount();
       }
@@ -69,64 +86,17 @@ public final class SnapshotReader {
     }
   }
 
-  /** Parts and the definition that they are read with. */
-  private record Seen(TableState.Present present, PartSnapshot snapshot) {}
-
   /** The active parts, which must still match the definition that a scan was made with. */
-  private Seen seen(long version) {
-    TableState.Present present = table.present();
-    if (version != present.dataVersion()) {
-      throw EngineException.of(
-          ErrorCode.ABORTED,
-          "table %s was altered since this scan was created; create a new scan",
-          table.name().text());
-    }
-    return new Seen(present, table.completeSnapshot());
-  }
-
-  private Scan.Source.Held hold(long version, Predicate<PartName> visible) {
-    table.beginReading();
-    Seen seen;
-    try {
-      seen = table.locked(() -> seen(version));
-    } catch (RuntimeException e) {
-      table.endReading();
-      throw e;
-    }
-    PartSnapshot snapshot = seen.snapshot();
-    boolean held = false;
-    try {
-      List<LoadedPart> loaded = new ArrayList<>();
-      List<Part> allPatches = Patches.among(snapshot.parts());
-      for (Part part : snapshot.parts()) {
-        if (!part.name().patch()
-            && part.loaded().orElseThrow().rowCount() > 0
-            && visible.test(part.name())) {
-          List<Part> patches = Patches.of(part.name(), allPatches, Long.MAX_VALUE);
-          LoadedPart read = seen.present().seen(part, patches);
-          read.onDamage(() -> table.hooks().damaged(part.name()));
-          loaded.add(read);
-        }
+  private Scan.Source.Held take(long dataVersion, Predicate<PartName> wanted, boolean withHidden) {
+    try (HeldTable held = table.publisher().hold(withHidden)) {
+      if (dataVersion != held.schema().dataVersion()) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "table %s was altered since this scan was created; create a new scan",
+            table.name().text());
       }
-      held = true;
-      AtomicBoolean open = new AtomicBoolean(true);
-      return new Scan.Source.Held(
-          loaded,
-          () -> {
-            if (open.getAndSet(false)) {
-              release(snapshot);
-            }
-          });
-    } finally {
-      if (!held) {
-        release(snapshot);
-      }
+      return held.take(wanted);
     }
-  }
-
-  private void release(PartSnapshot snapshot) {
-    snapshot.close();
-    table.endReading();
   }
 
   private PartSnapshot snapshot(Supplier<PartSnapshot> taking) {
@@ -155,13 +125,8 @@ public final class SnapshotReader {
   }
 
   public List<Part> activeParts() {
-    table.beginReading();
-    try {
-      List<Part> active = parts.active();
-      List<Part> patches = Patches.among(active);
-      return active.stream().map(part -> asRead(part, patches)).toList();
-    } finally {
-      table.endReading();
+    try (HeldTable held = table.publisher().hold(true)) {
+      return held.parts();
     }
   }
 
@@ -193,13 +158,5 @@ public final class SnapshotReader {
           .mapToLong(part -> part.loaded().orElseThrow().rowCount())
           .sum();
     }
-  }
-
-  private Part asRead(Part part, List<Part> allPatches) {
-    List<Part> patches = Patches.of(part.name(), allPatches, Long.MAX_VALUE);
-    if (part.name().patch() || patches.isEmpty() && table.changes(part).isEmpty()) {
-      return part;
-    }
-    return part.readAs(table.present().seen(part, patches));
   }
 }

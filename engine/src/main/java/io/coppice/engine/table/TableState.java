@@ -67,6 +67,7 @@ public final class TableState {
   private final PartSet parts;
   private final LinkedFiles linkedFiles;
   private final Mutations mutations;
+  private final TablePublisher publisher;
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
 
@@ -201,6 +202,24 @@ public final class TableState {
       long block = Math.max(part.name().maxBlock(), part.name().mutation());
       lastBlock.accumulateAndGet(block, Math::max);
     }
+    this.publisher = new TablePublisher(this, frozen());
+  }
+
+  /** The present definition, with mutations that do not change any more. */
+  private Present frozen() {
+    return locked(
+        () ->
+            new Present(
+                entry,
+                definition,
+                history,
+                dataVersion,
+                mutations.last(),
+                mutations.frozenForReads()));
+  }
+
+  public TablePublisher publisher() {
+    return publisher;
   }
 
   public static TableDefinition definition(TableEntry entry, EngineConfig config) {
@@ -320,7 +339,7 @@ public final class TableState {
   }
 
   /** Computes something while the definition cannot change. */
-  <T> T locked(Supplier<T> step) {
+  private <T> T locked(Supplier<T> step) {
     lock.lock();
     try {
       return step.get();
@@ -426,14 +445,18 @@ public final class TableState {
     PartSnapshot snapshot = parts.snapshot();
     if (restoring || hooks.restoring()) {
       snapshot.close();
-      throw EngineException.of(
-          ErrorCode.TABLE_IS_READ_ONLY,
-          "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing. It"
-              + " continues while the table has ZooKeeper; see system.replicas and"
-              + " system.replication_queue",
-          name().text());
+      throw restoreUnfinished();
     }
     return snapshot;
+  }
+
+  EngineException restoreUnfinished() {
+    return EngineException.of(
+        ErrorCode.TABLE_IS_READ_ONLY,
+        "can't read table %s: SYSTEM RESTORE REPLICA is unfinished, so rows are missing. It"
+            + " continues while the table has ZooKeeper; see system.replicas and"
+            + " system.replication_queue",
+        name().text());
   }
 
   /** The commands that a part needs to match the definition. */
@@ -541,6 +564,7 @@ public final class TableState {
     disks.adopt(other.create().settings());
     parts.oldPartsLifetime(
         PartSetSettings.of(changed).with(other.create().settings()).oldPartsLifetime());
+    publisher.adopt(frozen());
   }
 
   /** Takes a definition together with the mutations that were stored with it. */
@@ -548,13 +572,14 @@ public final class TableState {
     TableDefinition after = definition(altered.create());
     lock.lock();
     try {
-      adopt(altered, after);
+
       for (Mutation mutation : stored) {
         if (!mutation.ofDefinition().isEmpty()) {
           dataVersion++;
         }
         mutations.add(mutation);
       }
+      adopt(altered, after);
     } finally {
       lock.unlock();
     }

@@ -201,7 +201,7 @@ public final class TableUpdates {
             PartBuilder.open(parts.table(), directory, here, table.allocator()).patching(parts);
         BatchStream found =
             reader
-                .scan(part -> true)
+                .scanCommitted(part -> true)
                 .usingColumnCache(false)
                 .in(here)
                 .columns(List.copyOf(read))

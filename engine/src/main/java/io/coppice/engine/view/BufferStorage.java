@@ -74,9 +74,6 @@ public final class BufferStorage extends PartlessStorage implements ViewTable {
   public TableVersion version() {
     return new TableVersion(
         this,
-        name(),
-        definition(),
-        Optional.empty(),
         Optional.of(
             new ViewStorage.Links(
                 query(),

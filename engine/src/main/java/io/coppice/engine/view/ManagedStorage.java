@@ -33,7 +33,7 @@ public interface ManagedStorage extends Storage, WorkSource {
 
   /** The name and the definition of now. */
   default TableVersion version() {
-    return new TableVersion(this);
+    return new TableVersion(this, Optional.empty());
   }
 
   /** The table with its materialized views as they are now. */
@@ -114,6 +114,12 @@ public interface ManagedStorage extends Storage, WorkSource {
 
   /** Takes the entry that the catalog now has, for example after a rename. Under the lock. */
   void become(TableEntry entry);
+
+  /**
+   * Adds the table's rows to the versions that readers get, or takes them out. It runs whenever the
+   * catalog is published, under the monitor of the {@code VersionStore}.
+   */
+  default void list(boolean listed) {}
 
   /** Starts background work and does not wait for it. Under the lock. */
   default void start() {}

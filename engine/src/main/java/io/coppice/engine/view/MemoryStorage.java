@@ -12,6 +12,8 @@ import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.table.ColumnRenames;
+import io.coppice.engine.version.JointPublications;
+import io.coppice.engine.version.VersionStore;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.expression.Surroundings;
@@ -24,60 +26,50 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** A table with {@code ENGINE = Memory}. Thread-safe. */
 public final class MemoryStorage extends PartlessStorage implements MemoryTable {
   private static final int BATCH_ROWS = 1 << 16;
 
+  private final VersionStore.Slot<MemoryRows> contents;
+
   @GuardedBy("this")
-  private final List<Shared> batches = new ArrayList<>();
+  private boolean freed;
 
   /** The inserts of materialized views that a retry must not repeat, the oldest first. */
   @GuardedBy("this")
   private final Set<String> known = new LinkedHashSet<>();
 
-  /** A batch that is freed when the table and all snapshots have let it go. */
-  private record Shared(VectorSchemaRoot rows, AtomicInteger users) {
-    void release() {
-      if (users.decrementAndGet() == 0) {
-        rows.close();
-      }
-    }
-  }
-
   public MemoryStorage(TableEntry entry, StorageContext context) {
     super(entry, context);
+    contents = context.resources().versions().slot(MemoryRows.class, MemoryRows.EMPTY);
   }
 
   @Override
   public synchronized Snapshot snapshot() {
-    requireOpen();
-    List<Shared> held = new ArrayList<>(batches);
-    held.forEach(batch -> batch.users().incrementAndGet());
-    return new Snapshot() {
-      @Override
-      public List<VectorSchemaRoot> batches() {
-        return held.stream().map(Shared::rows).toList();
-      }
+    return hold(context.resources().versions().current(), false).orElseThrow();
+  }
 
-      @Override
-      public void close() {
-        held.forEach(Shared::release);
-        held.clear();
-      }
-    };
+  /** Holds the rows of a version; empty if a later TRUNCATE has freed them. */
+  public Optional<Snapshot> hold(VersionStore.Version version, boolean withHidden) {
+    requireOpen();
+    return version.get(contents).hold(withHidden);
+  }
+
+  @Override
+  public void list(boolean listed) {
+    contents.list(listed);
   }
 
   @Override
   public synchronized long rowCount() {
-    return batches.stream().mapToLong(batch -> batch.rows().getRowCount()).sum();
+    return freed ? 0 : contents.latest().sum(VectorSchemaRoot::getRowCount);
   }
 
   @Override
   public synchronized long sizeBytes() {
-    return batches.stream().mapToLong(batch -> BatchCopy.sizeBytes(batch.rows())).sum();
+    return freed ? 0 : contents.latest().sum(BatchCopy::sizeBytes);
   }
 
   @Override
@@ -94,14 +86,18 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
       throw EngineException.of(
           ErrorCode.ABORTED, "table %s was altered during the insert; insert again", name().text());
     }
-    if (id.isPresent() && !known.add(id.get())) {
-      return;
+    Object insert = id.isPresent() ? id.get() : new Object();
+    try (JointPublications.Publication joint = context.publications().begin()) {
+      joint.add(uuid(), () -> contents.update(before -> before.revealing(insert)));
+      if (id.isPresent() && !known.add(id.get())) {
+        return;
+      }
+      if (known.size() > LocalInserts.VIEW_WINDOW) {
+        known.remove(known.iterator().next());
+      }
+      contents.update(before -> before.with(insert, rows));
+      rows.clear();
     }
-    if (known.size() > LocalInserts.VIEW_WINDOW) {
-      known.remove(known.iterator().next());
-    }
-    rows.forEach(batch -> batches.add(new Shared(batch, new AtomicInteger(1))));
-    rows.clear();
   }
 
   private static List<ColumnDefinition> layout(TableDefinition table) {
@@ -112,7 +108,7 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
 
   @Override
   synchronized void adopt(CreateTable altered, ColumnRenames renames) throws IOException {
-    if (!batches.isEmpty() && !layout(columnsOf(altered)).equals(layout(definition()))) {
+    if (rowCount() > 0 && !layout(columnsOf(altered)).equals(layout(definition()))) {
       throw unsupported("changing its columns while it has rows");
     }
     super.adopt(altered, renames);
@@ -120,15 +116,29 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
 
   @Override
   public synchronized void truncate(Map<String, Literal> settings) {
-    batches.forEach(Shared::release);
-    batches.clear();
+    if (!freed) {
+      MemoryRows before = contents.latest();
+      contents.update(any -> MemoryRows.EMPTY);
+      before.release();
+    }
     known.clear();
   }
 
   @Override
   public void retire(String why, Runnable whenUnused) {
     super.retire(why, whenUnused);
-    truncate(Map.of());
+    free();
+  }
+
+  /**
+   * The contents stay published, because a reader must not take a dropped table for an empty one.
+   */
+  private synchronized void free() {
+    if (!freed) {
+      freed = true;
+      contents.latest().release();
+      known.clear();
+    }
   }
 
   private final class MemoryInsert extends PartlessInsert {

@@ -54,6 +54,11 @@ public final class MergeStorage extends PartlessStorage implements MergeTable {
     return pattern(entry().create(), name());
   }
 
+  /** Matches the names of the members of a version of a Merge table. */
+  public static Predicate<TableName> pattern(TableVersion table) {
+    return pattern(table.entry().create(), table.name());
+  }
+
   private static Predicate<TableName> pattern(CreateTable create, TableName self) {
     List<Expression> arguments =
         engine(create.engine().orElseThrow(), self.database().orElseThrow()).arguments();

@@ -5,6 +5,7 @@ import io.coppice.engine.EngineObjects;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.JointCommits;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.version.JointPublications;
 
 /**
  * The parts of an engine that a table may use.
@@ -20,4 +21,5 @@ public record StorageContext(
     EngineObjects objects,
     RunningInserts running,
     JointCommits jointCommits,
+    JointPublications publications,
     DdlQueue ddl) {}

@@ -1,7 +1,9 @@
 package io.coppice.engine.view;
 
+import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -12,19 +14,31 @@ import java.util.Optional;
 /**
  * A table or view as it was defined at one moment.
  *
+ * @param entry the stored definition
+ * @param columns as they are declared. Those of {@code definition} may be fitted to a target
  * @param present of a MergeTree table
  * @param view of a view
  */
 public record TableVersion(
     ManagedStorage storage,
-    TableName name,
+    TableEntry entry,
+    List<ColumnDefinition> columns,
     TableDefinition definition,
     Optional<TableState.Present> present,
     Optional<ViewStorage.Links> view) {
 
   /** The version of a table without parts. */
-  TableVersion(ManagedStorage storage) {
-    this(storage, storage.name(), storage.definition(), Optional.empty(), Optional.empty());
+  TableVersion(ManagedStorage storage, Optional<ViewStorage.Links> view) {
+    this(storage, storage.entry(), storage.columns(), storage.definition(), Optional.empty(), view);
+  }
+
+  public TableName name() {
+    return entry.name();
+  }
+
+  /** The statement that creates such a table. */
+  public CreateTable create() {
+    return entry.create().named(false, name(), Optional.empty());
   }
 
   /**
@@ -33,14 +47,14 @@ public record TableVersion(
    * formats that fill omitted fields.
    */
   TableVersion fittedTo(TableDefinition target) {
-    List<ColumnDefinition> columns =
+    List<ColumnDefinition> fitted =
         definition.columns().stream()
             .map(own -> target.column(own.name()).map(its -> fitted(own, its, target)).orElse(own))
             .toList();
-    return columns.equals(definition.columns())
+    return fitted.equals(definition.columns())
         ? this
         : new TableVersion(
-            storage, name, definition.with(columns, definition.indexes()), present, view);
+            storage, entry, columns, definition.with(fitted, definition.indexes()), present, view);
   }
 
   private ColumnDefinition fitted(

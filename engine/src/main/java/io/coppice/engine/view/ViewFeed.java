@@ -18,6 +18,7 @@ import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.resources.ViewCommitGate;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.version.JointPublications;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.Reserved;
@@ -35,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -50,7 +52,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * retry then gives each table just what it lacks. Otherwise nothing deduplicates, and the plain
  * tables commit together through {@link JointCommits}.
  *
- * <p>The insert of a producer has a third way: see {@code ProducerInsert}.
+ * <p>The insert of a producer has a third way: see {@code ProducerInsert}. In all three, readers
+ * see the rows in the plain tables at once, through {@link JointPublications}.
  *
  * <p>A view that reads a table which the rows have passed must find them there. Its blocks are held
  * in memory, and it runs when those tables have committed.
@@ -89,6 +92,10 @@ public final class ViewFeed implements GatheredBlock.Observer {
   private long blockValues;
 
   private long blockBytes;
+
+  /** The tables in which the views must see rows that readers do not see yet. */
+  private Set<UUID> committedTables = Set.of();
+
   private boolean isEnding;
   private boolean targetsFirst;
   private boolean anyCommitted;
@@ -417,7 +424,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
             branch.named.name(),
             branch.named.definition().columns(),
             table.definition().columns(),
-            List.of(block.rows())),
+            List.of(block.rows()),
+            committedTables),
         branch.view.target().definition(),
         batch -> {
           if (branch.shared.isEmpty() && branch.begun.isEmpty()) {
@@ -516,7 +524,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
   /** Commits the whole tree, and then the views that had to wait for that. */
   public InsertResult commit() throws IOException {
     Set<FeedingInsert> committed = new HashSet<>(List.of(source));
-    try (ViewCommitGate.Pass pass = table.context().resources().viewCommits().enter()) {
+    try (ViewCommitGate.Pass pass = table.context().resources().viewCommits().enter();
+        JointPublications.Publication publication = table.context().publications().begin()) {
       if (targetsFirst) {
         for (Delivery delivery : deliveries) {
           attempt(delivery.branch(), delivery.insert()::commit);
@@ -524,7 +533,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
         return source.commitOwn();
       }
       InsertResult result = commit(Optional.of(source), committed).orElseThrow();
-      while (runLate(committed)) {
+      while (runLate(committed, publication.tables())) {
         commit(Optional.empty(), committed);
       }
       return result;
@@ -534,13 +543,14 @@ public final class ViewFeed implements GatheredBlock.Observer {
   }
 
   /** Runs the views whose sources have committed by now; false if there is none. */
-  private boolean runLate(Set<FeedingInsert> committed) throws IOException {
+  private boolean runLate(Set<FeedingInsert> committed, Set<UUID> tables) throws IOException {
     List<ViewFeed> due =
         Stream.concat(
                 Stream.of(this), tree().stream().flatMap(one -> one.insert().views().stream()))
             .filter(feed -> !feed.held.isEmpty() && committed.contains(feed.source))
             .toList();
     for (ViewFeed feed : due) {
+      feed.committedTables = tables;
       while (!feed.held.isEmpty()) {
         feed.run(feed.held.get(0), true);
         feed.held.remove(0).rows().close();

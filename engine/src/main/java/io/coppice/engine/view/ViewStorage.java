@@ -165,7 +165,7 @@ public final class ViewStorage extends PartlessStorage implements ViewTable {
 
   @Override
   public TableVersion version() {
-    return new TableVersion(this, name(), definition(), Optional.empty(), Optional.of(links));
+    return new TableVersion(this, Optional.of(links));
   }
 
   /** Whether the view was dropped together with the table for its rows. */

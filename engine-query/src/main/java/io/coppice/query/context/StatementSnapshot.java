@@ -1,0 +1,95 @@
+package io.coppice.query.context;
+
+import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
+import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.parts.expression.LookupRows;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * The snapshot that one statement reads. It is taken when the statement first reads a table.
+ * Thread-safe.
+ */
+public final class StatementSnapshot implements AutoCloseable {
+  private final Engine engine;
+  private final Set<UUID> withHidden;
+  private final Optional<EngineSnapshot> borrowed;
+  private final Map<Storage, LookupRows> loaded = new ConcurrentHashMap<>();
+  private volatile Consumer<EngineSnapshot> expecting = snapshot -> {};
+  private volatile Optional<EngineSnapshot> taken = Optional.empty();
+  private volatile boolean closed;
+
+  /**
+   * @param withHidden the tables in which it also sees inserts that still commit to other tables
+   * @param borrowed a snapshot that outlives the statement, to be read instead of a new one
+   */
+  public StatementSnapshot(Engine engine, Set<UUID> withHidden, Optional<EngineSnapshot> borrowed) {
+    this.engine = engine;
+    this.withHidden = withHidden;
+    this.borrowed = borrowed;
+  }
+
+  public StatementSnapshot(Engine engine) {
+    this(engine, Set.of(), Optional.empty());
+  }
+
+  /** Sets the step that tells a new snapshot which tables the statement will read. */
+  public void expecting(Consumer<EngineSnapshot> step) {
+    expecting = step;
+  }
+
+  /** The snapshot, which stays owned by this object. */
+  public EngineSnapshot get() {
+    return borrowed.or(() -> taken).orElseGet(this::take);
+  }
+
+  private synchronized EngineSnapshot take() {
+    if (closed) {
+      throw new IllegalStateException("the statement has ended");
+    }
+    if (taken.isEmpty()) {
+      taken = Optional.of(engine.snapshots().open(withHidden, expecting));
+    }
+    return taken.get();
+  }
+
+  /** The catalog of the snapshot, or the present one while none is taken. */
+  CatalogVersion catalog() {
+    return borrowed
+        .or(() -> taken)
+        .map(EngineSnapshot::catalog)
+        .orElseGet(() -> engine.snapshots().catalog());
+  }
+
+  /** The rows of a Join table or a dictionary, which are the same for the whole statement. */
+  public LookupRows rows(TableVersion table) {
+    if (!loaded.containsKey(table.storage())) {
+      loaded.putIfAbsent(table.storage(), engine.objects().lookups().rows(table, get()));
+    }
+    return loaded.get(table.storage());
+  }
+
+  /**
+   * Ends the reads of one phase of a statement, so that its changes do not keep their own old
+   * files. A later read takes a new snapshot.
+   */
+  public synchronized void release() {
+    Optional<EngineSnapshot> ending = taken;
+    taken = Optional.empty();
+    loaded.clear();
+    ending.ifPresent(EngineSnapshot::close);
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    release();
+  }
+}

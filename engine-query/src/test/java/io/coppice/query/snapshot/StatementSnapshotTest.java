@@ -1,0 +1,202 @@
+package io.coppice.query.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.ViewQueries;
+import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import io.coppice.query.SqlViewQueries;
+import io.coppice.query.snapshot.SnapshotWorld.Kind;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Single cases of a statement beside a change. */
+class StatementSnapshotTest {
+  private static final String ROW = "INSERT INTO t VALUES (1, 1, 19.5, 'a', 7)";
+  private static final String OTHER_ROW = "INSERT INTO t VALUES (2, 1, 1, 'b', 8)";
+
+  private SnapshotWorld world;
+
+  private void open(Kind kind) throws IOException {
+    world = new SnapshotWorld(kind, new Random(1));
+    world.run(ROW);
+  }
+
+  @AfterEach
+  void close() {
+    world.close();
+  }
+
+  private String during(String statement, String... changes) throws Exception {
+    return world.during(() -> world.run(statement), () -> world.run(changes));
+  }
+
+  private void requireAborted(String statement, String... changes) {
+    assertThatThrownBy(() -> during(statement, changes))
+        .isInstanceOfSatisfying(
+            EngineException.class,
+            e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(ErrorCode.ABORTED));
+  }
+
+  /** Release c3a5bef4 stored 1950. */
+  @ParameterizedTest
+  @EnumSource
+  void aCopyKeepsItsValuesBesideAChangeOfTheirType(Kind kind) throws Exception {
+    open(kind);
+    during(
+        "INSERT INTO u SELECT * FROM t WHERE k > (SELECT beside())",
+        "ALTER TABLE t MODIFY COLUMN v Decimal(18, 4)");
+
+    assertThat(world.run("SELECT v FROM u")).isEqualTo("19.5");
+  }
+
+  @Test
+  void twoReadsOfATableSeeTheSameRows() throws Exception {
+    open(Kind.PLAIN);
+
+    assertThat(
+            during("SELECT count() FROM t WHERE k NOT IN (SELECT k + beside() FROM t)", OTHER_ROW))
+        .isEqualTo("0");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "DEDUPLICATING"})
+  void anInsertStaysHiddenUntilAViewThatReadsItsTableHasRun(Kind kind) throws Exception {
+    open(kind);
+    world.run(
+        "CREATE MATERIALIZED VIEW late ENGINE = MergeTree ORDER BY k AS SELECT k + beside() AS k FROM t WHERE t.k IN (SELECT k FROM plain)");
+    String counts =
+        "SELECT (SELECT count() FROM t), (SELECT count() FROM log), (SELECT count() FROM memory), (SELECT count() FROM joined), (SELECT count() FROM late)";
+    List<String> meanwhile = new ArrayList<>();
+
+    world.during(
+        () -> world.run(OTHER_ROW),
+        () ->
+            meanwhile.add(
+                world.run(
+                    "ALTER TABLE t UPDATE n = 0 WHERE 1 SETTINGS mutations_sync = 1", counts)));
+
+    assertThat(meanwhile).containsExactly("1\t1\t1\t1\t0");
+    assertThat(world.run(counts)).isEqualTo("2\t2\t2\t2\t1");
+  }
+
+  @Test
+  void aRetryThatOvertakesItsFirstAttemptSeesItsRows() throws Exception {
+    open(Kind.DEDUPLICATING);
+    world.run(
+        "CREATE MATERIALIZED VIEW late ENGINE = MergeTree ORDER BY k AS SELECT k + beside() AS k FROM t WHERE t.k IN (SELECT k FROM plain)");
+    List<String> meanwhile = new ArrayList<>();
+
+    world.during(
+        () -> world.run(OTHER_ROW),
+        () ->
+            meanwhile.add(
+                world.run(
+                    OTHER_ROW,
+                    "SELECT count(), (SELECT count() FROM memory), (SELECT count() FROM late) FROM t")));
+
+    assertThat(meanwhile).containsExactly("2\t2\t1");
+  }
+
+  @Test
+  void aTableWithAComputedNameIsOfTheSameMomentOrFails() throws Exception {
+    open(Kind.PLAIN);
+    world.run("SYSTEM STOP MERGES t");
+    String query =
+        "SELECT (SELECT count() + beside() FROM u), (SELECT count() FROM cluster(c, default, lower('T')))";
+
+    assertThat(during(query, OTHER_ROW)).isEqualTo("0\t1");
+    requireAborted(query, "TRUNCATE TABLE t");
+  }
+
+  @Test
+  void aNewTableDoesNotNarrowAColumnThatWasWidenedMeanwhile() throws Exception {
+    open(Kind.PLAIN);
+
+    requireAborted(
+        "CREATE TABLE copy ENGINE = MergeTree ORDER BY k AS SELECT k, n FROM t WHERE k > (SELECT beside())",
+        "ALTER TABLE t MODIFY COLUMN n Int64",
+        "INSERT INTO t (k, n) VALUES (2, 5000000000)");
+  }
+
+  @Test
+  void aPolicyOfADefinerCannotBeOutrunByARename() throws Exception {
+    open(Kind.PLAIN);
+    world.run(
+        "INSERT INTO u SELECT * FROM t",
+        "CREATE USER ann",
+        "GRANT SELECT ON *.* TO ann",
+        "CREATE ROW POLICY none ON u USING k > 5 TO ann",
+        "CREATE VIEW hers DEFINER = ann SQL SECURITY DEFINER AS SELECT k FROM u");
+
+    requireAborted(
+        "SELECT (SELECT count() + beside() FROM t), (SELECT count() FROM hers)",
+        "RENAME TABLE u TO w");
+  }
+
+  @Test
+  void aStatementKeepsOnlyTheFilesOfItsOwnTables() throws IOException {
+    open(Kind.PLAIN);
+    Disk read = world.engine.table(TableName.of("t")).directory();
+    Disk other = world.engine.table(TableName.of("log")).directory();
+
+    try (QueryResult result = new Session(world.engine).execute("SELECT k FROM t")) {
+      world.run("DROP TABLE t SYNC", "DROP TABLE log SYNC");
+      assertThat(other.exists("all_1_1_0")).isFalse();
+      assertThat(read.exists("1_1_1_0")).isTrue();
+      assertThat(result.next()).isTrue();
+      assertThat(result.next()).isFalse();
+    }
+    assertThat(read.exists("1_1_1_0")).isFalse();
+  }
+
+  @Test
+  void aSnapshotOutlivesStatements() throws IOException {
+    open(Kind.PLAIN);
+    TableName name = TableName.of("default", "t");
+
+    try (EngineSnapshot snapshot =
+        world
+            .engine
+            .snapshots()
+            .open(Set.of(), one -> one.expect(one.catalog().require(name), false))) {
+      for (String change :
+          List.of(OTHER_ROW, "ALTER TABLE t MODIFY COLUMN n String", "DROP TABLE t SYNC")) {
+        world.run(change);
+        List<Object> values = new ArrayList<>();
+        new SqlViewQueries()
+            .read(
+                world.engine,
+                new ViewQueries.Reading(
+                    ((Query) Parser.statement("SELECT sum(n) AS n FROM t")).body(),
+                    Optional.empty(),
+                    Map.of(),
+                    List.of(),
+                    0,
+                    Optional.of(snapshot)),
+                List.of(ColumnDefinition.of("n", PlainType.INT64)),
+                batch -> values.add(batch.getVector(0).getObject(0)));
+        assertThat(values).containsExactly(7L);
+      }
+    }
+  }
+}

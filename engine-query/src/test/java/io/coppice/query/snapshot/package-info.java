@@ -1,0 +1,2 @@
+/** Statements beside the changes of their tables. */
+package io.coppice.query.snapshot;

@@ -1,0 +1,188 @@
+package io.coppice.engine.snapshot;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.MemoryTable;
+import io.coppice.engine.Storage;
+import io.coppice.engine.Table;
+import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.version.VersionStore;
+import io.coppice.engine.view.MemoryStorage;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * The names, definitions and rows of all local tables as of one moment. It belongs to no thread and
+ * no statement, and lasts until it is closed. Thread-safe.
+ *
+ * <p>It keeps the files only of the tables that are {@linkplain #expect expected} or have been
+ * read. Any other table is of the same moment too, and its read fails if those rows are gone.
+ */
+public final class EngineSnapshot implements AutoCloseable {
+  private final SnapshotSource snapshots;
+  private final VersionStore.Version version;
+  private final CatalogVersion catalog;
+  private final Set<UUID> withHidden;
+  private final QuorumChecks quorums;
+  private final Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
+  private volatile boolean tooOld;
+
+  @GuardedBy("this")
+  private final Map<Storage, HeldTable> parts = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private final Map<Storage, MemoryTable.Snapshot> batches = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private boolean closed;
+
+  EngineSnapshot(
+      SnapshotSource snapshots,
+      VersionStore.Version version,
+      CatalogVersion catalog,
+      Set<UUID> withHidden,
+      QuorumChecks quorums) {
+    this.snapshots = snapshots;
+    this.version = version;
+    this.catalog = catalog;
+    this.withHidden = withHidden;
+    this.quorums = quorums;
+  }
+
+  public CatalogVersion catalog() {
+    return catalog;
+  }
+
+  /**
+   * Holds the rows of a table that may be read. An error is left to that read.
+   *
+   * @param consistent whether it may be read with {@code select_sequential_consistency}
+   */
+  public void expect(TableVersion table, boolean consistent) {
+    if (consistent && replicated(table).filter(quorums::check).isPresent()) {
+      tooOld = true;
+    }
+    try {
+      if (table.present().isPresent()) {
+        parts(table);
+      } else if (table.storage() instanceof MemoryStorage) {
+        held(table);
+      }
+    } catch (EngineException e) {
+      // A table that is closed and still has its name is no better at a later moment.
+      if (e.code() == ErrorCode.ABORTED
+          || !table.storage().equals(snapshots.catalog().tables().get(table.name()))) {
+        tooOld = true;
+      }
+    }
+  }
+
+  /** Whether an expected table needs a later moment. */
+  boolean isTooOld() {
+    return tooOld;
+  }
+
+  /** The rows of a MergeTree table, which stay owned by this snapshot. */
+  public synchronized HeldTable parts(TableVersion table) {
+    requireOpen();
+    return parts.computeIfAbsent(
+        table.storage(),
+        storage ->
+            storage
+                .table()
+                .orElseThrow()
+                .storage()
+                .state()
+                .publisher()
+                .hold(version, withHidden.contains(table.entry().uuid()))
+                .orElseThrow(() -> deleted(table)));
+  }
+
+  /** The rows of a Memory table, which stay owned by this snapshot. */
+  public synchronized List<VectorSchemaRoot> batches(TableVersion table) {
+    return held(table).batches();
+  }
+
+  private synchronized MemoryTable.Snapshot held(TableVersion table) {
+    requireOpen();
+    return batches.computeIfAbsent(
+        table.storage(),
+        storage ->
+            ((MemoryStorage) storage)
+                .hold(version, withHidden.contains(table.entry().uuid()))
+                .orElseThrow(() -> deleted(table)));
+  }
+
+  private static EngineException deleted(TableVersion table) {
+    return EngineException.of(
+        ErrorCode.ABORTED,
+        "parts that table %s had when the statement began have been deleted; run the statement again",
+        table.name().text());
+  }
+
+  private static Optional<Table> replicated(TableVersion table) {
+    return table.storage().table().filter(one -> one.replica().isPresent());
+  }
+
+  /**
+   * Tells which parts {@code select_sequential_consistency} reads; empty unless the table is a
+   * replica. The first call of the supplier asks ZooKeeper.
+   */
+  public Optional<Supplier<Predicate<PartName>>> confirmed(TableVersion table) {
+    return replicated(table)
+        .map(
+            replica ->
+                () -> {
+                  if (!confirmed.containsKey(replica)) {
+                    confirmed.putIfAbsent(replica, quorums.confirmed(replica, version));
+                  }
+                  return confirmed.get(replica);
+                });
+  }
+
+  /**
+   * Refuses a table that its restrictions may have left. They follow a rename, while this snapshot
+   * keeps the old names. An inner table has those of its view only while that exists.
+   */
+  public void requireRestrictionsApply(TableName name) {
+    boolean moved = snapshots.restrictionMoves() != catalog.restrictionMoves();
+    if (!moved && !name.table().startsWith(".inner")) {
+      return;
+    }
+    CatalogVersion now = moved ? snapshots.settledCatalog() : snapshots.catalog();
+    if (!now.find(name)
+        .map(TableVersion::entry)
+        .equals(catalog.find(name).map(TableVersion::entry))) {
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "table %s was renamed or altered while the statement ran; run it again",
+          name.text());
+    }
+  }
+
+  @GuardedBy("this")
+  private void requireOpen() {
+    if (closed) {
+      throw new IllegalStateException("the snapshot is closed");
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    batches.values().forEach(MemoryTable.Snapshot::close);
+    parts.values().forEach(HeldTable::close);
+  }
+}

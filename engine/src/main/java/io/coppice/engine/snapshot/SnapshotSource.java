@@ -1,0 +1,101 @@
+package io.coppice.engine.snapshot;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.engine.catalog.CatalogLock;
+import io.coppice.engine.version.VersionStore;
+import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.Routes;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/** Publishes the catalog of an engine, and opens its snapshots. Thread-safe. */
+public final class SnapshotSource {
+  private final VersionStore store;
+  private final CatalogLock lock;
+  private final VersionStore.Slot<CatalogVersion> catalog;
+  private final AtomicLong restrictionMoves = new AtomicLong();
+
+  public SnapshotSource(VersionStore store, CatalogLock lock) {
+    this.store = store;
+    this.lock = lock;
+    this.catalog =
+        store.slot(
+            CatalogVersion.class,
+            new CatalogVersion(
+                List.of(),
+                List.of(),
+                Map.of(),
+                List.of(),
+                Map.of(),
+                Set.of(),
+                new Routes(List.of(), List.of()),
+                0));
+    catalog.list(true);
+  }
+
+  /** Publishes the names and the definitions of all tables at once. Under the catalog's lock. */
+  public void publish(CatalogVersion next) {
+    Set<ManagedStorage> gone = new HashSet<>(catalog().tables().values());
+    next.tables().values().forEach(gone::remove);
+    store.atomically(
+        () -> {
+          catalog.update(any -> next);
+          gone.forEach(table -> table.list(false));
+          next.tables().values().forEach(table -> table.list(true));
+        });
+  }
+
+  /** The catalog of this moment. */
+  public CatalogVersion catalog() {
+    return store.current().get(catalog);
+  }
+
+  /**
+   * Opens a snapshot of this moment, which the caller closes.
+   *
+   * @param withHidden the tables in which it also sees inserts that still commit to other tables
+   * @param expecting calls {@link EngineSnapshot#expect} for the tables that will be read. It runs
+   *     again for a later moment if rows of one of them are deleted before it is held
+   */
+  public EngineSnapshot open(Set<UUID> withHidden, Consumer<EngineSnapshot> expecting) {
+    QuorumChecks quorums = new QuorumChecks();
+    while (true) {
+      VersionStore.Version version = store.current();
+      EngineSnapshot snapshot =
+          new EngineSnapshot(this, version, version.get(catalog), withHidden, quorums);
+      boolean complete = false;
+      try {
+        expecting.accept(snapshot);
+        complete = !snapshot.isTooOld();
+      } finally {
+        if (!complete) {
+          snapshot.close();
+        }
+      }
+      if (complete) {
+        return snapshot;
+      }
+      Cancellation.current().check();
+    }
+  }
+
+  /** Announces that policies or grants are about to follow a rename. Under the catalog's lock. */
+  public void moveRestrictions() {
+    restrictionMoves.incrementAndGet();
+  }
+
+  public long restrictionMoves() {
+    return restrictionMoves.get();
+  }
+
+  /** The catalog when the running change, if any, has ended. */
+  CatalogVersion settledCatalog() {
+    lock.ifOpen(() -> {});
+    return catalog();
+  }
+}

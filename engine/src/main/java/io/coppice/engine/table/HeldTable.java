@@ -1,0 +1,134 @@
+package io.coppice.engine.table;
+
+import io.coppice.engine.store.Patches;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.scan.VirtualColumns;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+
+/**
+ * A MergeTree table as it was at one moment. Its files stay until this and all its scans are
+ * closed. It gives no access to the table's later state. Thread-safe.
+ */
+public final class HeldTable implements AutoCloseable {
+  private final TableState table;
+  private final TableState.Present schema;
+  private final List<Part> parts;
+  private final PartSnapshot lease;
+  private final boolean restoring;
+  private final AtomicInteger users = new AtomicInteger(1);
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  /** Takes over the lease, and one count among the table's readers. */
+  HeldTable(
+      TableState table,
+      TableState.Present schema,
+      List<Part> parts,
+      PartSnapshot lease,
+      boolean restoring) {
+    this.table = table;
+    this.schema = schema;
+    this.parts = parts;
+    this.lease = lease;
+    this.restoring = restoring;
+  }
+
+  TableState.Present schema() {
+    return schema;
+  }
+
+  public TableDefinition definition() {
+    return schema.definition();
+  }
+
+  /** The parts and patch parts as they are stored. */
+  public List<Part> storedParts() {
+    return parts;
+  }
+
+  /** The parts as they read, with pending ALTERs and patches applied, and the patch parts. */
+  public List<Part> parts() {
+    List<Part> allPatches = Patches.among(parts);
+    return parts.stream().map(part -> asRead(part, allPatches)).toList();
+  }
+
+  private Part asRead(Part part, List<Part> allPatches) {
+    List<Part> patches = Patches.of(part.name(), allPatches, Long.MAX_VALUE);
+    return part.name().patch() || (patches.isEmpty() && schema.changes(part).isEmpty())
+        ? part
+        : part.readAs(schema.seen(part, patches));
+  }
+
+  /** The rows of all parts, with those that a lightweight DELETE has marked. */
+  public long storedRows() {
+    long rows = 0;
+    for (Part part : parts) {
+      rows += part.name().patch() ? 0 : part.loaded().orElseThrow().rowCount();
+    }
+    return rows;
+  }
+
+  /** The rows that a scan would give; empty if only a scan can tell. */
+  public OptionalLong rowCount() {
+    return restoring
+            || parts().stream()
+                .anyMatch(part -> part.loaded().orElseThrow().holds(VirtualColumns.ROW_EXISTS))
+        ? OptionalLong.empty()
+        : OptionalLong.of(storedRows());
+  }
+
+  /** Refuses a read of all rows while SYSTEM RESTORE REPLICA has taken some out. */
+  void requireComplete() {
+    if (restoring) {
+      throw table.restoreUnfinished();
+    }
+  }
+
+  /** A scan of some of the parts, which must be opened before this is closed. */
+  public Scan scan(Predicate<PartName> wanted) {
+    return SnapshotReader.scan(table.resources(), definition(), () -> take(wanted));
+  }
+
+  /** The parts for one scan, which holds them. */
+  Scan.Source.Held take(Predicate<PartName> wanted) {
+    requireComplete();
+    List<LoadedPart> loaded = new ArrayList<>();
+    List<Part> allPatches = Patches.among(parts);
+    TableState owner = table; // a part keeps its callback, which must not keep the other parts
+    for (Part part : parts) {
+      if (!part.name().patch()
+          && part.loaded().orElseThrow().rowCount() > 0
+          && wanted.test(part.name())) {
+        LoadedPart read = schema.seen(part, Patches.of(part.name(), allPatches, Long.MAX_VALUE));
+        read.onDamage(() -> owner.hooks().damaged(part.name()));
+        loaded.add(read);
+      }
+    }
+    if (users.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
+      throw new IllegalStateException("the snapshot is closed");
+    }
+    AtomicBoolean released = new AtomicBoolean();
+    return new Scan.Source.Held(loaded, () -> release(released));
+  }
+
+  private void release(AtomicBoolean done) {
+    if (!done.getAndSet(true) && users.decrementAndGet() == 0) {
+      lease.close();
+      table.endReading();
+    }
+  }
+
+  @Override
+  public void close() {
+    release(closed);
+  }
+}

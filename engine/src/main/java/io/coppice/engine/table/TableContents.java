@@ -1,0 +1,41 @@
+package io.coppice.engine.table;
+
+import io.coppice.engine.store.Mutations;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The definition, parts, patches and pending ALTERs of a MergeTree table at one moment. Immutable.
+ */
+public final class TableContents {
+  /** Its mutations are frozen. */
+  final TableState.Present schema;
+
+  final PartSet.Version active;
+
+  /** The committed parts whose inserts still commit to other tables. */
+  final Set<PartName> hidden;
+
+  /** Whether SYSTEM RESTORE REPLICA had taken rows out. */
+  final boolean restoring;
+
+  TableContents(
+      TableState.Present schema, PartSet.Version active, Set<PartName> hidden, boolean restoring) {
+    this.schema = schema;
+    this.active = active;
+    this.hidden = Set.copyOf(hidden);
+    this.restoring = restoring;
+  }
+
+  /** The active parts that are not hidden. A mutation does not reveal a part. */
+  List<Part> visible() {
+    return hidden.isEmpty()
+        ? active.parts()
+        : active.parts().stream()
+            .filter(part -> !hidden.contains(Mutations.through(part.name(), 0)))
+            .toList();
+  }
+}

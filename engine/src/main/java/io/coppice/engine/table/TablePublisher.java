@@ -1,0 +1,175 @@
+package io.coppice.engine.table;
+
+import io.coppice.engine.version.VersionStore;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSnapshot;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Publishes the {@link TableContents} of a MergeTree table after each change, and holds them for
+ * readers. A new definition is published together with the catalog. Thread-safe.
+ */
+public final class TablePublisher {
+  private final TableState table;
+  private final VersionStore store;
+  private final VersionStore.Slot<TableContents> slot;
+
+  // Guarded by the monitor of the store.
+  private TableState.Present schema;
+  private PartSet.Version active = new PartSet.Version(List.of(), 0);
+  private final Set<PartName> hidden = new HashSet<>();
+  private boolean paused;
+
+  TablePublisher(TableState table, TableState.Present schema) {
+    this.table = table;
+    this.store = table.resources().versions();
+    this.schema = schema;
+    this.slot = store.slot(TableContents.class, contents(schema));
+    table
+        .partSet()
+        .observe(
+            parts ->
+                store.atomically(
+                    () -> {
+                      active = parts;
+                      publishParts();
+                    }));
+  }
+
+  private TableContents contents(TableState.Present with) {
+    return new TableContents(with, active, hidden, table.hooks().restoring());
+  }
+
+  /** A definition goes ahead of the catalog only if the parts may need it. */
+  private void publishParts() {
+    if (!paused) {
+      slot.update(
+          last ->
+              contents(last.schema.dataVersion() == schema.dataVersion() ? last.schema : schema));
+    }
+  }
+
+  /** Takes a new definition. A table of the catalog shows it at the next {@link #list}. */
+  void adopt(TableState.Present next) {
+    store.atomically(
+        () -> {
+          schema = next;
+          if (!slot.isListed()) {
+            slot.update(last -> contents(schema));
+          }
+        });
+  }
+
+  /** See {@code ManagedStorage.list}. */
+  @SuppressWarnings("ReferenceEquality") // each change makes a new object
+  public void list(boolean listed) {
+    store.atomically(
+        () -> {
+          if (!slot.isListed() || slot.latest().schema != schema) {
+            slot.update(last -> contents(schema));
+          }
+          slot.list(listed);
+        });
+  }
+
+  /** Hides parts that are about to become active. */
+  public void hide(Collection<PartName> parts) {
+    store.atomically(() -> hidden.addAll(parts));
+  }
+
+  /** Shows those of some parts that are hidden. */
+  public void reveal(Collection<PartName> parts) {
+    store.atomically(
+        () -> {
+          if (hidden.removeAll(Set.copyOf(parts))) {
+            publishParts();
+          }
+        });
+  }
+
+  /** Publishes changes of the parts of some tables at once. The caller has them exclusively. */
+  static void together(Collection<TableState> tables, Runnable changes) {
+    if (tables.size() < 2) {
+      changes.run();
+      return;
+    }
+    // The published parts must stay until their successors are published.
+    List<PartSnapshot> published = tables.stream().map(one -> one.partSet().snapshot()).toList();
+    pause(tables, true);
+    try {
+      changes.run();
+    } finally {
+      pause(tables, false);
+      published.forEach(PartSnapshot::close);
+    }
+  }
+
+  private static void pause(Collection<TableState> tables, boolean paused) {
+    tables
+        .iterator()
+        .next()
+        .resources()
+        .versions()
+        .atomically(
+            () -> {
+              for (TableState one : tables) {
+                one.publisher().paused = paused;
+                one.publisher().publishParts();
+              }
+            });
+  }
+
+  /** Whether the table has not changed since a version. */
+  public boolean isCurrent(VersionStore.Version version) {
+    return version.get(slot).equals(store.current().get(slot));
+  }
+
+  /**
+   * Holds the contents of a version; empty if a later change has deleted some of them.
+   *
+   * @param withHidden whether the rows of inserts that still commit to other tables count
+   * @throws EngineException UNKNOWN_TABLE if the table was dropped or detached
+   */
+  public Optional<HeldTable> hold(VersionStore.Version version, boolean withHidden) {
+    TableContents contents = version.get(slot);
+    boolean restoring = table.hooks().restoring();
+    if (contents.restoring && !restoring && !isCurrent(version)) {
+      return Optional.empty();
+    }
+    table.beginReading();
+    Optional<HeldTable> held = Optional.empty();
+    try {
+      List<Part> parts = withHidden ? contents.active.parts() : contents.visible();
+      held =
+          table
+              .partSet()
+              .hold(contents.active)
+              .map(lease -> new HeldTable(table, contents.schema, parts, lease, restoring));
+      return held;
+    } finally {
+      if (held.isEmpty()) {
+        table.endReading();
+      }
+    }
+  }
+
+  /** Holds the contents of this moment. */
+  HeldTable hold(boolean withHidden) {
+    Optional<HeldTable> held = Optional.empty();
+    while (held.isEmpty()) {
+      held = hold(store.current(), withHidden);
+    }
+    return held.get();
+  }
+
+  /** The definition that readers see now. */
+  TableState.Present schema() {
+    return store.current().get(slot).schema;
+  }
+}

@@ -1,0 +1,111 @@
+package io.coppice.engine.version;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Signal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Makes the rows of an insert visible in all its plain tables at once. The tables commit one after
+ * the other, and each hides its new rows until the thread's publication ends. Thread-safe.
+ */
+public final class JointPublications {
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+  private final VersionStore store;
+  private final Signal ended;
+  private final ThreadLocal<Publication> bound = new ThreadLocal<>();
+  private final Set<Publication> open = ConcurrentHashMap.newKeySet();
+
+  public JointPublications(VersionStore store, Signal ended) {
+    this.store = store;
+    this.ended = ended;
+  }
+
+  /** The commits of one insert. Closing it shows their rows, also after an error. */
+  public final class Publication implements AutoCloseable {
+    private final Set<UUID> tables = ConcurrentHashMap.newKeySet();
+    private final List<Runnable> revealing = new ArrayList<>();
+    private final Deque<Runnable> afterwards = new ArrayDeque<>();
+    private volatile boolean awaited;
+    private int depth;
+
+    private Publication() {}
+
+    /** Adds the step that shows rows of a table. It runs under the monitor of the store. */
+    public void add(UUID table, Runnable reveal) {
+      tables.add(table);
+      revealing.add(reveal);
+    }
+
+    /** Adds a step that runs when all rows are visible. */
+    public void afterwards(Runnable step) {
+      afterwards.addFirst(step);
+    }
+
+    /** Adds a step that runs after all steps of {@link #afterwards}. */
+    public void last(Runnable step) {
+      afterwards.addLast(step);
+    }
+
+    /** The tables that have taken part so far. */
+    public Set<UUID> tables() {
+      return Set.copyOf(tables);
+    }
+
+    @Override
+    public void close() {
+      if (--depth > 0) {
+        return;
+      }
+      bound.remove();
+      try {
+        store.atomically(() -> revealing.forEach(Runnable::run));
+        afterwards.forEach(Runnable::run);
+      } finally {
+        open.remove(this);
+        if (awaited) {
+          ended.raise();
+        }
+      }
+    }
+  }
+
+  /** Begins a publication on this thread, or joins the one that the thread has. */
+  public Publication begin() {
+    Publication publication = current().orElseGet(Publication::new);
+    bound.set(publication);
+    open.add(publication);
+    publication.depth++;
+    return publication;
+  }
+
+  /** The publication of this thread. */
+  public Optional<Publication> current() {
+    return Optional.ofNullable(bound.get());
+  }
+
+  /** Waits for the publications that hide rows of a table now. Later ones do not count. */
+  public void await(UUID table) {
+    List<Publication> hiding = open.stream().filter(one -> one.tables.contains(table)).toList();
+    hiding.forEach(one -> one.awaited = true);
+    if (!hiding.isEmpty()
+        && !Cancellation.current()
+            .await(ended, TIMEOUT, () -> Collections.disjoint(open, hiding))) {
+      throw EngineException.of(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "an insert into the table still waits for its materialized views after %d s; try again when it has ended",
+          TIMEOUT.toSeconds());
+    }
+  }
+}

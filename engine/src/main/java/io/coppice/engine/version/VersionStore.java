@@ -1,0 +1,114 @@
+package io.coppice.engine.version;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
+
+/**
+ * The published state of an engine: an immutable value for the catalog, and one for the rows of
+ * each table. A reader gets all values of one moment by one volatile read. Thread-safe.
+ */
+public final class VersionStore {
+  /*
+   * A change copies the list of buckets and one bucket. The store's monitor orders the changes. It is
+   * the last lock in the order: code under it takes no other lock and touches no disk.
+   */
+  private static final int BUCKETS = 128;
+
+  private final AtomicInteger slots = new AtomicInteger();
+  private volatile Version current = new Version(Collections.nCopies(BUCKETS, Map.of()));
+
+  // Guarded by the monitor.
+  private Version next = current;
+  private int depth;
+
+  /** The values of all listed slots at one moment. Immutable. */
+  public static final class Version {
+    private final List<Map<Slot<?>, Object>> buckets;
+
+    private Version(List<Map<Slot<?>, Object>> buckets) {
+      this.buckets = buckets;
+    }
+
+    /** The value of a slot. One that was not listed, as of a temporary table, gives its latest. */
+    public <T> T get(Slot<T> slot) {
+      Object value = buckets.get(slot.bucket).get(slot);
+      return value == null ? slot.latest : slot.type.cast(value);
+    }
+
+    private Version with(Slot<?> slot) {
+      Map<Slot<?>, Object> bucket = new HashMap<>(buckets.get(slot.bucket));
+      bucket.compute(slot, (key, before) -> slot.listed ? slot.latest : null);
+      List<Map<Slot<?>, Object>> all = new ArrayList<>(buckets);
+      all.set(slot.bucket, bucket);
+      return new Version(all);
+    }
+  }
+
+  /** A variable whose value is a part of each version while it is listed. */
+  public final class Slot<T> {
+    private final int bucket = Math.floorMod(slots.getAndIncrement(), BUCKETS);
+    private final Class<T> type;
+    private volatile T latest;
+    private volatile boolean listed;
+
+    private Slot(Class<T> type, T first) {
+      this.type = type;
+      this.latest = first;
+    }
+
+    /** The last value, which a running {@link #atomically} may not have published yet. */
+    public T latest() {
+      return latest;
+    }
+
+    public boolean isListed() {
+      return listed;
+    }
+
+    /** Replaces the value. The function runs under the store's monitor. */
+    public void update(UnaryOperator<T> change) {
+      atomically(
+          () -> {
+            latest = change.apply(latest);
+            next = listed ? next.with(this) : next;
+          });
+    }
+
+    /** Adds the slot to later versions, or takes it out of them. */
+    public void list(boolean wanted) {
+      atomically(
+          () -> {
+            if (listed != wanted) {
+              listed = wanted;
+              next = next.with(this);
+            }
+          });
+    }
+  }
+
+  /** A new slot, which is not listed. */
+  public <T> Slot<T> slot(Class<T> type, T first) {
+    return new Slot<>(type, first);
+  }
+
+  public Version current() {
+    return current;
+  }
+
+  /** Runs changes of slots, and publishes them as one version. */
+  public synchronized void atomically(Runnable changes) {
+    depth++;
+    try {
+      changes.run();
+    } finally {
+      if (--depth == 0) {
+        current = next;
+      }
+    }
+  }
+}
