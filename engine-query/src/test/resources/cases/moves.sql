@@ -169,7 +169,7 @@ SELECT count() FROM v;
 SELECT -1 > ALL (SELECT n FROM caps), 1 = ALL (SELECT n FROM caps), 1 != ANY (SELECT n FROM caps), NULL > ALL (SELECT n FROM caps);
 SELECT 1 = ALL (SELECT n FROM t), 1 != ANY (SELECT n FROM t), 'a' = ALL (SELECT 'a'), (1, 2) < ALL (SELECT (n, 3) FROM t);
 SELECT number > ALL (SELECT arrayJoin([0, NULL])), number > ANY (SELECT arrayJoin([0, NULL])) FROM numbers(2);
-SELECT n FROM t WHERE n >= ALL (SELECT n FROM t) SETTINGS force_primary_key = 1;
+SELECT n FROM t WHERE n >= ALL (SELECT n FROM t WHERE n > 0) SETTINGS force_primary_key = 1;
 -- expect:
 -- 2
 -- 1	1	0	1

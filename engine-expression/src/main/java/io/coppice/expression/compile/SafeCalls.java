@@ -52,6 +52,9 @@ public final class SafeCalls {
   }
 
   private boolean isSafe(Expression expression) {
+    if (expression instanceof Expression.Parenthesized brackets) {
+      return isSafe(brackets.inner());
+    }
     if (expression instanceof Identifier) {
       return isStatic(typeOf(expression));
     }

@@ -116,6 +116,11 @@ class MovedConditionsTest {
 
   @Test
   void usualComparisonsAreSafe() {
+    assertThat(isSafe("String", "substring(x, 1, 2) IN ('13', '31') OR x NOT LIKE '%a%b%'"))
+        .isTrue();
+    assertThat(isSafe("Decimal64(2)", "x BETWEEN 0.06 - 0.01 AND 1 + 10")).isTrue();
+    assertThat(isSafe("Date", "x < DATE '1994-01-01' + INTERVAL 1 YEAR")).isTrue();
+    assertThat(isSafe("UInt64", "(x + 1) % 1000 = 0")).isTrue();
     assertThat(isSafe("Decimal64(2)", "greater(x, 10)")).isTrue();
     assertThat(isSafe("Decimal64(2)", "greater(x, toDecimal32(1.5, 2))")).isTrue();
     assertThat(isSafe("DateTime", "greater(x, minus(now(), toIntervalDay(1)))")).isTrue();
@@ -151,17 +156,32 @@ class MovedConditionsTest {
     }
   }
 
-@Test void aRightRowHasOneAnswerForAllShards() throws IOException {
-session.update("CREATE TABLE t ENGINE = MergeTree ORDER BY id AS SELECT number AS id FROM numbers(2)");
-session.update("CREATE TABLE u ENGINE = MergeTree ORDER BY n AS SELECT number AS n FROM numbers(3)");
-session.update("CREATE TABLE d AS t ENGINE = Distributed(twice, currentDatabase(), t)");
-for (String kind : List.of("RIGHT", "FULL", "RIGHT SEMI", "RIGHT ANTI", "ANY RIGHT", "ANY INNER")) {
-List<String> expected = rows("SELECT n FROM (SELECT id FROM d) AS l " + kind + " JOIN u ON id = n");
-assertThat(rows("SELECT n FROM d GLOBAL " + kind + " JOIN u ON id = n")).isEqualTo(expected);
-assertThat(rows("WITH w AS (SELECT number AS n FROM numbers(3)) SELECT n FROM d " + kind + " JOIN w ON id = n")).isEqualTo(expected);
-}
-assertThat(rows("SELECT n FROM d RIGHT ANTI JOIN u ON id = n")).as("each shard's own table").containsExactly("2", "2");
-assertThat(rows("SELECT c FROM (SELECT id, count() AS c FROM d GROUP BY id WITH TOTALS)")).containsExactly("", "2", "2", "4");
-assertThat(rows("SELECT id FROM (SELECT id FROM d WHERE rowNumberInAllBlocks() = 0) WHERE id = 1")).isEmpty();
-}
+  @Test
+  void aRightRowHasOneAnswerForAllShards() throws IOException {
+    session.update(
+        "CREATE TABLE t ENGINE = MergeTree ORDER BY id AS SELECT number AS id FROM numbers(2)");
+    session.update(
+        "CREATE TABLE u ENGINE = MergeTree ORDER BY n AS SELECT number AS n FROM numbers(3)");
+    session.update("CREATE TABLE d AS t ENGINE = Distributed(twice, currentDatabase(), t)");
+    for (String kind :
+        List.of("RIGHT", "FULL", "RIGHT SEMI", "RIGHT ANTI", "ANY RIGHT", "ANY INNER")) {
+      List<String> expected =
+          rows("SELECT n FROM (SELECT id FROM d) AS l " + kind + " JOIN u ON id = n");
+      assertThat(rows("SELECT n FROM d GLOBAL " + kind + " JOIN u ON id = n")).isEqualTo(expected);
+      assertThat(
+              rows(
+                  "WITH w AS (SELECT number AS n FROM numbers(3)) SELECT n FROM d "
+                      + kind
+                      + " JOIN w ON id = n"))
+          .isEqualTo(expected);
+    }
+    assertThat(rows("SELECT n FROM d RIGHT ANTI JOIN u ON id = n"))
+        .as("each shard's own table")
+        .containsExactly("2", "2");
+    assertThat(rows("SELECT c FROM (SELECT id, count() AS c FROM d GROUP BY id WITH TOTALS)"))
+        .containsExactly("", "2", "2", "4");
+    assertThat(
+            rows("SELECT id FROM (SELECT id FROM d WHERE rowNumberInAllBlocks() = 0) WHERE id = 1"))
+        .isEmpty();
+  }
 }
