@@ -17,6 +17,7 @@ import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.table.OpenTableSource;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.row.RecordShape;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.LoadReport;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.ipc.ArrowReader;
@@ -302,10 +304,16 @@ public final class Table {
    *     TABLE_IS_READ_ONLY
    */
   public Scan scanConsistent() {
+    return storage.reader().scan(confirmedParts());
+  }
+
+  /** Checks this replica as {@link #scanConsistent} does, and tells which parts that reads. */
+  @Internal
+  public Predicate<PartName> confirmedParts() {
     if (replica().isPresent()) {
       storage.context().ddl().gate().await(List.of(name()));
     }
-    return storage.reader().scan(replica().map(ReplicatedTable::confirmed).orElse(part -> true));
+    return replica().map(ReplicatedTable::confirmed).orElse(part -> true);
   }
 
   /** The active parts in the order of their names. */

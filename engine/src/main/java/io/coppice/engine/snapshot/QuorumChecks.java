@@ -5,7 +5,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.name.PartName;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,8 +23,7 @@ final class QuorumChecks {
       return false;
     }
     try {
-      table.storage().context().ddl().gate().await(List.of(table.name()));
-      table.replica().orElseThrow().confirmed();
+      table.confirmedParts();
       failures.put(table, Optional.empty());
     } catch (EngineException e) {
       failures.put(table, Optional.of(e));
