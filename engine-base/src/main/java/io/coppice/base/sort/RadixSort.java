@@ -1,6 +1,7 @@
 package io.coppice.base.sort;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import java.util.Arrays;
 
 /**
@@ -19,9 +20,6 @@ public final class RadixSort {
 
   /** Wider digits need fewer passes, but their counters and targets would leave the cache. */
   private static final int MAX_DIGIT_BITS = 11;
-
-  private static final int MAX_INSERTED = 32;
-  private static final int MIN_PACKED = 1 << (MAX_DIGIT_BITS - 1);
 
   private long[] gathered = new long[0];
   private long[] spareWords = new long[0];
@@ -57,7 +55,7 @@ public final class RadixSort {
    * @param offset the row of {@code words[i]} is {@code rows[offset + i]}
    */
   void sortWords(long[] words, int from, int to, int[] rows, int offset) {
-    if (to - from <= MAX_INSERTED) {
+    if (!Threshold.SORT_INSERTED_ROWS.isExceededBy(to - from)) {
       insert(words, from, to, rows, offset);
       return;
     }
@@ -81,7 +79,7 @@ public final class RadixSort {
     if (spareWords.length < to - from) {
       spareWords = new long[(int) Math.min(words.length, 2L * (to - from))];
     }
-    if (high - low <= Integer.SIZE && to - from >= MIN_PACKED) {
+    if (high - low <= Integer.SIZE && Threshold.SORT_PACKED_ROWS.isReachedBy(to - from)) {
       int passes = (high - low + digitBits - 1) / digitBits;
       pack(words, from, to, rows, offset, min, low);
       long[] sorted =
@@ -148,7 +146,7 @@ public final class RadixSort {
     int sorted = from;
     int start = from;
     for (int end : ends) {
-      if (from + end - start > MAX_INSERTED) {
+      if (Threshold.SORT_INSERTED_ROWS.isExceededBy(from + end - start)) {
         insert(words, sorted, start, rows, offset);
         sorted = from + end;
         sortWords(words, start, sorted, rows, offset);

@@ -2,6 +2,7 @@ package io.coppice.base.table;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.Arrays;
@@ -19,8 +20,6 @@ public final class BytesTable {
    * A table of up to so many slots is kept emptier, so that most searches end at their first slot.
    */
   private static final int SPARSE_SLOTS = 1 << 11;
-
-  private static final int CACHED_SLOTS = 1 << 16;
 
   /** The hash of a key in the high half, and its number plus one in the low half; 0 is empty. */
   private long[] slots = new long[FIRST_SLOTS];
@@ -209,7 +208,7 @@ public final class BytesTable {
 
   /** Whether searches miss the processor's caches, so that {@link #readAhead} pays. */
   public boolean isLarge() {
-    return slots.length > CACHED_SLOTS;
+    return Threshold.TABLE_CACHED_SLOTS.isExceededBy(slots.length);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.coppice.base.table;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import java.util.Arrays;
 
 /**
@@ -9,9 +10,7 @@ import java.util.Arrays;
  */
 public final class LongSet {
   private static final int FIRST_SLOTS = 16;
-  private static final int SPARSE_SLOTS = 1 << 16;
   private static final int AHEAD = 32;
-  private static final int DENSE_BITS = 1 << 23;
 
   /** The keys; 0 marks an empty slot. */
   private long[] numbers = new long[FIRST_SLOTS];
@@ -51,7 +50,7 @@ public final class LongSet {
 
   /** Whether searches miss the processor's caches, so that {@link #readAhead} pays. */
   public boolean isLarge() {
-    return numbers.length > SPARSE_SLOTS;
+    return Threshold.SET_CACHED_SLOTS.isExceededBy(numbers.length);
   }
 
   /**
@@ -179,7 +178,7 @@ public final class LongSet {
 
   /** The longs as a bitmap, or null if it would be much larger than the table. */
   public Bitmap dense() {
-    long limit = Math.min(DENSE_BITS, Math.max(1 << 16, 64L * numbers.length));
+    long limit = Threshold.SET_BITMAP_BITS.cap(Math.max(1 << 16, 64L * numbers.length));
     if (dense == null && min <= max && Long.compareUnsigned(max - min, limit) < 0) {
       long[] bits = new long[(int) ((max - min + 1) >>> 6) + 1];
       for (long key : numbers) {

@@ -1,6 +1,7 @@
 package io.coppice.base.table;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.hash.IntHash;
 import java.util.Arrays;
 
@@ -20,9 +21,6 @@ public final class LongTable {
 
   /** Keys whose slots are read ahead at once. */
   private static final int AHEAD = 64;
-
-  /** Tables of up to so many words stay in a core's cache, and are kept emptier. */
-  private static final int CACHED_WORDS = 1 << 16;
 
   private static final int MAX_WORDS = Integer.MAX_VALUE - 9;
 
@@ -63,7 +61,10 @@ public final class LongTable {
   public static LongTable withRoomFor(int keys) {
     LongTable table = new LongTable();
     table.rebuild(
-        Long.SIZE, 2 * Math.max(Math.min(4L * keys + 16, CACHED_WORDS / 8), keys * 7L / 4));
+        Long.SIZE,
+        2
+            * Math.max(
+                Math.min(4L * keys + 16, Threshold.TABLE_CACHED_WORDS.size() / 8), keys * 7L / 4));
     return table;
   }
 
@@ -94,10 +95,10 @@ public final class LongTable {
       return count - before;
     }
     reserve(bits, count + (long) size);
-    int step = slots.length > CACHED_WORDS ? AHEAD : size;
+    int step = Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length) ? AHEAD : size;
     for (int from = 0; from < size; from += step) {
       int to = Math.min(size, from + step);
-      if (slots.length > CACHED_WORDS) {
+      if (Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length)) {
         touch(keys, from, to);
       }
       if (bits == NARROW_BITS) {
@@ -200,7 +201,7 @@ public final class LongTable {
   private void reserve(int bits, long keys) {
     int words = bits == NARROW_BITS ? 1 : 2;
     long wanted = Math.max(64, Long.highestOneBit(keys * 2) * 2) * words;
-    if (wanted < CACHED_WORDS) {
+    if (!Threshold.TABLE_CACHED_WORDS.isReachedBy(wanted)) {
       wanted *= 2;
     }
     if (bits != keyBits || wanted > slots.length) {
@@ -311,10 +312,10 @@ public final class LongTable {
       }
       return;
     }
-    int step = slots.length > CACHED_WORDS ? AHEAD : size;
+    int step = Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length) ? AHEAD : size;
     for (int from = 0; from < size; from += step) {
       int to = Math.min(size, from + step);
-      if (slots.length > CACHED_WORDS) {
+      if (Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length)) {
         touch(keys, from, to);
       }
       for (int i = from; i < to; i++) {

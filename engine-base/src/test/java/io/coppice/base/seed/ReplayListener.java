@@ -1,5 +1,6 @@
 package io.coppice.base.seed;
 
+import io.coppice.base.check.SmallThresholds;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -28,13 +29,16 @@ public final class ReplayListener implements TestExecutionListener {
   public void testPlanExecutionStarted(TestPlan plan) {
     this.plan = plan;
     properties = (Properties) System.getProperties().clone();
+    Optional.ofNullable(Long.getLong("coppice.draw")).ifPresent(SmallThresholds::draw);
   }
 
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    Optional<SmallThresholds> drawn = SmallThresholds.takeLast();
     if (result.getStatus() != TestExecutionResult.Status.FAILED) {
       return;
     }
+    drawn.ifPresent(last -> System.out.println("Last drawn " + last));
     for (var at = Optional.of(test); at.isPresent(); at = plan.getParent(at.get())) {
       TestSource source = at.get().getSource().orElse(null);
       if (source instanceof MethodSource method) {

@@ -1,5 +1,6 @@
 package io.coppice.expression.compare;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.scalar.Types;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -21,7 +22,6 @@ import java.util.stream.IntStream;
  * cost is linear in the members. Stateless.
  */
 public final class SetRanges {
-  private static final int MAX_RANGES = 32;
   private static final int BUCKET_BITS = 12;
   private static final int MIN_GAP_BITS = 7;
 
@@ -95,7 +95,7 @@ public final class SetRanges {
                     i -> Long.compareUnsigned(runs.get(i)[0] - runs.get(i - 1)[1], leastGap) > 0)
                 .boxed()
                 .sorted(byGap)
-                .limit(MAX_RANGES - 1)
+                .limit(Threshold.SET_RANGES.cap(runs.size()) - 1)
                 .sorted()
                 .toList());
     ends.add(runs.size());

@@ -2,6 +2,7 @@ package io.coppice.expression.keys;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.table.BytesTable;
 import io.coppice.base.table.LongTable;
 import io.coppice.expression.vector.BatchColumn;
@@ -29,12 +30,6 @@ public final class GroupTable {
     /** By the bytes of the keys, row by row. */
     BYTES
   }
-
-  /** Of a run of so many equal rows, as a sorted key has, only the first is looked up. */
-  private static final int MIN_RUN = 64;
-
-  /** Each new packing enters all keys again. */
-  private static final int MAX_PACKINGS = 12;
 
   private final List<DataType> types;
   private final List<GrowingColumn> keys;
@@ -120,10 +115,12 @@ public final class GroupTable {
   private static int run(List<IndexedValues> given, int first, int rows) {
     int length = Math.min(rows, 4 * RowHashes.BLOCK);
     // Of sorted keys, the last is the first to change.
-    for (int key = given.size() - 1; key >= 0 && length >= MIN_RUN; key--) {
+    for (int key = given.size() - 1;
+        key >= 0 && Threshold.GROUP_RUN_ROWS.isReachedBy(length);
+        key--) {
       length = RowEquality.equalRows(given.get(key), first, length);
     }
-    return length >= MIN_RUN ? length : 0;
+    return Threshold.GROUP_RUN_ROWS.isReachedBy(length) ? length : 0;
   }
 
   /** Numbers a block of rows and keeps its new keys; false if the way fails. */
@@ -196,7 +193,7 @@ public final class GroupTable {
         keys.stream().map(key -> new IndexedValues(key.view(), null)).toList();
     boolean repacked =
         way == Way.PACKED
-            && ++packings <= MAX_PACKINGS
+            && !Threshold.GROUP_PACKINGS.isExceededBy(++packings)
             && packed.widen(known, count, given, first, size);
     if (!repacked) {
       begin(nextWay());

@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -14,9 +15,6 @@ import io.coppice.parts.expression.Values;
  */
 final class Chunks {
   private static final int ROWS = 512;
-
-  /** Arrays of so many rows stay in the second cache. */
-  private static final int WHOLE_ROWS = 1 << 14;
 
   private final NumberBuffer out;
   private final boolean constant;
@@ -35,7 +33,8 @@ final class Chunks {
   /** Chunks of at most so many rows. */
   Chunks(NumberBuffer out, boolean constant, int chunkRows) {
     Cancellation.spend(out.size);
-    this.whole = out.size <= Math.min(WHOLE_ROWS, chunkRows) && out.widthBytes() == Long.BYTES;
+    this.whole =
+        out.size <= Threshold.VECTOR_WHOLE_ROWS.cap(chunkRows) && out.widthBytes() == Long.BYTES;
     this.chunkRows = whole ? out.size : Math.min(ROWS, chunkRows);
     this.longs[0] = whole ? out.longs : null;
     this.doubles[0] = whole ? out.doubles : null;

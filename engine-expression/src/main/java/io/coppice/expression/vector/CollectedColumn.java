@@ -1,6 +1,7 @@
 package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
@@ -17,8 +18,6 @@ import org.apache.arrow.vector.FieldVector;
  * Confined to one thread at a time.
  */
 public final class CollectedColumn {
-  /** Codes have 16 bits. */
-  private static final int MAX_VALUES = 1 << 16;
 
   private final FieldVector vector;
 
@@ -73,7 +72,8 @@ public final class CollectedColumn {
     if (dictionary.equals(last)) {
       return true;
     }
-    if ((long) valueCount + dictionary.size() > Math.min(MAX_VALUES, rows / 2)) {
+    if ((long) valueCount + dictionary.size()
+        > Threshold.DICTIONARY_COLLECTED_VALUES.cap(rows / 2)) {
       return false;
     }
     dictionaries.add(ScratchArrays.unlent(() -> Compactor.copy(dictionary)));

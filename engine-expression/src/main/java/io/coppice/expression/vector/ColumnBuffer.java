@@ -1,6 +1,7 @@
 package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
@@ -11,13 +12,9 @@ import java.util.List;
  * keep their codes while their dictionaries are small. Confined to one thread at a time.
  */
 public final class ColumnBuffer {
-  private static final int MAX_VALUES = 1 << 16;
 
   /** Longer strings could make a batch of codes too large once it is decoded. */
   private static final int MAX_CODED_BYTES = 256;
-
-  /** So many pieces are joined at once if together they have few rows. */
-  private static final int SMALL_PIECES = 64;
 
   private static final int FEW_ROWS = 4096;
 
@@ -144,7 +141,8 @@ public final class ColumnBuffer {
       return true;
     }
     long all = valueCount + dictionary.size();
-    if (all > MAX_VALUES || !CompactColumn.codesPay(all, rows + moreRows)) {
+    if (Threshold.DICTIONARY_HELD_VALUES.isExceededBy(all)
+        || !CompactColumn.codesPay(all, rows + moreRows)) {
       return false;
     }
     for (int i = 0; i < dictionary.size(); i++) {
@@ -170,7 +168,7 @@ public final class ColumnBuffer {
     rows += piece.rows();
     flatBytes += piece.flatBytes();
     heapBytes += piece.sizeBytes();
-    if (pieces.size() - settled == SMALL_PIECES) {
+    if (Threshold.DICTIONARY_JOINED_PIECES.isReachedBy(pieces.size() - settled)) {
       List<CompactColumn> late = pieces.subList(settled, pieces.size());
       if (late.stream().mapToLong(CompactColumn::rows).sum() < FEW_ROWS) {
         CompactColumn joined = join(late);

@@ -8,13 +8,12 @@ import static io.coppice.expression.vector.NumberBuffer.UINT16;
 import static io.coppice.expression.vector.NumberBuffer.UINT32;
 import static io.coppice.expression.vector.NumberBuffer.UINT8;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 
 /** Finds runs of equal integers, as a sorted column has them, and expands runs again. Stateless. */
 public final class NumberRuns {
-  /** Shorter runs save little, and cost a step each. */
-  private static final int MIN_MEAN_RUN = 64;
 
   /** So many runs more are allowed at the start, before the search gives up. */
   private static final int SPARE_RUNS = 4;
@@ -34,11 +33,11 @@ public final class NumberRuns {
 
   /** The row before which each run ends; null if the runs are short. */
   static int[] ends(NumberBuffer numbers) {
-    int most = numbers.size / MIN_MEAN_RUN;
+    int most = (int) Threshold.VECTOR_RUN_ROWS.timesIn(numbers.size);
     int[] ends = new int[Math.min(most, 2 * SPARE_RUNS)];
     int count = 0;
     for (int row = 0; row < numbers.size; ) {
-      if (count == most || count > SPARE_RUNS + 2 * row / MIN_MEAN_RUN) {
+      if (count == most || (count - SPARE_RUNS) * Threshold.VECTOR_RUN_ROWS.size() > 2 * row) {
         return null;
       }
       int equal = equalToNext(numbers, row, numbers.size);

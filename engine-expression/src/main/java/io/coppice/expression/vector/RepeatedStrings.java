@@ -1,6 +1,7 @@
 package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.scalar.ByteScans;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
@@ -9,9 +10,6 @@ import java.util.Arrays;
 public final class RepeatedStrings {
   private static final int SLOT_BITS = 14;
   private static final long MIXER = 0x9E3779B97F4A7C15L;
-
-  /** Unless an eighth of so many first rows are repeats, all rows are computed. */
-  private static final int SAMPLE_ROWS = 1024;
 
   private RepeatedStrings() {}
 
@@ -22,7 +20,9 @@ public final class RepeatedStrings {
   public static Kernel skipping(Kernel kernel) {
     return (args, rows) -> {
       boolean alone = !args[0].constant() && Arrays.stream(args).skip(1).allMatch(Values::constant);
-      return alone && rows > SAMPLE_ROWS ? onFirstRows(kernel, args, rows) : kernel.run(args, rows);
+      return alone && Threshold.VECTOR_SAMPLED_STRINGS.isExceededBy(rows)
+          ? onFirstRows(kernel, args, rows)
+          : kernel.run(args, rows);
     };
   }
 
@@ -31,12 +31,14 @@ public final class RepeatedStrings {
     byte[] bytes = strings.bytes;
     int[] offsets = strings.offsets;
     int[] slots = new int[1 << SLOT_BITS]; // the last code that had each hash
-    int[] firsts = new int[SAMPLE_ROWS];
-    int[] codes = new int[SAMPLE_ROWS];
+    // Unless an eighth of the sample are repeats, all rows are computed.
+    int sampleRows = Threshold.VECTOR_SAMPLED_STRINGS.size();
+    int[] firsts = new int[sampleRows];
+    int[] codes = new int[sampleRows];
     int count = 0;
     for (int row = 0; row < rows; row++) {
-      if (row == SAMPLE_ROWS) {
-        if (count + emptyCount(offsets) > SAMPLE_ROWS - SAMPLE_ROWS / 8) {
+      if (row == sampleRows) {
+        if (count + emptyCount(offsets, sampleRows) > sampleRows - sampleRows / 8) {
           return kernel.run(args, rows);
         }
         firsts = Heap.copyOf(firsts, rows);
@@ -58,9 +60,9 @@ public final class RepeatedStrings {
   }
 
   /** Empty strings in the sample, which cost little anyway. */
-  private static int emptyCount(int[] offsets) {
+  private static int emptyCount(int[] offsets, int sampleRows) {
     int count = 0;
-    for (int row = 0; row < SAMPLE_ROWS; row++) {
+    for (int row = 0; row < sampleRows; row++) {
       count += offsets[row] == offsets[row + 1] ? 1 : 0;
     }
     return count;

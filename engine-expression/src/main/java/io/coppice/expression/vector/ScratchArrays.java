@@ -1,6 +1,7 @@
 package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,6 @@ import java.util.stream.Stream;
  * Values} that it has computed beyond its call. Confined to one thread at a time.
  */
 public final class ScratchArrays {
-  private static final int MIN_LENGTH = 1024;
 
   /**
    * Further arrays are left to the garbage collector, so that a long expression does not hold all.
@@ -150,7 +150,7 @@ public final class ScratchArrays {
   }
 
   private static <T> T array(Kind<T> kind, int length) {
-    OfThread thread = length < MIN_LENGTH ? null : THREAD.get();
+    OfThread thread = Threshold.VECTOR_LENT_LENGTH.isReachedBy(length) ? THREAD.get() : null;
     ScratchArrays scratch = thread == null ? null : thread.active;
     if (scratch == null || !scratch.mayLend((long) length * kind.widthBytes)) {
       return kind.allocation.apply(length);

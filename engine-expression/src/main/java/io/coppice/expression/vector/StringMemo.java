@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.table.BytesTable;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.List;
  * @param <T> the result
  */
 public final class StringMemo<T> {
-  private static final int MAX_ENTRIES = 256;
 
   private final java.util.function.Function<byte[], T> function;
   private final BytesTable keys = new BytesTable();
@@ -36,7 +36,7 @@ public final class StringMemo<T> {
     if (number >= 0) {
       return results.get(number);
     }
-    if (keys.count() == MAX_ENTRIES) {
+    if (Threshold.VECTOR_REMEMBERED_STRINGS.isReachedBy(keys.count())) {
       keys.clear();
       results.clear();
     }

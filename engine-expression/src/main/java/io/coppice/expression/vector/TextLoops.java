@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -16,8 +17,6 @@ import java.util.function.IntToLongFunction;
 public final class TextLoops {
   private static final LoopCopies<Bodies> COPIES =
       new LoopCopies<>(Bodies.class, new StringLoops());
-
-  private static final int MAX_PIECE_BYTES = 1 << 18;
 
   private TextLoops() {}
 
@@ -140,7 +139,8 @@ public final class TextLoops {
     int[] offsets = strings.offsets;
     for (int from = 0, to; from < strings.size(); from = to) {
       to = strings.size();
-      while (to - from > 1 && offsets[to] - offsets[from] > MAX_PIECE_BYTES) {
+      while (to - from > 1
+          && Threshold.VECTOR_TEXT_PIECE_BYTES.isExceededBy(offsets[to] - offsets[from])) {
         to = from + (to - from) / 2;
       }
       Cancellation.spend(to - from + (long) (offsets[to] - offsets[from]));

@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -11,8 +12,6 @@ import java.util.List;
  * that are grouped by a sorted key, come in runs of one group. A run is folded in registers.
  */
 abstract class BlockAggregator extends Aggregator {
-  /** A shorter run is not worth a loop of its own. */
-  private static final int MIN_RUN = 16;
 
   /** Rows that are taken one by one before the next look for a run. */
   private static final int SCATTERED_ROWS = 256;
@@ -39,7 +38,7 @@ abstract class BlockAggregator extends Aggregator {
       read(arguments, first, size);
       for (int from = 0; from < size; ) {
         int to = endOfRun(groups, first + from, first + size) - first;
-        if (to < size && to - from < MIN_RUN) {
+        if (to < size && !Threshold.STATE_RUN_ROWS.isReachedBy(to - from)) {
           to = Math.min(size, from + SCATTERED_ROWS);
           addEach(groups, first, from, to);
         } else if (groups[first + from] >= 0) {

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.RawBytes;
@@ -25,7 +26,6 @@ import org.apache.arrow.vector.FieldVector;
  * <p>A batch is searched for the winning row of each group first. Only those rows are copied.
  */
 final class ChosenValues extends Aggregator {
-  private static final int MAX_LOADED = 8192;
 
   /** Which row of a group counts. */
   enum Choice {
@@ -292,7 +292,7 @@ final class ChosenValues extends Aggregator {
       }
       loaded[loadedCount++] = group;
     }
-    if (loadedCount == MAX_LOADED) {
+    if (Threshold.STATE_LOADED_VALUES.isReachedBy(loadedCount)) {
       endLoading();
     }
   }

@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.compare.Comparisons;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.GrowingColumn;
@@ -25,7 +26,6 @@ import org.apache.arrow.vector.FieldVector;
  * that are replaced stay in the store until they are most of it.
  */
 final class KeptValues implements AutoCloseable {
-  private static final int FEWEST_TO_CLEAN = 4096;
   private final DataType type;
   private GrowingColumn store;
   private int live;
@@ -95,7 +95,7 @@ final class KeptValues implements AutoCloseable {
 
   /** Keeps the value of row {@code i} of a column for each of the different {@code groups[i]}. */
   void put(int[] groups, BatchColumn column) {
-    if (store.size() > FEWEST_TO_CLEAN && store.size() / 4 > live) {
+    if (Threshold.STATE_KEPT_VALUES.isExceededBy(store.size()) && store.size() / 4 > live) {
       clean();
     }
     IndexedValues from = column.indexedValues(type);

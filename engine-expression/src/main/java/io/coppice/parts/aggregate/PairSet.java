@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -19,7 +20,6 @@ import java.util.function.ObjIntConsumer;
 final class PairSet {
   private static final int PARTITION_BITS = 8;
   private static final int PARTITIONS = 1 << PARTITION_BITS;
-  private static final int BLOCK_PAIRS = 1 << 16;
   private static final int RECENT_BITS = 13;
 
   /** Pairs in columns; {@code high} is null for values of one word. */
@@ -96,12 +96,12 @@ final class PairSet {
   }
 
   private void reserve(int more) {
-    if (openCount + more > BLOCK_PAIRS) {
+    if (Threshold.STATE_OPEN_PAIRS.isExceededBy((long) openCount + more)) {
       seal();
     }
     if (openCount + more > open.low.length) {
       int capacity = Integer.highestOneBit(openCount + more) * 2;
-      open = open.resized(Math.min(BLOCK_PAIRS, capacity));
+      open = open.resized(Math.max(more, Threshold.STATE_OPEN_PAIRS.cap(capacity)));
       if (recent.low.length < 1 << RECENT_BITS) {
         recent = Pairs.of(Math.min(1 << RECENT_BITS, capacity), wide);
       }

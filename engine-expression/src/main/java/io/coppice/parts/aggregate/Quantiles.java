@@ -3,6 +3,7 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.parts.aggregate.quantile.LongSegment;
 import io.coppice.parts.aggregate.values.LongArena;
@@ -17,8 +18,6 @@ import java.util.List;
  * how many values, and the values as they came.
  */
 final class Quantiles extends BlockAggregator {
-  /** A list of this size is sealed. It is not copied again, neither to grow nor to be merged. */
-  private static final int MAX_OPEN = 1 << 12;
 
   private final QuantileLevels levels;
   private final OrderedValues incoming;
@@ -75,17 +74,17 @@ final class Quantiles extends BlockAggregator {
 
   private void add(int group, long value) {
     open.add(group, value);
-    if (open.size(group) == MAX_OPEN) {
+    if (Threshold.STATE_OPEN_VALUES.isReachedBy(open.size(group))) {
       seal(group);
     }
   }
 
   private void addAll(int group, long[] values, int from, int to) {
     for (int at = from; at < to; ) {
-      int count = Math.min(to - at, MAX_OPEN - open.size(group));
+      int count = Math.min(to - at, Threshold.STATE_OPEN_VALUES.size() - open.size(group));
       open.addAll(group, values, at, count);
       at += count;
-      if (open.size(group) == MAX_OPEN) {
+      if (Threshold.STATE_OPEN_VALUES.isReachedBy(open.size(group))) {
         seal(group);
       }
     }

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.sort.MergeSort;
 import io.coppice.expression.compare.Comparisons;
@@ -28,7 +29,6 @@ import java.util.function.IntBinaryOperator;
  * ones are dropped whenever they have become many.
  */
 final class SmallestValues extends Aggregator {
-  private static final int MIN_DROPPED = 1 << 14;
 
   private final DataType element;
   private final long most;
@@ -193,7 +193,7 @@ final class SmallestValues extends Aggregator {
 
   private void added(int count) {
     added += count;
-    if (added > MIN_DROPPED + kept + groupCount) {
+    if (Threshold.STATE_SORTED_VALUES.isExceededBy(added - kept - groupCount)) {
       sortAndCut();
     }
   }

@@ -1,6 +1,7 @@
 package io.coppice.parts.expression;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Bounds;
@@ -15,7 +16,6 @@ import java.util.Optional;
  * batches whose times they cover. Confined to one thread.
  */
 final class MonotonicSteps {
-  private static final int MIN_ROWS = 1024;
   private static final long MAX_CREDIT = 1 << 18;
 
   private final TypedExpression.FunctionResult call;
@@ -42,7 +42,7 @@ final class MonotonicSteps {
 
   /** The results for some times; null if they are to be computed row by row. */
   CodedValues of(Values argument) {
-    if (argument.size() < MIN_ROWS
+    if (!Threshold.VECTOR_STEPS_ROWS.isReachedBy(argument.size())
         || !(argument instanceof Values.Longs times)
         || times.nulls() != null) {
       return null;

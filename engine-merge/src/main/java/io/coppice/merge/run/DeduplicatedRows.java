@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.parts.aggregate.Groups;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
@@ -20,8 +21,6 @@ import org.apache.arrow.vector.FieldVector;
  * <p>Confined to one thread; the owner closes it.
  */
 final class DeduplicatedRows implements AutoCloseable {
-  /** Rows that are remembered even if no equal one can come, as forgetting takes time as well. */
-  private static final int MAX_IDLE = 1 << 16;
 
   private final List<ColumnDefinition> columns;
   private final int[] compared;
@@ -103,7 +102,9 @@ final class DeduplicatedRows implements AutoCloseable {
     int rows = block.rows();
     Chunk first = edge(block, 0);
     try {
-      if (last != null && groups.count() > MAX_IDLE && order.compare(last, 0, first, 0) != 0) {
+      if (last != null
+          && Threshold.MERGE_IDLE_ROWS.isExceededBy(groups.count())
+          && order.compare(last, 0, first, 0) != 0) {
         groups.close();
         groups = groups();
       }

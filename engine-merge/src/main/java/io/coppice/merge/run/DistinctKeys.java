@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.compare.Comparisons;
 import io.coppice.expression.vector.BatchMemory;
@@ -33,7 +34,6 @@ public final class DistinctKeys {
   private static final byte UNKNOWN = 0;
   private static final byte DISTINCT = 1;
   private static final byte REPEATED = 2;
-  private static final int CHUNK_ROWS = 1 << 17;
 
   private final Scan scan;
   private final List<TypedExpression> key;
@@ -99,7 +99,9 @@ public final class DistinctKeys {
     for (int from = granules.nextSetBit(0); from >= 0 && rowsLeft > 0; ) {
       int to = from;
       long rows = 0;
-      while (granules.get(to) && known[to] == UNKNOWN && rows < CHUNK_ROWS) {
+      while (granules.get(to)
+          && known[to] == UNKNOWN
+          && !Threshold.FINAL_CHECKED_ROWS.isReachedBy(rows)) {
         rows += part.rowsIn(to++);
       }
       if (to > from) {

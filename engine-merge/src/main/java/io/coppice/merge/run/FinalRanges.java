@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.merge.run.KeyRanges.Input;
 import io.coppice.merge.run.KeyRanges.Range;
 import io.coppice.merge.run.LoneGranules.Stretch;
@@ -18,16 +19,12 @@ import java.util.Optional;
  * the same rows in the same order. The division does not depend on the number of threads.
  */
 public final class FinalRanges {
-  private static final long MIN_ROWS = 1 << 18;
 
   /** A bound costs a granule of each part, so a range has this many of each. */
   private static final int GRANULES_PER_PART = 8;
 
   /** With fewer, the granules that are read twice cost more than the merge. */
   private static final int MIN_GRANULES_PER_PART = 2;
-
-  /** Opening a part costs about as much as reading this many rows. */
-  private static final long OPENING_ROWS = 1 << 13;
 
   private static final int WANTED_RANGES = 16;
 
@@ -43,7 +40,7 @@ public final class FinalRanges {
    */
   public static List<Range> of(PartStreams parts, boolean acrossPartitions, KeyRanges keys)
       throws IOException {
-    return parts.report(0).rowsChosen() <= MIN_ROWS
+    return !Threshold.FINAL_RANGE_ROWS.isExceededBy(parts.report(0).rowsChosen())
         ? List.of()
         : pieces(parts, acrossPartitions, keys, Optional.empty()).stream()
             .map(Piece::range)
@@ -58,7 +55,7 @@ public final class FinalRanges {
   public static List<Piece> pieces(
       PartStreams parts, boolean acrossPartitions, KeyRanges keys, Optional<DistinctKeys> distinct)
       throws IOException {
-    if (parts.report(0).rowsChosen() < LoneGranules.MIN_ROWS) {
+    if (!Threshold.FINAL_LONE_ROWS.isReachedBy(parts.report(0).rowsChosen())) {
       return List.of();
     }
     boolean together = FinalRead.together(keys.table(), acrossPartitions);
@@ -88,13 +85,15 @@ public final class FinalRanges {
     for (Stretch stretch : stretches) {
       List<Input> group = stretch.inputs();
       long rows = KeyRanges.whole(group).rowCount();
-      if (!small.isEmpty() && (stretch.lone() || smallRows + rows > MIN_ROWS)) {
+      if (!small.isEmpty()
+          && (stretch.lone() || Threshold.FINAL_RANGE_ROWS.isExceededBy(smallRows + rows))) {
         addSmall(small, pieces);
         smallRows = 0;
       }
       if (stretch.lone()) {
         addLone(group.get(0), pieces);
-      } else if (rows > MIN_ROWS || rows > 2 * rangeRows(group, totalRows)) {
+      } else if (Threshold.FINAL_RANGE_ROWS.isExceededBy(rows)
+          || rows > 2 * rangeRows(group, totalRows)) {
         addSmall(small, pieces);
         smallRows = 0;
         keys.divide(group, evened(rows, rangeRows(group, totalRows)))
@@ -119,7 +118,9 @@ public final class FinalRanges {
     int[] granules = input.granules();
     for (int next = 0; next < granules.length; ) {
       List<GranuleRange> ranges = new ArrayList<>();
-      for (long rows = 0; next < granules.length && rows < MIN_ROWS; next++) {
+      for (long rows = 0;
+          next < granules.length && !Threshold.FINAL_RANGE_ROWS.isReachedBy(rows);
+          next++) {
         KeyRanges.append(ranges, granules[next]);
         rows += input.part().rowsIn(granules[next]);
       }
@@ -141,10 +142,13 @@ public final class FinalRanges {
     long granuleOfEach = 0;
     for (Input input : group) {
       long granuleRows = input.part().rowCount() / input.part().granuleCount();
-      ample += Math.max(OPENING_ROWS, GRANULES_PER_PART * granuleRows);
-      granuleOfEach += Math.max(OPENING_ROWS, granuleRows);
+      ample += Threshold.FINAL_OPENING_ROWS.orMore(GRANULES_PER_PART * granuleRows);
+      granuleOfEach += Threshold.FINAL_OPENING_ROWS.orMore(granuleRows);
     }
-    long least = Math.max(MIN_ROWS / 4, MIN_GRANULES_PER_PART * granuleOfEach);
-    return Math.min(Math.max(MIN_ROWS, ample), Math.max(least, totalRows / WANTED_RANGES));
+    long least =
+        Math.max(Threshold.FINAL_RANGE_ROWS.size() / 4, MIN_GRANULES_PER_PART * granuleOfEach);
+    return Math.min(
+        Math.max(Threshold.FINAL_RANGE_ROWS.size(), ample),
+        Math.max(least, totalRows / WANTED_RANGES));
   }
 }

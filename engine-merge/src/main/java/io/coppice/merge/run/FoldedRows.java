@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.Selection;
@@ -21,8 +22,6 @@ import org.apache.arrow.vector.FieldVector;
  * column goes over all of them.
  */
 final class FoldedRows implements AutoCloseable {
-  /** Rows that wait at most: more only when a block is larger. */
-  private static final int MAX_WAITING = 1 << 16;
 
   private final List<ColumnDefinition> definitions;
   private final Folding folding;
@@ -84,7 +83,7 @@ final class FoldedRows implements AutoCloseable {
    * @param sameKey whether it has the key of the row before it
    */
   boolean add(Chunk chunk, int row, boolean sameKey) {
-    if (waiting.rows() >= MAX_WAITING) {
+    if (Threshold.MERGE_WAITING_ROWS.isReachedBy(waiting.rows())) {
       return false;
     }
     if (folding.grouping().begins(chunk, row, sameKey) || ended) {

@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.merge.run.KeyRanges.Input;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.KeyPrefixes;
@@ -17,8 +18,6 @@ import java.util.TreeMap;
  * DistinctKeys distinct}.
  */
 final class LoneGranules {
-  /** A shorter stretch of such granules is merged with its neighbours. */
-  static final int MIN_ROWS = 1 << 15;
 
   private final List<Input> inputs;
 
@@ -53,7 +52,8 @@ final class LoneGranules {
   static List<Stretch> of(List<Input> inputs, KeyRanges keys, DistinctKeys distinct)
       throws IOException {
     List<Stretch> whole = List.of(new Stretch(inputs, false));
-    if (inputs.stream().allMatch(input -> input.part().rowCount() < MIN_ROWS)
+    if (inputs.stream()
+            .allMatch(input -> !Threshold.FINAL_LONE_ROWS.isReachedBy(input.part().rowCount()))
         || (inputs.size() > 1 && keys.keyLength() == 0)) {
       return whole;
     }
@@ -145,7 +145,7 @@ final class LoneGranules {
           stretch.stream()
               .mapToLong(granule -> inputs.get(granule.input()).part().rowsIn(granule.number()))
               .sum();
-      if (rows < MIN_ROWS) {
+      if (!Threshold.FINAL_LONE_ROWS.isReachedBy(rows)) {
         stretch.forEach(granule -> lone.get(granule.input()).clear(granule.number()));
       }
       from += stretch.size();

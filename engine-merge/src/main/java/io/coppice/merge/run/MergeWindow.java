@@ -1,6 +1,7 @@
 package io.coppice.merge.run;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.sort.RadixSort;
 import io.coppice.expression.vector.Selection;
 import java.util.ArrayList;
@@ -22,9 +23,6 @@ final class MergeWindow implements AutoCloseable {
    * The rows of a source keep their order even if a part is not sorted, because vertical merges rely
    * on that. Rows are never said to have one key unless they do.
    */
-
-  /** More slices are sorted by radix, which costs the same for any number of them. */
-  private static final int MAX_MERGED_SLICES = 4;
 
   /** Values that have no exact long are ranked if their runs have so many rows on average. */
   private static final int MIN_RANKED_RUN = 16;
@@ -128,7 +126,7 @@ final class MergeWindow implements AutoCloseable {
     }
     Selection.fillWithAll(sorted, size);
     boolean exact = pack(size);
-    if (sliceCount > MAX_MERGED_SLICES && slicesAscend()) {
+    if (Threshold.MERGE_SLICES.isExceededBy(sliceCount) && slicesAscend()) {
       radix.sort(sorted, 0, size, packed);
     } else {
       System.arraycopy(starts, 0, runStarts, 0, sliceCount + 1);

@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -58,9 +59,6 @@ final class SortedMerge implements AutoCloseable {
 
   private int firstSource;
 
-  /** A window has about so many rows. */
-  private static final int WINDOW_ROWS = 1 << 13;
-
   private final MergeWindow window;
 
   /** The next row of the window. */
@@ -117,7 +115,7 @@ final class SortedMerge implements AutoCloseable {
     this.order = order;
     this.form = form;
     this.window = new MergeWindow(order, sources.size());
-    this.sliceRows = WINDOW_ROWS;
+    this.sliceRows = Threshold.MERGE_WINDOW_ROWS.size();
     this.fold = fold;
     this.made = folding.map(f -> new FoldedRows(columns, f, form, allocator));
     this.trails = List.copyOf(trails);
@@ -257,12 +255,12 @@ final class SortedMerge implements AutoCloseable {
       return false;
     }
     long rows = cutSlices();
-    while (rows > 2 * WINDOW_ROWS && sliceRows > 1) {
-      sliceRows = (int) Math.max(1, sliceRows * (long) WINDOW_ROWS / rows);
+    while (rows > 2 * Threshold.MERGE_WINDOW_ROWS.size() && sliceRows > 1) {
+      sliceRows = (int) Math.max(1, sliceRows * (long) Threshold.MERGE_WINDOW_ROWS.size() / rows);
       rows = cutSlices();
     }
-    if (rows < WINDOW_ROWS / 2) {
-      sliceRows = Math.min(WINDOW_ROWS, 2 * sliceRows);
+    if (rows < Threshold.MERGE_WINDOW_ROWS.size() / 2) {
+      sliceRows = Threshold.MERGE_WINDOW_ROWS.cap(2 * sliceRows);
     }
     Arrays.sort(line, 0, inWindow);
     for (int i = 0; i < inWindow; i++) {

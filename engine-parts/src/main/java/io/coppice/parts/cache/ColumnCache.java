@@ -1,6 +1,7 @@
 package io.coppice.parts.cache;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.parts.expression.Values;
 import java.lang.ref.ReferenceQueue;
@@ -17,8 +18,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Columns of parts that were decoded before, kept on the heap as {@link CompactColumn}s. A column
- * is divided into <b>segments</b> of about {@link #SEGMENT_ROWS} rows. They enter one by one, and
- * leave in <b>chunks</b> of neighbours.
+ * is divided into <b>segments</b> of about {@link Threshold#CACHE_SEGMENT_ROWS} rows. They enter
+ * one by one, and leave in <b>chunks</b> of neighbours.
  *
  * <p>Time is counted in scans, and all scans of a statement count as one. A segment enters when a
  * second scan reads it. It may displace only chunks that no scan has used since its own previous
@@ -32,8 +33,6 @@ import java.util.function.LongSupplier;
  * retired}. Thread-safe.
  */
 public final class ColumnCache implements Heap.Cache {
-  /** A segment has the granules that begin within so many rows. */
-  public static final int SEGMENT_ROWS = 8192;
 
   private static final int CHUNK_SEGMENTS = 64;
 
@@ -76,7 +75,7 @@ public final class ColumnCache implements Heap.Cache {
     private long scan;
   }
 
-  private record Key(CachedPart part, Object column, int chunk) {}
+  private record Key(CachedPart part, Object column, int segmentRows, int chunk) {}
 
   private record Content(AtomicReferenceArray<Segment> segments, Set<Values> dictionaries) {}
 
@@ -156,7 +155,10 @@ public final class ColumnCache implements Heap.Cache {
 
     private Chunk chunkOf(int segment) {
       if (chunk == null || chunk.key.chunk() != segment / CHUNK_SEGMENTS) {
-        chunk = use(new Key(part, name, segment / CHUNK_SEGMENTS), scan);
+        chunk =
+            use(
+                new Key(part, name, Threshold.CACHE_SEGMENT_ROWS.size(), segment / CHUNK_SEGMENTS),
+                scan);
       }
       return chunk;
     }

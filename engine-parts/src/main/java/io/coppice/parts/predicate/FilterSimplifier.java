@@ -3,6 +3,7 @@ package io.coppice.parts.predicate;
 import static io.coppice.parts.predicate.Predicate.Constant.FALSE;
 import static io.coppice.parts.predicate.Predicate.Constant.TRUE;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -34,8 +35,6 @@ public final class FilterSimplifier {
    *   - A condition on toYear(x) or toYYYYMM(x) gets the bounds of x beside it.
    *   - Junctions merges the operands of AND and OR.
    */
-
-  private static final int MAX_TUPLES = 200;
 
   private static final Set<String> FINITE = Set.of("plus", "minus", "multiply", "divide");
 
@@ -258,7 +257,7 @@ public final class FilterSimplifier {
     if (rows.size() < members.size()) {
       return in;
     }
-    if (rows.size() <= MAX_TUPLES) {
+    if (!Threshold.FILTER_TUPLES.isExceededBy(rows.size())) {
       // A tuple with a NULL is not found, so it passes NOT IN.
       boolean nulls =
           subjects.stream()

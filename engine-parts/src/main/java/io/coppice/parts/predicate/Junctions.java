@@ -3,6 +3,7 @@ package io.coppice.parts.predicate;
 import static io.coppice.parts.predicate.Predicate.Constant.FALSE;
 import static io.coppice.parts.predicate.Predicate.Constant.TRUE;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.predicate.Predicate.Compare;
@@ -23,8 +24,6 @@ import java.util.stream.Stream;
  * {@code x != 5} may each hold, but never both. Confined to one thread.
  */
 final class Junctions {
-  /** The most constants of a set, times the conditions, that are tried one by one. */
-  private static final int MAX_TRIALS = 2000;
 
   private final FilterCompiler compiler;
 
@@ -122,7 +121,9 @@ final class Junctions {
                 : parts.stream().filter(part -> mentions(part.expression(), subject)))
             .filter(part -> !part.equals(equality.whole()))
             .toList();
-    if (others.isEmpty() || (long) others.size() * equality.constants().size() > MAX_TRIALS) {
+    if (others.isEmpty()
+        || Threshold.FILTER_TRIALS.isExceededBy(
+            (long) others.size() * equality.constants().size())) {
       return parts;
     }
     List<Expression> kept = new ArrayList<>();

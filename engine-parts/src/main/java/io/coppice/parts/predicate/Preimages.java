@@ -1,5 +1,6 @@
 package io.coppice.parts.predicate;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.Choices;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
@@ -25,8 +26,6 @@ import java.util.stream.Stream;
  * be an integer of up to 64 bits, a Date or a DateTime. Confined to one thread.
  */
 final class Preimages {
-  /** The searches for one filter, so that a long IN list does not slow down planning. */
-  private static final int MAX_SEARCHES = 32;
 
   /** Enough for a few turns or overflows in 64 bits, each of which takes 128 steps. */
   private static final int MAX_STEPS = 500;
@@ -50,7 +49,7 @@ final class Preimages {
 
   /** A condition on the column that every row fulfils that passes the comparison. */
   Optional<Predicate> of(Compare compare) {
-    return known.size() < MAX_SEARCHES || known.containsKey(compare)
+    return !Threshold.FILTER_SEARCHES.isReachedBy(known.size()) || known.containsKey(compare)
         ? known.computeIfAbsent(compare, this::solve)
         : Optional.empty();
   }

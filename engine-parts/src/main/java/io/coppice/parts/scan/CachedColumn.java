@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
@@ -22,8 +23,6 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * as the part's files have them. Confined to one thread.
  */
 final class CachedColumn {
-  /** A segment with more rows has a granule that is too large to be a batch in a core's cache. */
-  private static final int MAX_ROWS = 1 << 17;
 
   /** The most memory for reading a segment. One that needs more is not cached. */
   private static final long MAX_READING_BYTES = 64 << 20;
@@ -87,7 +86,8 @@ final class CachedColumn {
   BatchColumn admit(GranuleReader.Task task, Reading files, BatchMemory memory) throws IOException {
     GranuleReader.Task whole = task.wholeSegment();
     int rows = whole.rows();
-    if (rows > MAX_ROWS || !segments.admits(task.segment(), (long) (rowBytes * rows))) {
+    if (Threshold.CACHE_LARGE_SEGMENT_ROWS.isExceededBy(rows)
+        || !segments.admits(task.segment(), (long) (rowBytes * rows))) {
       return null;
     }
     long before = counters.uncompressedBytes;

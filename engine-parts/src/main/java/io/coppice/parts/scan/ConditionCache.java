@@ -3,6 +3,7 @@ package io.coppice.parts.scan;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.check.Internal;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.call.AddedFunctions;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
@@ -21,8 +22,6 @@ import java.util.Optional;
  */
 @Internal
 public final class ConditionCache {
-  /** Smaller parts are read as quickly, and are soon merged. */
-  private static final int MIN_GRANULES = 64;
 
   private static final int MAX_CHARS = 1 << 16;
 
@@ -87,7 +86,7 @@ public final class ConditionCache {
     /** What is known of a part; empty if the condition sees more than the part's own files. */
     Optional<Granules> of(LoadedPart part) {
       boolean stored =
-          part.granuleCount() >= MIN_GRANULES
+          Threshold.CACHE_CONDITION_GRANULES.isReachedBy(part.granuleCount())
               && !part.masked()
               && columns.stream().allMatch(column -> column.isStoredIn(part));
       return stored

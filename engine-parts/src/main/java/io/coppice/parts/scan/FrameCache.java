@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.coppice.base.check.Threshold;
 import java.util.Optional;
 
 /**
@@ -14,9 +15,6 @@ public final class FrameCache {
   static final FrameCache NONE = new FrameCache(0);
 
   private static final int MAX_GRANULES = 4;
-
-  /** Smaller files belong to parts that are soon merged. */
-  private static final long MIN_FILE_BYTES = 1 << 20;
 
   private record Key(Object part, String file, long offset) {}
 
@@ -48,7 +46,7 @@ public final class FrameCache {
   }
 
   boolean serves(long fileBytes) {
-    return limitBytes > 0 && fileBytes >= MIN_FILE_BYTES;
+    return limitBytes > 0 && Threshold.CACHE_FRAME_FILE_BYTES.isReachedBy(fileBytes);
   }
 
   boolean takes(int contentBytes) {

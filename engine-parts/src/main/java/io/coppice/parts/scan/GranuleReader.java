@@ -1,6 +1,7 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -50,9 +51,6 @@ final class GranuleReader implements AutoCloseable {
 
   private static final ColumnPlan EXISTS = ColumnPlan.stored(ROW_EXISTS, PlainType.UINT8);
 
-  /** Outside the cache, rows are selected in pieces of up to this size, to bound their heap. */
-  private static final int MAX_PIECE_ROWS = 1 << 17;
-
   /** Granules of one part to be read as one batch. */
   record Task(VirtualColumns.Place place, List<GranuleRange> ranges) {
     LoadedPart part() {
@@ -73,7 +71,7 @@ final class GranuleReader implements AutoCloseable {
     }
 
     private int segmentOf(int granule) {
-      return (int) (part().granuleStart(granule) / ColumnCache.SEGMENT_ROWS);
+      return (int) Threshold.CACHE_SEGMENT_ROWS.timesIn(part().granuleStart(granule));
     }
 
     boolean isInOneSegment() {
@@ -87,7 +85,7 @@ final class GranuleReader implements AutoCloseable {
     }
 
     private int firstGranule(int segment) {
-      long row = (long) segment * ColumnCache.SEGMENT_ROWS;
+      long row = (long) segment * Threshold.CACHE_SEGMENT_ROWS.size();
       if (row >= part().granuleStart(part().granuleCount())) {
         return part().granuleCount();
       }
@@ -265,7 +263,7 @@ final class GranuleReader implements AutoCloseable {
     try {
       for (FieldVector vector : vectors) {
         if (!keepsCodes || !plans.get(vector.getName()).type().isLowCardinality()) {
-          reserve(vector, Math.min(task.rows(), MAX_PIECE_ROWS));
+          reserve(vector, Threshold.SCAN_PIECE_ROWS.cap(task.rows()));
         }
       }
       return collect(pieces, schema, new CollectedBatch(schema, vectors, types));
@@ -323,7 +321,9 @@ final class GranuleReader implements AutoCloseable {
     if (kept.caches(task.part())) {
       return task.bySegment();
     }
-    return selects(task) && !task.part().remote() ? task.slices(MAX_PIECE_ROWS) : List.of(task);
+    return selects(task) && !task.part().remote()
+        ? task.slices(Threshold.SCAN_PIECE_ROWS.size())
+        : List.of(task);
   }
 
   /** Makes room for rows. Strings get only one byte each, because they may need no more. */

@@ -3,6 +3,7 @@ package io.coppice.parts.scan;
 import static io.coppice.parts.predicate.FilterCompiler.cast;
 import static io.coppice.parts.predicate.FilterCompiler.replace;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -57,8 +58,6 @@ final class KeyCondition {
    * A NULL fulfils no condition but IS NULL; whichever way a condition on it is counted here, its opposite is
    * counted the other way, so that AND, OR and NOT leave no row out.
    */
-
-  private static final int MAX_SET_ELEMENTS = 4096;
 
   /** Remainders of dividing by it fit into a byte, signed or not. */
   private static final BigInteger MAX_DIVISOR = BigInteger.valueOf(128);
@@ -486,7 +485,7 @@ final class KeyCondition {
     if (sorted != null) {
       return bound -> sorted.ask(bound.values.get(key), bound.box, key);
     }
-    return members.size() > MAX_SET_ELEMENTS
+    return Threshold.KEY_SET_MEMBERS.isExceededBy(members.size())
         ? UNKNOWN
         : BlockCondition.any(binder.equalities(in).stream().map(this::condition).toList());
   }

@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
@@ -19,8 +20,6 @@ import org.apache.arrow.vector.FieldVector;
  * binary search. Immutable.
  */
 final class KeyMembers {
-  /** A shorter list is as quickly asked member by member. */
-  private static final int FEWEST = 8;
 
   /** Each member as bytes whose order without sign is the key's. */
   private final byte[][] members;
@@ -36,7 +35,7 @@ final class KeyMembers {
   /** The members, if they are literals of the key's own kind and the key has no NULL. */
   static Optional<KeyMembers> of(DataType key, List<Expression> elements) {
     DataType type = key.withoutLowCardinality();
-    if (elements.size() < FEWEST) {
+    if (!Threshold.KEY_SORTED_MEMBERS.isReachedBy(elements.size())) {
       return Optional.empty();
     }
     if (type == PlainType.STRING

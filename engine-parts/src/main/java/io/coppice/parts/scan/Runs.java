@@ -1,10 +1,10 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.stream.DirectMemory;
@@ -277,7 +277,8 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   @Internal
   public Runs<S> costing(long moreRowNanos) {
     rowNanos += moreRowNanos;
-    long minRows = Math.max(ColumnCache.SEGMENT_ROWS, MIN_RUN_NANOS / Math.max(1, rowNanos));
+    long minRows =
+        Math.max(Threshold.CACHE_SEGMENT_ROWS.size(), MIN_RUN_NANOS / Math.max(1, rowNanos));
     if (tasks.size() < SHARE && 2 * minRows <= Scan.DEFAULT_BATCH_ROWS) {
       tasks = tasks.stream().flatMap(step -> step.slices((int) minRows)).toList();
     }

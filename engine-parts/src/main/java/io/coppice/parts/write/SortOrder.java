@@ -1,6 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.sort.MultiKeySort;
 import io.coppice.base.sort.StringWords;
 import io.coppice.language.type.DataType;
@@ -28,8 +29,6 @@ public final class SortOrder {
    * (NULL flags, halves of wide integers and the first eight bytes of strings among them), longer strings as
    * sequences of words, and the rest as comparers of two rows. MultiKeySort sorts by these levels.
    */
-
-  private static final int JOIN_FROM = 1024;
 
   /** Candidates are looked for among so many times the rows that are wanted. */
   private static final int MAX_CANDIDATES = 8;
@@ -170,7 +169,7 @@ public final class SortOrder {
    */
   private static List<Level> joined(List<Level> given, int rows) {
     List<Level> levels = new ArrayList<>(given);
-    if (rows < JOIN_FROM
+    if (!Threshold.SORT_JOINED_KEY_ROWS.isReachedBy(rows)
         || levels.size() < 2
         || !(levels.get(0) instanceof Longs first)
         || sorted(levels.subList(0, 1), rows)) {

@@ -1,6 +1,7 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.SharedExecutor;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -29,9 +30,6 @@ import java.util.function.UnaryOperator;
 public final class Workers {
   /** Everything is done by the thread that asks, piece after piece. */
   public static final Workers NONE = new Workers(Runnable::run, 1);
-
-  /** Values below which handing work over costs more than it saves. */
-  private static final long WORTH_VALUES = 1 << 15;
 
   /** A thread that waits looks so often whether it should work itself. */
   private static final long POLL_MILLIS = 5;
@@ -85,7 +83,7 @@ public final class Workers {
 
   /** These for a job over so many values, or none when it is too small for them. */
   public Workers forValues(long values) {
-    return values < WORTH_VALUES ? NONE : this;
+    return Threshold.THREAD_VALUES.isReachedBy(values) ? this : NONE;
   }
 
   /** Begins something that the caller ends with {@link #end}. */

@@ -1,6 +1,7 @@
 package io.coppice.query.analyze;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -52,8 +53,6 @@ import java.util.function.UnaryOperator;
  * sets take counts against the memory budget until this is closed.
  */
 public final class Subqueries implements AutoCloseable {
-  /** A larger set of IN stays a hash set, however large the table is. */
-  private static final int MAX_CONSTANTS = 4096;
 
   private static final Map<String, String> SHARD_SCALARS =
       Map.of("shardNum", "_shard_num", "shardCount", "_shard_count");
@@ -73,7 +72,7 @@ public final class Subqueries implements AutoCloseable {
   private long heldBytes;
   private Optional<Analysis> owner = Optional.empty();
   private boolean dependsOnStatement;
-  private LongSupplier maxConstants = () -> MAX_CONSTANTS;
+  private LongSupplier maxConstants = Threshold.SET_LIST_MEMBERS::size;
 
   /** The expressions that stay as written, because the query is rewritten and planned again. */
   public enum Left {
@@ -106,7 +105,9 @@ public final class Subqueries implements AutoCloseable {
   Subqueries over(Relation from) {
     if (from instanceof TableSource table) {
       maxConstants =
-          () -> Math.min(MAX_CONSTANTS, Math.max(SetOperand.FEW_CONSTANTS, table.granuleCount()));
+          () ->
+              Threshold.SET_LIST_MEMBERS.cap(
+                  Threshold.SET_SHORT_LIST_MEMBERS.orMore(table.granuleCount()));
     }
     return this;
   }

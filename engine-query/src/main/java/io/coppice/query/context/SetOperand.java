@@ -16,8 +16,6 @@ import java.util.stream.IntStream;
  * thread.
  */
 public final class SetOperand {
-  /** A list of this size costs little to analyse, however small the table is. */
-  public static final int FEW_CONSTANTS = 256;
 
   private static final int MAX_CONSTANT_BYTES = 1 << 20;
 

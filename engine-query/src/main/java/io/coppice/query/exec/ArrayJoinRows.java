@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -28,7 +29,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * batch is of bounded size.
  */
 public final class ArrayJoinRows extends ColumnRows {
-  private static final long BATCH_BYTES = 16 << 20;
 
   private final Rows from;
   private final List<OutputColumn> columns;
@@ -136,7 +136,8 @@ public final class ArrayJoinRows extends ColumnRows {
       kept.add(input.column(columns.get(i).name()));
     }
     long rowBytes = BatchColumn.vectorBytes(kept) / Math.max(1, rowCount) + 1;
-    mostRows = (int) Math.max(1, Math.min(batchRows, BATCH_BYTES / rowBytes));
+    mostRows =
+        (int) Math.max(1, Threshold.JOIN_ARRAY_BATCH_BYTES.cap(batchRows * rowBytes) / rowBytes);
     return true;
   }
 

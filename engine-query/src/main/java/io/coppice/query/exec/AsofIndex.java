@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -18,12 +19,13 @@ import org.apache.arrow.memory.BufferAllocator;
  * column. The rows themselves do not move. Any thread may probe it.
  */
 final class AsofIndex implements AutoCloseable {
-  private static final int PIECE_ROWS = 1 << 17;
 
   /**
    * The last results for so many keys are remembered, since left rows often come in order of time.
    */
   private static final int RECENT_KEYS = 1024;
+
+  private final int pieceRows = Threshold.JOIN_ASOF_PIECE_ROWS.size();
 
   private static final SortKey ASCENDING = new SortKey(0, false, false);
 
@@ -67,7 +69,7 @@ final class AsofIndex implements AutoCloseable {
 
     this.keyMemory = new BatchMemory(resources.allocator());
     Workers workers = resources.workers().forValues(rows);
-    Piece[] pieces = new Piece[(rows + PIECE_ROWS - 1) / PIECE_ROWS];
+    Piece[] pieces = new Piece[(rows + pieceRows - 1) / pieceRows];
     Cancellation cancellation = resources.read().cancellation();
     JoinKeys present = JoinKeys.ofRight(spec, all, keyMemory);
     workers.each(
@@ -78,13 +80,13 @@ final class AsofIndex implements AutoCloseable {
               number(
                   all,
                   present,
-                  i * PIECE_ROWS,
-                  Math.min(PIECE_ROWS, rows - i * PIECE_ROWS),
+                  i * pieceRows,
+                  Threshold.JOIN_ASOF_PIECE_ROWS.cap(rows - i * pieceRows),
                   resources.allocator());
         });
     Block distinct = place(pieces, resources.allocator());
-    workers.each(pieces.length, i -> list(pieces[i], i * PIECE_ROWS));
-    workers.each(pieces.length, i -> sortKeysFrom(i * PIECE_ROWS, cancellation));
+    workers.each(pieces.length, i -> list(pieces[i], i * pieceRows));
+    workers.each(pieces.length, i -> sortKeysFrom(i * pieceRows, cancellation));
     index =
         new JoinIndex(
             new JoinKeys(
@@ -170,7 +172,7 @@ final class AsofIndex implements AutoCloseable {
     int key = Arrays.binarySearch(starts, place);
     key = key < 0 ? -key - 1 : key; // among equal starts, only the last key has rows
 
-    for (; key < starts.length - 1 && starts[key] < place + PIECE_ROWS; key++) {
+    for (; key < starts.length - 1 && starts[key] < place + pieceRows; key++) {
       cancellation.check();
       sort(starts[key], starts[key + 1]);
     }

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -20,7 +21,6 @@ import java.util.concurrent.ConcurrentLinkedDeque;
  * are many or large, and {@linkplain PartitionedStates partitioned} from then on.
  */
 final class ChainStates extends PartitioningStates {
-  private static final int MAX_GROUPS = 100_000;
 
   // One thread merges the states of runs. That is too much work if runs have many groups of few
   // rows.
@@ -72,7 +72,7 @@ final class ChainStates extends PartitioningStates {
   private boolean areMany(long limit) {
     return grouping.keyed()
         && few.count() > 0
-        && (few.count() > MAX_GROUPS || few.sizeBytes() > limit / 4);
+        && (Threshold.GROUP_MANY_IN_CHAIN.isExceededBy(few.count()) || few.sizeBytes() > limit / 4);
   }
 
   private void chooseBits(long limit) {
@@ -249,8 +249,8 @@ final class ChainStates extends PartitioningStates {
           return true;
         }
         boolean mergesMuch =
-            runs.rowCount() > MAX_GROUPS
-                && few.count() > GroupStates.FEWEST_UNREPEATED
+            Threshold.GROUP_MANY_IN_CHAIN.isExceededBy(runs.rowCount())
+                && Threshold.GROUP_UNREPEATED.isExceededBy(few.count())
                 && groups > (long) MAX_RUN_GROUPS * round
                 && groups > (few.rowCount() - rowsBefore) / MIN_ROWS_OF_GROUP;
         if (mergesMuch || areMany(limit)) {

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.CodedValues;
@@ -21,10 +22,6 @@ import java.util.Objects;
  * thread at a time.
  */
 final class DirectGroups {
-  private static final int MAX_PLACES = 1 << 18;
-
-  /** Fewer rows do not pay for the array. */
-  private static final int MIN_ROWS = 64;
 
   /** So many batches go to the hash table behind one whose bounds are too wide. */
   private static final int SKIPPED_BATCHES = 15;
@@ -89,7 +86,7 @@ final class DirectGroups {
 
   /** The groups of rows, in an array that is used again; null if their keys lie too far apart. */
   int[] of(List<BatchColumn> keys, int rows, Lookup lookup) {
-    if (rowsSeen < MIN_ROWS || skipped-- > 0) {
+    if (!Threshold.GROUP_DIRECT_ROWS.isReachedBy(rowsSeen) || skipped-- > 0) {
       return null;
     }
     skipped = 0;
@@ -138,7 +135,9 @@ final class DirectGroups {
     boolean nullable = types.get(key).withoutLowCardinality().nullable();
     Domain ofValues = new Domain(numbers(column, key).buffer().bounds(), null, nullable);
     // Bounds outlast a dictionary, so they are preferred.
-    return ofCodes != null && ofValues.size() > MAX_GAP * Math.max(ofCodes.size(), MIN_ROWS)
+    return ofCodes != null
+            && ofValues.size()
+                > MAX_GAP * Math.max(ofCodes.size(), Threshold.GROUP_DIRECT_ROWS.size())
         ? ofCodes
         : ofValues;
   }
@@ -170,7 +169,7 @@ final class DirectGroups {
     }
     // Dictionaries that come and go do not pay for a large table.
     long most = replaced ? Math.max(rowsServed, rows) : 16 * rowsSeen;
-    most = Math.min(MAX_PLACES, most);
+    most = Threshold.GROUP_DIRECT_PLACES.cap(most);
     // A sorted key leaves its old values behind, and then a smaller table is cleared sooner.
     boolean widens = size(widened) <= Math.min(most, Math.max(1 << 12, 4 * size(needed)));
     domains = widens ? widened : size(needed) <= most ? needed : null;

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -8,7 +9,6 @@ import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
-import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -69,8 +69,6 @@ public final class Feed implements AutoCloseable {
 
   /** The rows of one run. */
   public static final class Collected implements BatchSink {
-    /** A piece with so many rows is a block by itself, so that it is copied once. */
-    private static final int MIN_BLOCK_ROWS = 4096;
 
     private final List<DataType> types;
     private final BufferAllocator allocator;
@@ -98,13 +96,14 @@ public final class Feed implements AutoCloseable {
 
     @Override
     public void addColumns(ColumnBatch piece) {
-      if (piece.rows() >= MIN_BLOCK_ROWS) {
+      if (Threshold.SORT_WHOLE_PIECE_ROWS.isReachedBy(piece.rows())) {
         endBatch();
         blocks.add(Block.copyOf(types, piece.columns(), 0, piece.rows()).countedBy(allocator));
         return;
       }
       open.append(piece.columns(), piece.rows());
-      if (open.rows() >= Scan.DEFAULT_BATCH_ROWS) { // a join may make any number of rows of a batch
+      // A join may make any number of rows of a batch.
+      if (Threshold.SCAN_BATCH_ROWS.isReachedBy(open.rows())) {
         endBatch();
       }
     }

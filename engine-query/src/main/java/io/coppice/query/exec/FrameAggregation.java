@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBuffer;
@@ -23,7 +24,6 @@ import org.apache.arrow.memory.BufferAllocator;
  * same row. Every state gets its rows in their order.
  */
 final class FrameAggregation implements AutoCloseable {
-  private static final int MAX_FRAMES = 1024;
 
   /** The most rows that frames which are worked off together add one by one. */
   private static final int MAX_OWN_ROWS = 4096;
@@ -37,8 +37,8 @@ final class FrameAggregation implements AutoCloseable {
   private final Reserved reserved;
   private final Runnable check;
   private final BufferAllocator allocator;
-  private final int[] frameStarts = new int[MAX_FRAMES];
-  private final int[] frameEnds = new int[MAX_FRAMES];
+  private final int[] frameStarts = new int[Threshold.WINDOW_FRAMES.size()];
+  private final int[] frameEnds = new int[Threshold.WINDOW_FRAMES.size()];
   private final int[] listed = new int[MAX_OWN_ROWS];
   private final int[] groups = new int[MAX_OWN_ROWS];
   private Aggregator shared;
@@ -72,8 +72,8 @@ final class FrameAggregation implements AutoCloseable {
       long sizes = 0;
       long most =
           shared == null
-              ? MAX_FRAMES
-              : Math.min(MAX_FRAMES, 1 + COPIES_BYTES / (1 + shared.heapBytes()));
+              ? Threshold.WINDOW_FRAMES.size()
+              : Threshold.WINDOW_FRAMES.cap(1 + COPIES_BYTES / (1 + shared.heapBytes()));
       for (end = first; end < starts.length; end++) {
         int stop = Math.max(starts[end], ends[end]);
         if (count == 0 || starts[end] != frameStarts[count - 1] || stop != frameEnds[count - 1]) {

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.Selection;
 import java.util.Arrays;
 
@@ -11,11 +12,7 @@ import java.util.Arrays;
  */
 final class GroupOrder {
   private static final int MAX_GROUPS = 32;
-  private static final int MIN_ROWS = 1024;
   private static final int MAX_ROWS = 1 << 14;
-
-  /** So many rows show whether the groups are mixed. */
-  private static final int SAMPLE_ROWS = 256;
 
   /** The rows of each group, with room for all rows in each. */
   private int[] lists = new int[0];
@@ -25,14 +22,17 @@ final class GroupOrder {
 
   /** Whether ordering so many rows costs less than it spares. */
   static boolean pays(int[] groups, int rows, int groupCount) {
-    if (groupCount > MAX_GROUPS || rows < MIN_ROWS || rows > MAX_ROWS) {
+    if (groupCount > MAX_GROUPS
+        || !Threshold.GROUP_ORDERED_ROWS.isReachedBy(rows)
+        || rows > MAX_ROWS) {
       return false;
     }
+    int sampleRows = Threshold.GROUP_ORDERED_ROWS.size() / 4;
     int changes = 0;
-    for (int row = 1; row < SAMPLE_ROWS; row++) {
+    for (int row = 1; row < sampleRows; row++) {
       changes += groups[row] == groups[row - 1] ? 0 : 1;
     }
-    return changes > SAMPLE_ROWS / 32;
+    return changes > sampleRows / 32;
   }
 
   /** The rows in the order of their groups; valid until the next call. */

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -22,7 +23,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * together in the order of the rows, so that float sums do not depend on threads.
  */
 public final class GroupRows implements Rows {
-  private static final int RUN_ROWS = 8192;
 
   /** An aggregate function and what it is applied to. */
   public record Aggregate(
@@ -148,7 +148,7 @@ public final class GroupRows implements Rows {
       return all.many.runs(schema);
     }
     GroupStates few = states.get();
-    if (few.count() < 2 * RUN_ROWS) {
+    if (Threshold.GROUP_RESULT_RUN_ROWS.timesIn(few.count()) < 2) {
       return Optional.empty();
     }
     Block finished = few.results();
@@ -159,11 +159,18 @@ public final class GroupRows implements Rows {
           @Override
           public Run next() {
             int first = row;
-            int end = Math.min(finished.rows(), first + RUN_ROWS);
+            int end = Math.min(finished.rows(), first + Threshold.GROUP_RESULT_RUN_ROWS.size());
             row = end;
             return first == end
                 ? null
-                : sink -> finished.giveTo(sink, schema, first, end, RUN_ROWS, few.allocator());
+                : sink ->
+                    finished.giveTo(
+                        sink,
+                        schema,
+                        first,
+                        end,
+                        Threshold.GROUP_RESULT_RUN_ROWS.size(),
+                        few.allocator());
           }
 
           @Override

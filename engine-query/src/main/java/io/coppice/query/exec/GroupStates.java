@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -30,14 +31,10 @@ public final class GroupStates implements BatchSink {
   /** The first runs of a scan show whether it has few groups. */
   private static final int TRIAL_RUNS = 2;
 
-  /** Groups that each of the first batches of those runs may add, and still be few. */
-  private static final int[] TRIAL_GROUPS = {24_000, 40_000};
-
-  /** Or more than this by the last of those batches, if most rows have a group of their own. */
-  static final int FEWEST_UNREPEATED = 6_000;
-
-  /** Or more than this, if the last of those batches adds nearly as many as the first. */
-  private static final int MIN_GROWING = 20_000;
+  /** The most groups after each of the first batches of such a run. */
+  private static final Threshold[] TRIAL_GROUPS = {
+    Threshold.GROUP_FIRST_TRIAL, Threshold.GROUP_SECOND_TRIAL
+  };
 
   private final Grouping grouping;
   private final BufferAllocator allocator;
@@ -189,17 +186,20 @@ public final class GroupStates implements BatchSink {
 
   /** The group of each row; null if the trial has found too many. */
   private int[] groupsOf(List<BatchColumn> keys, int rows) {
-    int most = trialBatch < TRIAL_GROUPS.length ? TRIAL_GROUPS[trialBatch] : Integer.MAX_VALUE;
+    boolean tried = trialBatch < TRIAL_GROUPS.length;
+    int most = tried ? TRIAL_GROUPS[trialBatch].size() : Integer.MAX_VALUE;
     int[] of = groups == null ? Aggregator.oneGroup(rows) : groups.of(keys, rows, most, memory);
-    full |= count() > most;
-    return count() > most ? null : of;
+    boolean many = tried && TRIAL_GROUPS[trialBatch].isExceededBy(count());
+    full |= many;
+    return many ? null : of;
   }
 
   /** The trial counts the groups of whole batches that have rows. */
   @Override
   public void endBatch() {
     if (trialBatch < TRIAL_GROUPS.length && rowCount != rowsBeforeBatch) {
-      boolean keepsGrowing = count() > MIN_GROWING && count() > 1.6 * groupsBeforeBatch;
+      boolean keepsGrowing =
+          Threshold.GROUP_GROWING.isExceededBy(count()) && count() > 1.6 * groupsBeforeBatch;
       full |= ++trialBatch == TRIAL_GROUPS.length && (keepsGrowing || hasFewRepeats());
       repeatsOften = keepsGrowing && count() < rowCount / 3;
       groupsBeforeBatch = count();
@@ -214,7 +214,7 @@ public final class GroupStates implements BatchSink {
 
   /** Whether most of many rows have a group of their own. */
   boolean hasFewRepeats() {
-    return count() > Math.max(FEWEST_UNREPEATED, rowCount / 2);
+    return count() > rowCount / 2 && Threshold.GROUP_UNREPEATED.isExceededBy(count());
   }
 
   private int[] groupsOfStates(Block keys) {

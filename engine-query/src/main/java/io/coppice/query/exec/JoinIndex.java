@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.hash.IntHash;
 import io.coppice.base.table.LongTable;
@@ -27,9 +28,6 @@ final class JoinIndex {
   private static final long FEW_BITS = 1 << 23;
   private static final int MAX_TABLES = 16;
   private static final int MAX_TABLE_ROWS = 1 << 27;
-
-  /** The tables of so many rows stay in a core's cache. */
-  private static final int CACHED_ROWS = 1 << 14;
 
   private static final int PIECE_ROWS = 16 * JoinKeys.BLOCK;
 
@@ -124,7 +122,9 @@ final class JoinIndex {
       }
     }
     long range = low > high ? 0 : high - low;
-    if (range < 0 || range > Math.max(FEW_BITS, BITS_OF_ROW * words.length)) {
+    if (range < 0
+        || Threshold.JOIN_BITMAP_BITS.isExceededBy(range)
+        || range > Math.max(FEW_BITS, BITS_OF_ROW * words.length)) {
       return false;
     }
     least = low;
@@ -320,7 +320,7 @@ final class JoinIndex {
       candidates[count] = i;
       count += (int) (~(missing | -missing) >>> 63);
     }
-    if (next.length > CACHED_ROWS) {
+    if (Threshold.JOIN_CACHED_ROWS.isExceededBy(next.length)) {
       for (int c = 0; c < count; c++) {
         long hash = block[candidates[c]];
         first[at + candidates[c]] = tables[table(hash)].readAhead(hash);

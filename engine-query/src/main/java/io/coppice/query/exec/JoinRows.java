@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
@@ -35,7 +36,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * batch is of bounded size. Over a table that has spilled, that order holds for each partition.
  */
 public final class JoinRows extends ColumnRows {
-  private static final long BATCH_BYTES = 16 << 20;
 
   // A run is held as a whole. So a join has runs only if it adds few rows and bytes to a left row.
   private static final int MAX_RUN_PARTNERS = 8;
@@ -177,7 +177,12 @@ public final class JoinRows extends ColumnRows {
         table.rowBytes()
             + (long) left.columns().stream().mapToDouble(BatchColumn::rowBytes).sum()
             + 1;
-    mostPairs = (int) Math.max(1, Math.min(Math.max(batchRows, leftRows), BATCH_BYTES / pairBytes));
+    mostPairs =
+        (int)
+            Math.max(
+                1,
+                Math.min(
+                    Math.max(batchRows, leftRows), Threshold.JOIN_BATCH_BYTES.size() / pairBytes));
     if (candidates.length < leftRows) {
       candidates = Heap.ints(leftRows);
     }
@@ -408,7 +413,10 @@ public final class JoinRows extends ColumnRows {
 
   private ColumnBatch nextUnmatchedRight() throws IOException {
     check.run();
-    int most = (int) Math.max(1, Math.min(batchRows, BATCH_BYTES / table.rowBytes()));
+    int most =
+        (int)
+            Math.max(
+                1, Threshold.JOIN_BATCH_BYTES.cap(batchRows * table.rowBytes()) / table.rowBytes());
     int count = 0;
     unmatchedRight = matchedRight.nextClearBit(unmatchedRight);
     while (unmatchedRight < table.rows() && count < most) {

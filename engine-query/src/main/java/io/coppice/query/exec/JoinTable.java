@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -34,9 +35,6 @@ public final class JoinTable implements AutoCloseable {
 
   /** Rows that are still too many after so many splits have few different keys. */
   private static final int MAX_LEVELS = 4;
-
-  /** A partition of this size is not split again, however low the threshold is. */
-  private static final long FEWEST_SPLIT_BYTES = 1 << 20;
 
   /** Strings of one column must stay below 2 GiB. */
   private static final long MAX_STRING_BYTES = 1L << 30;
@@ -171,7 +169,7 @@ public final class JoinTable implements AutoCloseable {
     return rowsRead > MAX_ROWS
         || longestStrings > MAX_STRING_BYTES
         || resources.threshold().exceeded(2 * bytesRead + indexBytes)
-            && (level == 0 || 2 * bytesRead + indexBytes > FEWEST_SPLIT_BYTES);
+            && (level == 0 || Threshold.SPILL_SPLIT_BYTES.isExceededBy(2 * bytesRead + indexBytes));
   }
 
   /** The partitions of a table that did not fit in memory. Its other methods are of no use then. */

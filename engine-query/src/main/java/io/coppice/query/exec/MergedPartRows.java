@@ -1,10 +1,10 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
-import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class MergedPartRows extends BlockRows {
   @Override
   public Optional<RunSource> runs(int maxBatches) {
     return Optional.of(
-        merge.asRuns(schema, 2 * Scan.DEFAULT_BATCH_ROWS, parts.report(0).rowsChosen()));
+        merge.asRuns(schema, 2 * Threshold.SCAN_BATCH_ROWS.size(), parts.report(0).rowsChosen()));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.sort.MultiKeySort;
 import io.coppice.expression.vector.BatchMemory;
@@ -44,11 +45,7 @@ public final class MergedRows extends ColumnRows {
    * is gathered is turned round as a whole then, and sorted, which keeps the order of equal rows.
    */
 
-  private static final int MAX_GATHERED = 16_384;
   private static final int MAX_SORTED_HERE = 65_536;
-
-  /** A part that gives fewer rows in a row is mixed with others. */
-  private static final int MIN_RUN_ROWS = 32;
 
   private final PartStreams parts;
   private final List<OutputColumn> columns;
@@ -181,7 +178,7 @@ public final class MergedRows extends ColumnRows {
     }
     while (true) {
       if (large == null) {
-        if (!gather((int) Math.max(1, Math.min(MAX_GATHERED, wanted)))) {
+        if (!gather((int) Math.max(1, Threshold.SORT_GATHERED_ROWS.cap(wanted)))) {
           return held.rows() > 0 ? give() : null;
         }
         large = sorted(new LargeGroup());
@@ -255,11 +252,11 @@ public final class MergedRows extends ColumnRows {
         return !complete;
       }
       if (!full
-          && run < MIN_RUN_ROWS
-          && gathered > MIN_RUN_ROWS * queue.size()
+          && !Threshold.SORT_MIXED_RUN_ROWS.isReachedBy(run)
+          && gathered > Threshold.SORT_MIXED_RUN_ROWS.size() * queue.size()
           && !queue.isEmpty()) {
         queue.add(least);
-        takeRanges(Math.max(MIN_RUN_ROWS, gathered / queue.size()));
+        takeRanges(Math.max(Threshold.SORT_MIXED_RUN_ROWS.size(), gathered / queue.size()));
         continue;
       }
       // Once there are enough, only rows equal to the last are still taken.

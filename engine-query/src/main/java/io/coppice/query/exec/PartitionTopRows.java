@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
@@ -9,7 +10,6 @@ import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -28,8 +28,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * partitions, and each such share is a run of the result.
  */
 public final class PartitionTopRows extends ColumnRows {
-  /** A run judges by so many rows whether it drops enough. */
-  private static final int TRIAL_ROWS = 16_384;
 
   private final Rows from;
   private final Schema schema;
@@ -162,7 +160,8 @@ public final class PartitionTopRows extends ColumnRows {
       if (kept.isLarge()) {
         scatter();
       }
-      if (rowCount < TRIAL_ROWS && rowCount + piece.rows() >= TRIAL_ROWS) {
+      if (!Threshold.TOPS_TRIAL_ROWS.isReachedBy(rowCount)
+          && Threshold.TOPS_TRIAL_ROWS.isReachedBy(rowCount + piece.rows())) {
         kept.giveUpUnlessThinning(rowCount + piece.rows());
       }
       rowCount += piece.rows();
@@ -206,7 +205,8 @@ public final class PartitionTopRows extends ColumnRows {
 
   private void give(PartitionTops kept, BatchSink sink) throws IOException {
     try (Block rows = kept.take()) {
-      rows.giveTo(sink, schema, 0, rows.rows(), Scan.DEFAULT_BATCH_ROWS, resources.allocator());
+      rows.giveTo(
+          sink, schema, 0, rows.rows(), Threshold.SCAN_BATCH_ROWS.size(), resources.allocator());
     }
   }
 

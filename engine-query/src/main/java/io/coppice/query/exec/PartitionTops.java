@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -17,7 +18,6 @@ import org.apache.arrow.memory.BufferAllocator;
  * it.
  */
 final class PartitionTops implements AutoCloseable {
-  private static final int MIN_HELD_ROWS = 65_536;
   private static final long MAX_HELD_BYTES = 64 << 20;
   private static final long MAX_HEAP_BYTES = 256 << 20;
 
@@ -36,7 +36,7 @@ final class PartitionTops implements AutoCloseable {
 
   private int[] chosen = new int[0];
   private long[] words = new long[0];
-  private int compactAtRows = MIN_HELD_ROWS;
+  private int compactAtRows = Threshold.TOPS_HELD_ROWS.size();
   private boolean passesAll;
 
   /**
@@ -100,7 +100,7 @@ final class PartitionTops implements AutoCloseable {
     if (!passesAll) {
       compact();
     }
-    compactAtRows = MIN_HELD_ROWS;
+    compactAtRows = Threshold.TOPS_HELD_ROWS.size();
     return held.take();
   }
 
@@ -185,7 +185,7 @@ final class PartitionTops implements AutoCloseable {
         memory.release();
       }
     }
-    compactAtRows = Math.max(MIN_HELD_ROWS, 2 * held.rows());
+    compactAtRows = Threshold.TOPS_HELD_ROWS.orMore(2 * held.rows());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -20,8 +21,6 @@ import java.util.function.IntPredicate;
  * <p>One thread adds and flushes. Between its calls any threads may read different partitions.
  */
 final class Partitions implements AutoCloseable {
-  /** Rows of a partition are put together to batches of about so many rows, or bytes. */
-  private static final int BATCH_ROWS = 8192;
 
   private static final long BATCH_BYTES = 256 << 10;
 
@@ -186,7 +185,8 @@ final class Partitions implements AutoCloseable {
     if (heldRows == 0) {
       return;
     }
-    int most = (int) Math.max(1, Math.min(BATCH_ROWS, BATCH_BYTES * heldRows / heldBytes));
+    int most =
+        (int) Math.max(1, Threshold.SPILL_BATCH_ROWS.cap(BATCH_BYTES * heldRows / heldBytes));
     List<ColumnRanges> batch = emptyRanges();
     int filled = 0;
     for (Chunk chunk : chunks) {

@@ -1,8 +1,8 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.parts.parallel.RunSource;
-import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,7 +16,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * that are too many for a slice get a sort of their own, whose runs are handed on.
  */
 final class PresortedRuns implements RunSource, AutoCloseable {
-  private static final int MAX_SLICE_ROWS = 1 << 18;
   private static final long MAX_SLICE_BYTES = 16 << 20;
 
   private final SortedSlices slices;
@@ -63,7 +62,8 @@ final class PresortedRuns implements RunSource, AutoCloseable {
   }
 
   private static boolean isTooLarge(Slice slice) {
-    return slice.rows() > MAX_SLICE_ROWS || slice.sizeBytes() > MAX_SLICE_BYTES;
+    return Threshold.SORT_PRESORTED_ROWS.isExceededBy(slice.rows())
+        || slice.sizeBytes() > MAX_SLICE_BYTES;
   }
 
   private void sortEqualRows(Slice first) throws IOException {
@@ -75,13 +75,13 @@ final class PresortedRuns implements RunSource, AutoCloseable {
           public Run next() throws IOException {
             Slice slice = begun.isEmpty() ? new Slice() : begun.remove();
             return slice.rows() > 0 || slices.addEqualRows(slice)
-                ? slice.asRun(schema, Scan.DEFAULT_BATCH_ROWS, allocator)
+                ? slice.asRun(schema, Threshold.SCAN_BATCH_ROWS.size(), allocator)
                 : null;
           }
 
           @Override
           public long rowCount() {
-            return MAX_SLICE_ROWS;
+            return Threshold.SORT_PRESORTED_ROWS.size();
           }
         };
     try {

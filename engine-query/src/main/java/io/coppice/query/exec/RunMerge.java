@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.parts.parallel.OrderedTasks;
@@ -17,7 +18,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * block of each run is open at a time. Confined to one thread.
  */
 final class RunMerge implements AutoCloseable {
-  private static final int SLICE_ROWS = 65_536;
   private static final int MIN_WINDOW_ROWS = 16;
 
   private final BlockSorter sorter;
@@ -139,7 +139,9 @@ final class RunMerge implements AutoCloseable {
   }
 
   private boolean fillSlice() throws IOException {
-    while (slice.rows() < SLICE_ROWS / 2 && slice.sizeBytes() < sizes.chunkBytes() / 2 && load()) {
+    while (slice.rows() < Threshold.SORT_SLICE_ROWS.size() / 2
+        && slice.sizeBytes() < sizes.chunkBytes() / 2
+        && load()) {
       step();
     }
     return slice.rows() > 0;
@@ -176,7 +178,7 @@ final class RunMerge implements AutoCloseable {
   private void step() {
     Cursor least = null;
     for (Cursor cursor : cursors) {
-      long rows = Math.min(SLICE_ROWS, sizes.chunkBytes() / cursor.block.rowBytes() / 2);
+      long rows = Threshold.SORT_SLICE_ROWS.cap(sizes.chunkBytes() / cursor.block.rowBytes() / 2);
       int window = (int) Math.max(MIN_WINDOW_ROWS, rows / cursors.size());
       cursor.windowEnd = Math.min(cursor.block.rows(), cursor.row + window);
       if (least == null || compareWithLast(cursor, cursor.windowEnd - 1, least) < 0) {

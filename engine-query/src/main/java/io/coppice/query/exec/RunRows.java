@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
@@ -12,7 +13,6 @@ import io.coppice.parts.parallel.CompactBatch;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
-import io.coppice.parts.scan.Scan;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -176,7 +176,7 @@ public final class RunRows extends ColumnRows {
       }
       batches.getLast().add(piece);
       filled += piece.rows();
-      if (filled >= 2 * Scan.DEFAULT_BATCH_ROWS) { // a join makes more rows of a batch
+      if (filled >= 2 * Threshold.SCAN_BATCH_ROWS.size()) { // a join makes more rows of a batch
         endBatch();
       }
     }

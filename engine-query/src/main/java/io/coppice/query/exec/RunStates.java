@@ -1,12 +1,12 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
-import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -29,11 +29,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * groups at which it happens does not depend on threads.
  */
 public final class RunStates extends PartitioningStates implements GroupRows.States {
-  /** More groups than this are many, whatever has been done so far. */
-  private static final int MAX_GROUPS = 2 << 20;
-
-  /** And more than this, early in a scan, if they have few rows each. */
-  private static final int MAX_EARLY_GROUPS = 1 << 17;
 
   private static final int FEWEST_ROWS_OF_GROUP = 5;
 
@@ -212,9 +207,9 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
     return resources != null
         && states.grouping().keyed()
         && (states.sizeBytes() > limitBytes / 2
-            || groups > MAX_GROUPS
+            || Threshold.GROUP_MANY_IN_SCAN.isExceededBy(groups)
             || (early
-                && groups > MAX_EARLY_GROUPS
+                && Threshold.GROUP_EARLY_IN_SCAN.isExceededBy(groups)
                 && groups > states.rowCount() / FEWEST_ROWS_OF_GROUP));
   }
 
@@ -312,7 +307,7 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
         present = new RowBuffer(BorrowedRows.columns(schema), resources.allocator());
       }
       present.append(piece.columns(), piece.rows());
-      if (present.rows() >= Scan.DEFAULT_BATCH_ROWS) {
+      if (Threshold.SCAN_BATCH_ROWS.isReachedBy(present.rows())) {
         endBatch();
       }
     }

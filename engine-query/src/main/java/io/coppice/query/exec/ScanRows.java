@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.parallel.RunSource;
@@ -16,7 +17,6 @@ import org.apache.arrow.memory.BufferAllocator;
 
 /** The rows of a table's scan. */
 public final class ScanRows extends ColumnRows {
-  private static final int MAX_UNDIVIDED_ROWS = 8192;
 
   private final List<OutputColumn> columns;
   private final BatchStream stream;
@@ -103,7 +103,7 @@ public final class ScanRows extends ColumnRows {
   public Optional<RunSource> runs(int maxBatches) {
     if (divided == null
         || counter.mayBreak()
-        || stream.report().rowsChosen() <= MAX_UNDIVIDED_ROWS) {
+        || !Threshold.SCAN_UNDIVIDED_ROWS.isExceededBy(stream.report().rowsChosen())) {
       return Optional.empty();
     }
     runs = divided.get();

@@ -1,10 +1,10 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -87,7 +87,7 @@ final class ScatteredRows implements BatchSink {
       for (int from = 0; from < piece.rows(); from += step) {
         inputs.append(columns, from, Math.min(piece.rows(), from + step));
         // A join may make any number of rows of a batch.
-        if (inputs.rows() >= Scan.DEFAULT_BATCH_ROWS
+        if (Threshold.SCAN_BATCH_ROWS.isReachedBy(inputs.rows())
             || inputs.sizeBytes() > MAX_BATCH_BYTES * 3 / 4) {
           endBatch();
         }

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -38,7 +39,6 @@ public final class SemiJoinRows extends ColumnRows {
   private static final int ROUND_ROWS_PER_MEMBER = 4;
 
   private static final int MIN_ROUND_ROWS = 1 << 16;
-  private static final int MAX_ROUND_ROWS = 1 << 30;
 
   /** The hash table of a partition of so many members stays in the processor's cache. */
   private static final int PARTITION_ROWS = 1 << 17;
@@ -160,7 +160,7 @@ public final class SemiJoinRows extends ColumnRows {
     rowsGiven = 0;
     nulls.clear();
     long wanted = ROUND_ROWS_PER_MEMBER * test.members().maxCount();
-    long roundRows = Math.min(MAX_ROUND_ROWS, Math.max(MIN_ROUND_ROWS, wanted));
+    long roundRows = Threshold.SPILL_ROUND_ROWS.cap(Math.max(MIN_ROUND_ROWS, wanted));
     try (KeyPartitions keys = partitions(true)) {
       int rows = 0;
       while (rows < roundRows && !ended) {

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
@@ -28,16 +29,6 @@ import org.apache.arrow.memory.BufferAllocator;
  * go to temporary files. When only the first rows are wanted, {@link TopRows} drops the others.
  */
 public final class SortRows extends BlockRows {
-  private static final int MAX_OPEN_FILES = 256;
-
-  /**
-   * Up to this limit, the first rows of each run are few enough for one thread to choose among
-   * them.
-   */
-  private static final int MAX_TOP_ROWS = 8192;
-
-  /** A result with fewer rows is not worth dividing. */
-  private static final int MIN_DIVIDED_ROWS = 16_384;
 
   /**
    * What a sort may use.
@@ -149,7 +140,7 @@ public final class SortRows extends BlockRows {
       return Optional.empty();
     }
     sortInput();
-    if (rowsTaken < MIN_DIVIDED_ROWS) {
+    if (!Threshold.SORT_DIVIDED_ROWS.isReachedBy(rowsTaken)) {
       return Optional.empty();
     }
     merge = merge == null ? merge(runs) : merge;
@@ -245,13 +236,13 @@ public final class SortRows extends BlockRows {
     public void addColumns(ColumnBatch piece) throws IOException {
       rowCount += piece.rows();
       chunk.add(piece.columns(), 0, piece.rows());
-      if (limit > MAX_TOP_ROWS && isFull(chunk)) {
+      if (Threshold.SORT_TOP_ROWS.isExceededBy(limit) && isFull(chunk)) {
         finish();
       }
     }
 
     void finish() throws IOException {
-      if (limit > MAX_TOP_ROWS && chunk.rows() > 0) {
+      if (Threshold.SORT_TOP_ROWS.isExceededBy(limit) && chunk.rows() > 0) {
         if (isOverThreshold()) {
           spilled = true;
         }
@@ -338,7 +329,7 @@ public final class SortRows extends BlockRows {
   private int mergeable(int first) {
     long bytes = 0;
     int end = first;
-    for (; end < runs.size() && end - first < MAX_OPEN_FILES; end++) {
+    for (; end < runs.size() && !Threshold.SPILL_OPEN_FILES.isReachedBy(end - first); end++) {
       bytes += runs.get(end).largestBlockBytes();
       if (bytes > sizes.mergeBytes() && end - first >= 2) {
         break;

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.sort.MultiKeySort;
 
 /**
@@ -11,10 +12,8 @@ import io.coppice.base.sort.MultiKeySort;
  * @param maxJobs how many chunks may be sorted at once
  */
 record SortSizes(int chunkRows, long chunkBytes, long mergeBytes, int maxJobs) {
-  private static final int CHUNK_ROWS = 1 << 19;
   private static final long MIN_CHUNK_BYTES = 64 << 10;
   private static final long MAX_CHUNK_BYTES = 32 << 20;
-  private static final int BLOCK_ROWS = 1 << 14;
 
   /** A chunk is held while it grows, is sorted and is copied, in buffers that are rounded up. */
   private static final int COPIES = 6;
@@ -28,9 +27,10 @@ record SortSizes(int chunkRows, long chunkBytes, long mergeBytes, int maxJobs) {
    */
   static SortSizes of(long memoryBytes, long limit) {
     long share = Math.max(MIN_CHUNK_BYTES, memoryBytes / COPIES / (MIN_JOBS + 1));
-    boolean limited = limit < 8L * CHUNK_ROWS;
+    boolean limited = Threshold.SORT_CHUNK_ROWS.timesIn(limit) < 8;
     long bytes = Math.min(share, limited ? 8 * MAX_CHUNK_BYTES : MAX_CHUNK_BYTES);
-    long rows = limited ? 2 * limit + CHUNK_ROWS : CHUNK_ROWS;
+    long rows =
+        limited ? 2 * limit + Threshold.SORT_CHUNK_ROWS.size() : Threshold.SORT_CHUNK_ROWS.size();
     return new SortSizes(
         (int) Math.min(rows, share / MultiKeySort.ROW_BYTES),
         bytes,
@@ -41,6 +41,6 @@ record SortSizes(int chunkRows, long chunkBytes, long mergeBytes, int maxJobs) {
   /** The rows in each block of a run that is made of these rows. */
   int blockRows(Block rows) {
     long blockBytes = Math.max(16 << 10, Math.min(256 << 10, chunkBytes / 32));
-    return (int) Math.max(1, Math.min(BLOCK_ROWS, blockBytes / rows.rowBytes()));
+    return (int) Math.max(1, Threshold.SORT_BLOCK_ROWS.cap(blockBytes / rows.rowBytes()));
   }
 }

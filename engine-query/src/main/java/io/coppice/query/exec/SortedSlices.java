@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
@@ -7,8 +8,6 @@ import org.apache.arrow.memory.BufferAllocator;
 
 /** Cuts sorted rows into slices that end where some keys change. Confined to one thread. */
 final class SortedSlices implements AutoCloseable {
-  private static final int MIN_ROWS = 16_384;
-  private static final int MAX_ROWS = 49_152;
 
   private final Feed feed;
 
@@ -45,8 +44,8 @@ final class SortedSlices implements AutoCloseable {
   Slice next(Predicate<Slice> tooLarge) throws IOException {
     Slice slice = new Slice();
     try {
-      while (slice.rows() < MIN_ROWS && load()) {
-        int end = Math.min(block.rows(), row + MAX_ROWS);
+      while (!Threshold.WINDOW_SLICE_ROWS.isReachedBy(slice.rows()) && load()) {
+        int end = row + Threshold.WINDOW_STEP_ROWS.cap(block.rows() - row);
         int last = blockKeys.firstAtLeast(0, row, end, blockKeys, end - 1);
         if (last > row) {
           give(slice, last);

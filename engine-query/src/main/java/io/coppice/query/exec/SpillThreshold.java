@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.query.settings.Settings;
@@ -19,8 +20,9 @@ public final class SpillThreshold {
   private final double ratio;
   private final BufferAllocator allocator;
 
-  private SpillThreshold(long mostBytes, double ratio, BufferAllocator allocator) {
-    this.mostBytes = mostBytes > 0 ? mostBytes : Long.MAX_VALUE;
+  private SpillThreshold(
+      Threshold ceiling, long mostBytes, double ratio, BufferAllocator allocator) {
+    this.mostBytes = ceiling.cap(mostBytes > 0 ? mostBytes : Long.MAX_VALUE);
     this.ratio = ratio;
     this.allocator = allocator;
   }
@@ -28,6 +30,7 @@ public final class SpillThreshold {
   /** That of ORDER BY and windows, in a statement with these settings and this allocator. */
   public static SpillThreshold ofSort(Map<String, Literal> settings, BufferAllocator allocator) {
     return new SpillThreshold(
+        Threshold.SPILL_SORT_BYTES,
         QueryKeys.MAX_BYTES_BEFORE_EXTERNAL_SORT.in(settings),
         Settings.spillRatio(settings, Settings.SORT_RATIO),
         allocator);
@@ -36,6 +39,7 @@ public final class SpillThreshold {
   /** That of GROUP BY and DISTINCT. */
   public static SpillThreshold ofGroupBy(Map<String, Literal> settings, BufferAllocator allocator) {
     return new SpillThreshold(
+        Threshold.SPILL_GROUP_BYTES,
         QueryKeys.MAX_BYTES_BEFORE_EXTERNAL_GROUP_BY.in(settings),
         Settings.spillRatio(settings, Settings.GROUP_BY_RATIO),
         allocator);
@@ -44,6 +48,7 @@ public final class SpillThreshold {
   /** That of joins and the sets of IN. */
   public static SpillThreshold ofJoin(Map<String, Literal> settings, BufferAllocator allocator) {
     return new SpillThreshold(
+        Threshold.SPILL_JOIN_BYTES,
         QueryKeys.MAX_BYTES_BEFORE_EXTERNAL_JOIN.in(settings),
         Settings.spillRatio(settings, QueryKeys.MAX_BYTES_RATIO_BEFORE_EXTERNAL_JOIN),
         allocator);

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.ColumnBuffer;
 import io.coppice.expression.vector.CompactColumn;
@@ -20,8 +21,6 @@ import org.apache.arrow.memory.BufferAllocator;
  * <p>Immutable; any thread may use it.
  */
 public final class Subtotals {
-  /** The finest groups times the sets. */
-  private static final long MAX_MERGES = 1 << 22;
 
   private final Grouping finest;
   private final Grouping all;
@@ -74,7 +73,7 @@ public final class Subtotals {
 
   /** Whether the states of all sets fit into so much memory. */
   boolean fit(GroupStates groups, long limitBytes) {
-    return groups.count() <= MAX_MERGES / sets.size()
+    return !Threshold.GROUP_SUBTOTAL_MERGES.isExceededBy((long) groups.count() * sets.size())
         && groups.sizeBytes() <= limitBytes / sets.size();
   }
 

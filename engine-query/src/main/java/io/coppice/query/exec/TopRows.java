@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import java.util.Arrays;
@@ -12,8 +13,6 @@ import org.apache.arrow.memory.BufferAllocator;
  * Of equal rows, those that were added first stay. Confined to one thread.
  */
 final class TopRows implements AutoCloseable {
-  /** Small steps at first give a threshold early. */
-  private static final int FIRST_STEP_ROWS = 1024;
 
   private static final int STEP_ROWS = 65_536;
 
@@ -23,7 +22,7 @@ final class TopRows implements AutoCloseable {
   private final RowBuffer held;
   private final KeyWords keys;
   private final BatchMemory memory;
-  private int stepRows = FIRST_STEP_ROWS;
+  private int stepRows = Threshold.SORT_TOP_STEP_ROWS.cap(STEP_ROWS);
   private int[] chosen = new int[0];
   private int[] tied = chosen;
   private long[] words = new long[0];

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
@@ -26,7 +27,6 @@ final class WindowInput implements AutoCloseable {
 
   private static final long FEWEST_PIECE_BYTES = 16 << 10;
   private static final long MAX_PIECE_BYTES = 4 << 20;
-  private static final int MAX_PIECE_ROWS = 1 << 16;
 
   private final List<OutputColumn> columns;
   private final List<SortKey> order;
@@ -44,7 +44,7 @@ final class WindowInput implements AutoCloseable {
 
   private Piece last;
   private int rowCount;
-  private int mostRows = MAX_PIECE_ROWS;
+  private int mostRows = Threshold.WINDOW_PIECE_ROWS.size();
 
   /** Neighbouring rows, the first of which has the number {@code first}. */
   record Piece(int first, Block block, RowKeys ordered) {
@@ -86,7 +86,8 @@ final class WindowInput implements AutoCloseable {
       throw new EngineException(
           ErrorCode.TOO_MANY_ROWS, "a partition of a window has more than 2147483646 rows");
     }
-    int step = (int) Math.max(1, Math.min(MAX_PIECE_ROWS, pieceBytes / (rows.rowBytes() + 8)));
+    int step =
+        (int) Math.max(1, Threshold.WINDOW_PIECE_ROWS.cap(pieceBytes / (rows.rowBytes() + 8)));
     mostRows = Math.min(mostRows, step);
     for (int at = from; at < to; at += step) {
       int count = Math.min(step, to - at);

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -8,7 +9,6 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.Scan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -29,9 +29,6 @@ public final class WindowRows extends ColumnRows {
 
   /** The argument of a call for a row, and the number of its frame. */
   private static final long CALL_BYTES = 12;
-
-  /** A slice that needs more memory is no run, because several runs are held at once. */
-  private static final long MAX_RUN_BYTES = 64 << 20;
 
   private final List<OutputColumn> inputColumns;
   private final List<OutputColumn> columns;
@@ -123,13 +120,13 @@ public final class WindowRows extends ColumnRows {
       if (slice == null) {
         return null;
       }
-      if (!slices.isUnfinished() && neededBytes(slice) <= MAX_RUN_BYTES) {
+      if (!slices.isUnfinished() && !Threshold.WINDOW_RUN_BYTES.isExceededBy(neededBytes(slice))) {
         return runOf(slice);
       }
       computeHere(slice);
     }
     int first = row;
-    row = Math.min(computed.rows(), row + Scan.DEFAULT_BATCH_ROWS);
+    row = Math.min(computed.rows(), row + Threshold.SCAN_BATCH_ROWS.size());
     return Slice.of(computed, first, row).asRun(schema, batchRows, allocator);
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.query.physical;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.compile.Hints;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CompactColumn;
@@ -38,7 +39,6 @@ import java.util.Set;
  * has left few keys. Confined to the thread that opens one plan.
  */
 final class JoinFilters {
-  private static final int MAX_MEMBERS = 65_536;
   private static final long MAX_MEMBER_BYTES = 4 << 20;
 
   /** Rows are tested if a filter leaves one in so many keys at most. */
@@ -131,7 +131,8 @@ final class JoinFilters {
     }
     CompactColumn keys = table.column(column);
     OutputColumn stored = table.spec().stored().get(column);
-    if (table.rows() <= MAX_MEMBERS && keys.flatBytes() <= MAX_MEMBER_BYTES) {
+    if (!Threshold.JOIN_FILTER_MEMBERS.isExceededBy(table.rows())
+        && keys.flatBytes() <= MAX_MEMBER_BYTES) {
       Optional<Expression> members = members(stored, keys, table.rows());
       for (ProbedRead read : served) {
         Expression test =
@@ -164,7 +165,8 @@ final class JoinFilters {
   private Optional<Expression> members(OutputColumn column, CompactColumn keys, int rows) {
     ValueSet set = new ValueSet("_join" + ++setCount, List.of(column.type()), bytes -> {});
     SetOperand operand =
-        new SetOperand(set, List.of(column), SetOperand.FEW_CONSTANTS, SetSubject.OF_SAME_TYPE);
+        new SetOperand(
+            set, List.of(column), Threshold.SET_SHORT_LIST_MEMBERS.size(), SetSubject.OF_SAME_TYPE);
     try (BatchMemory memory = new BatchMemory(context.allocator())) {
       operand.add(List.of(keys.open(0, rows, column.type(), memory)), rows);
     }

@@ -16,8 +16,6 @@ import java.util.stream.DoubleStream;
  * stands for unknown. Stateless.
  */
 final class Estimates {
-  /** So many rows are held at no cost worth another order of the result. */
-  static final double FEW_ROWS = 10_000;
 
   private static final double ROWS_OF_GROUP = 10;
 

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.Hints;
@@ -29,8 +30,6 @@ import java.util.function.Predicate;
  * as it needs no cross join. Used once.
  */
 final class JoinOrder {
-  /** The search takes time in the cube of the number of tables. */
-  private static final int MAX_ORDERED = 24;
 
   /** A join by a guarded key comes after all others but cross joins. */
   private static final double GUARDED_COST = 1e18;
@@ -104,9 +103,11 @@ final class JoinOrder {
     List<Input> inputs = new ArrayList<>();
     leaves.forEach(leaf -> inputs.add(input(leaf)));
     boolean free =
-        inputs.size() <= MAX_ORDERED
+        !Threshold.PLAN_ORDERED_TABLES.isExceededBy(inputs.size())
             && inputs.stream().noneMatch(one -> Double.isNaN(one.rows()))
-            && inputs.stream().skip(1).anyMatch(one -> one.largest() > Estimates.FEW_ROWS);
+            && inputs.stream()
+                .skip(1)
+                .anyMatch(one -> Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) one.largest()));
     while (inputs.size() > 1) {
       joinBest(inputs, free);
     }

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.Hints;
 import io.coppice.expression.compile.SafeCalls;
@@ -257,7 +258,7 @@ public final class JoinRewrite {
     boolean swaps =
         (kind == Kind.LEFT || kind == Kind.RIGHT)
             && join.strictness() != Strictness.ASOF
-            && held > Estimates.FEW_ROWS
+            && Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) held)
             && held > ratio * Estimates.rows(first);
     return swaps
         ? new PlanNode.Join(

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.compile.Effects;
 
 /**
@@ -7,14 +8,12 @@ import io.coppice.expression.compile.Effects;
  * and the projection computes its items, only for the rows that win.
  */
 final class ReadTopRows implements Rule {
-  /** More winners lie in nearly all granules. ClickHouse has the same limit. */
-  static final long MAX_ROWS = 10_000;
 
   @Override
   public PlanNode apply(PlanNode node) {
     // The keys are computed twice, so they must give the same values both times.
     return node instanceof PlanNode.Sort sort
-            && sort.limit() <= MAX_ROWS
+            && !Threshold.PLAN_TOP_ROWS.isExceededBy(sort.limit())
             && sort.input() instanceof PlanNode.Project project
             && project.input() instanceof PlanNode.Read read
             && read.source().storedTable().isPresent()

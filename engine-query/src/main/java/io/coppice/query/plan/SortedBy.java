@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
@@ -29,8 +30,6 @@ import java.util.stream.Stream;
  * order of unequal rows.
  */
 record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
-  /** The operands of a merge are all open at once. */
-  private static final int MAX_MERGED = 16;
 
   /** An element of an order, over the columns of a node. */
   record Term(Expression value, boolean descending, boolean nullsFirst) {
@@ -205,7 +204,8 @@ record SortedBy(Function<Map<String, DataType>, ExpressionCompiler> compilers) {
 
   private Sorted merged(PlanNode.Union union, List<Term> wanted) {
     List<SortKey> keys = keys(wanted, union);
-    if (union.inputs().isEmpty() || union.inputs().size() > MAX_MERGED) {
+    if (union.inputs().isEmpty()
+        || Threshold.PLAN_MERGED_OPERANDS.isExceededBy(union.inputs().size())) {
       return new Sorted(union, 0);
     }
     List<PlanNode> operands = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -21,8 +22,6 @@ import java.util.Set;
  * over the node as expressions over that input. Immutable.
  */
 final class Substitution {
-  /** Each layer can double an expression, so one that would grow by more stays where it is. */
-  private static final int MAX_ADDED_PARTS = 500;
 
   private final Map<String, DataType> types;
   private final Map<String, DataType> inputTypes;
@@ -55,7 +54,8 @@ final class Substitution {
         capturesNames(expression) ? Expressions.withOwnParameters(expression, "outer") : expression;
     List<Identifier> lacking = new ArrayList<>();
     Expression inner = replaced(apart, keepsConstants, lacking);
-    return lacking.isEmpty() && size(inner) <= size(expression) + MAX_ADDED_PARTS
+    return lacking.isEmpty()
+            && !Threshold.PLAN_ADDED_NODES.isExceededBy(size(inner) - size(expression))
         ? Optional.of(inner)
         : Optional.empty();
   }

@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.query.exec.OutputColumn;
 import java.util.List;
 
@@ -37,7 +38,7 @@ record TopNPushdown(boolean acrossQueries) {
     WantedRows wanted =
         ofUnion.renumbered(i -> own.get(i).type().equals(union.columns().get(i).type()) ? i : -1);
     return wanted.isTopN()
-            && wanted.limit() <= ReadTopRows.MAX_ROWS
+            && !Threshold.PLAN_TOP_ROWS.isExceededBy(wanted.limit())
             && input instanceof PlanNode.Project project
             && project.input() instanceof PlanNode.Read read
             && read.source().storedTable().isPresent()

@@ -1,5 +1,6 @@
 package io.coppice.query.source;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -58,8 +59,6 @@ import java.util.function.Supplier;
 
 /** A MergeTree table as a source. Conditions go into its scan, which skips granules by them. */
 public final class TableSource implements Source {
-  /** Parts beyond which rows are sorted: each that is merged is open, with buffers of its own. */
-  private static final int MAX_MERGED = 128;
 
   /** About what a column of an open part takes, with its buffers and a batch. */
   private static final long OPEN_COLUMN_BYTES = 1 << 20;
@@ -269,20 +268,22 @@ public final class TableSource implements Source {
       return Optional.empty();
     }
     // Without a condition the first rows of parts are the ones wanted: few are read then.
-    boolean few = filter.isEmpty() && wanted < Scan.DEFAULT_BATCH_ROWS;
+    boolean few = filter.isEmpty() && wanted < Threshold.SCAN_BATCH_ROWS.size();
     Scan scan = filter.map(scan(names)::where).orElseGet(() -> scan(names));
     checkLimits(names, scan);
     // A sort can spill, and a merge cannot.
     long affordable =
         context.allocator().getHeadroom() / 2 / OPEN_COLUMN_BYTES / Math.max(1, names.size());
     int maxParts =
-        wanted < Long.MAX_VALUE ? MAX_MERGED : (int) Math.max(1, Math.min(MAX_MERGED, affordable));
+        wanted < Long.MAX_VALUE
+            ? Threshold.SCAN_MERGED_PARTS.size()
+            : (int) Math.max(1, Threshold.SCAN_MERGED_PARTS.cap(affordable));
     // With a limit few rows may be needed, and reading ahead takes another batch of each part.
     boolean ahead =
         wanted == Long.MAX_VALUE
             && affordable / 4 >= Math.max(MIN_PARTS_AHEAD, table.parts().size());
     Optional<PartStreams> parts =
-        scan.batchRows(few ? (int) Math.max(1, wanted) : Scan.DEFAULT_BATCH_ROWS)
+        scan.batchRows(few ? (int) Math.max(1, wanted) : Threshold.SCAN_BATCH_ROWS.size())
             .readingAhead(ahead)
             .openParts(order.reversed(), maxParts, context.allocator());
     if (parts.isEmpty()) {
@@ -292,7 +293,7 @@ public final class TableSource implements Source {
         names.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
     if (ahead
         && !order.reversed()
-        && parts.get().report(0).rowsChosen() > Scan.DEFAULT_BATCH_ROWS) {
+        && Threshold.SCAN_BATCH_ROWS.isExceededBy(parts.get().report(0).rowsChosen())) {
       Rows merged =
           new MergedPartRows(
               parts.get(),
@@ -444,6 +445,7 @@ public final class TableSource implements Source {
         .observing(table.scan(), name())
         .on(workers.executor(), workers.threads())
         .columns(names)
+        .batchRows(Threshold.SCAN_BATCH_ROWS.size())
         .batchBytes(BATCH_BYTES)
         .database(database())
         .in(context.surroundings())

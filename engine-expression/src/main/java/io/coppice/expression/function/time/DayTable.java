@@ -1,5 +1,6 @@
 package io.coppice.expression.function.time;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.WallClock;
 import io.coppice.expression.vector.Kernel;
@@ -14,8 +15,6 @@ import java.util.function.LongUnaryOperator;
  * functions. Thread-safe: two threads that miss one day store the same value.
  */
 final class DayTable implements Kernel {
-  /** A smaller batch does not pay for the table. */
-  private static final int MIN_ROWS = 1024;
 
   private static final int DAYS = 1 << 16;
 
@@ -34,7 +33,8 @@ final class DayTable implements Kernel {
 
   @Override
   public Values run(Values[] arguments, int rows) {
-    if (arguments[0].size() < MIN_ROWS || result.widthBytes() > Integer.BYTES) {
+    if (!Threshold.VECTOR_DAY_TABLE_ROWS.isReachedBy(arguments[0].size())
+        || result.widthBytes() > Integer.BYTES) {
       return Loops.longs(arguments[0], result, function);
     }
     int[] known = table;

@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate.set;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.ValueLongs;
@@ -19,9 +20,6 @@ public final class ValueCounters {
 
   /** Tables below this size grow fourfold. */
   private static final int SMALL_TABLE = 256;
-
-  /** Tables of up to so many bytes stay in a core's cache. */
-  private static final long CACHED_BYTES = 1 << 19;
 
   /** Rows whose slots are read ahead at once. */
   private static final int AHEAD = 64;
@@ -179,7 +177,7 @@ public final class ValueCounters {
 
   /** Adds the weights of all rows, given as to {@link #countKnown}. */
   public void countAll(int[] groups, long[] values, long[] weights, int rows) {
-    boolean large = tables.heapBytes() > CACHED_BYTES;
+    boolean large = Threshold.STATE_CACHED_BYTES.isExceededBy(tables.heapBytes());
     for (int from = 0, to; from < rows; from = to) {
       to = large ? Math.min(rows, from + AHEAD) : rows;
       if (large) {

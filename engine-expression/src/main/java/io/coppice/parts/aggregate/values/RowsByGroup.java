@@ -1,6 +1,7 @@
 package io.coppice.parts.aggregate.values;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import java.util.Arrays;
 
 /**
@@ -9,8 +10,6 @@ import java.util.Arrays;
  * They keep their order among each other. Confined to one thread.
  */
 public final class RowsByGroup {
-  /** The states of so few groups stay in the cache anyway. */
-  private static final int FEW_GROUPS = 64;
 
   private static final int MIN_ROWS_OF_GROUP = 4;
 
@@ -23,7 +22,8 @@ public final class RowsByGroup {
       rows = Heap.ints(rowCount);
     }
     int[] order = rows;
-    if (groupLimit <= FEW_GROUPS || groupLimit > rowCount / MIN_ROWS_OF_GROUP) {
+    if (!Threshold.STATE_CACHED_GROUPS.isExceededBy(groupLimit)
+        || groupLimit > rowCount / MIN_ROWS_OF_GROUP) {
       int count = 0;
       for (int row = 0; row < rowCount; row++) {
         order[count] = row;
