@@ -56,4 +56,23 @@ class KeeperCommandTest {
     assertThat(Cli.run("keeper", "replace", "1", "4").err())
         .contains("the new member 4 is not among the peers");
   }
+
+  @Test
+  void rebuildWritesADirectoryForEachNewMember() {
+    Path old = directory.resolve("old");
+    Keeper.start(old).close();
+
+    assertThat(
+            Cli.run(
+                    "keeper",
+                    "rebuild",
+                    old,
+                    "--path",
+                    directory.resolve("a"),
+                    "--path",
+                    directory.resolve("b"))
+                .text())
+        .contains("verified 4 znodes");
+    Keeper.start(directory.resolve("b")).close();
+  }
 }

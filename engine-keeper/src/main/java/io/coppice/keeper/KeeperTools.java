@@ -1,7 +1,9 @@
 package io.coppice.keeper;
 
+import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -12,9 +14,11 @@ import io.coppice.keeper.raft.Replacement;
 import io.coppice.keeper.state.Tree;
 import io.coppice.keeper.store.Comparison;
 import io.coppice.keeper.store.Membership;
+import io.coppice.keeper.store.Salvage;
 import io.coppice.keeper.store.Snapshot;
 import io.coppice.keeper.store.SnapshotFile;
 import io.coppice.keeper.store.Snapshots;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -27,7 +31,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** What {@code coppice keeper diff}, {@code import} and {@code replace} do. Stateless. */
+/**
+ * What {@code coppice keeper diff}, {@code import}, {@code rebuild} and {@code replace} do.
+ * Stateless.
+ */
 public final class KeeperTools {
   private static final Duration POLL_PERIOD = Duration.ofMillis(100);
 
@@ -79,6 +86,41 @@ public final class KeeperTools {
       throws IOException {
     ZooKeeperData data = new ZooKeeperData(dataDirectory, logDirectory);
     Tree tree = data.convert();
+    seed(target, new Snapshot(1, 1, Membership.INITIAL, tree), data::verify);
+    return new Imported(tree.znodeCount(), data.ephemeralCount(), tree.zxid(), tree.digest());
+  }
+
+  /**
+   * Makes the directories of a new ensemble from those of stopped members. One of them needs a
+   * usable snapshot, and the newest of their logs counts. Sessions stay until they expire.
+   *
+   * @param targets must be empty or missing; all get the same files
+   * @throws EngineException CORRUPTED_DATA; ABORTED if a member is running
+   */
+  public static Imported rebuild(List<Path> members, List<Path> targets) throws IOException {
+    Check.argument(!members.isEmpty(), "a rebuild needs the directory of a member");
+    List<DirectoryClaim> claims = new ArrayList<>();
+    try (Closeable releasing = () -> Closing.all(claims)) {
+      for (Path member : members) {
+        claims.add(new DirectoryClaim(member.toRealPath()));
+      }
+      Snapshot snapshot = Salvage.of(members.stream().<Disk>map(LocalDisk::new).toList());
+      Tree tree = snapshot.tree();
+      for (Path target : targets) {
+        seed(
+            target,
+            snapshot,
+            read ->
+                Check.invariant(
+                    read.digest() == tree.digest(), "the copy in %s has another digest", target));
+      }
+      return new Imported(tree.znodeCount(), 0, tree.zxid(), tree.digest());
+    }
+  }
+
+  /** Gives a new directory its first snapshot, once that has been read back and checked. */
+  private static void seed(Path target, Snapshot snapshot, Consumer<Tree> check)
+      throws IOException {
     try (DirectoryClaim claim = new DirectoryClaim(target)) {
       Disk disk = new LocalDisk(target);
       Snapshots snapshots = new Snapshots(disk, true, true);
@@ -88,18 +130,15 @@ public final class KeeperTools {
               .isEmpty()
           || !snapshots.list().isEmpty()) {
         throw EngineException.of(
-            ErrorCode.DIRECTORY_ALREADY_EXISTS,
-            "cannot import into %s, which is not empty",
-            target);
+            ErrorCode.DIRECTORY_ALREADY_EXISTS, "cannot write into %s, which is not empty", target);
       }
       snapshots.prepare();
-      Snapshot snapshot = new Snapshot(1, 1, Membership.INITIAL, tree);
+
       String temporary = Snapshots.incomingPath(0);
       SnapshotFile.write(disk, temporary, snapshot, true);
-      data.verify(snapshots.read(temporary, Snapshots.Key.of(snapshot)).tree());
+      check.accept(snapshots.read(temporary, Snapshots.Key.of(snapshot)).tree());
       snapshots.adopt(temporary, Snapshots.Key.of(snapshot));
     }
-    return new Imported(tree.znodeCount(), data.ephemeralCount(), tree.zxid(), tree.digest());
   }
 
   /**

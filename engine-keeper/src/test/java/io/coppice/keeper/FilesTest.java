@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real keeper on damaged and foreign files. */
 @Timeout(180)
@@ -54,6 +56,13 @@ class FilesTest {
         Await.until("the snapshot is written", () -> hasNewestSnapshot(keeper));
       }
     }
+  }
+
+  /** A keeper that is killed has not noted the size of its last segment. */
+  private void fillAsIfKilled(KeeperSettings settings) throws Exception {
+    fill(settings);
+    Path end = directory.resolve("changelog_end");
+    Files.writeString(end, Files.readString(end).replaceFirst("bytes \\d+", "bytes 0"));
   }
 
   /** The figure may lag and name a snapshot that is deleted already, so each try reads it again. */
@@ -192,7 +201,7 @@ class FilesTest {
 
   @Test
   void aTornTailIsCut() throws Exception {
-    fill(settings());
+    fillAsIfKilled(settings());
     Path segment = newest("changelog");
     byte[] bytes = Files.readAllBytes(segment);
     int end = bytes.length;
@@ -270,5 +279,57 @@ class FilesTest {
     assertThatThrownBy(() -> settings().with("quorum_reads", false))
         .hasMessageContaining("has no setting quorum_reads");
     assertThat(directory).isEmptyDirectory();
+  }
+
+  /** Release c3a5bef4 went on writing changes to damaged files, and deleted the log behind them. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFullSnapshotThatIsCutWhileTheKeeperRunsIsReplaced(boolean zstd) throws Exception {
+    KeeperSettings settings =
+        settings()
+            .with("snapshot_changed_percent", 20)
+            .with("reserved_log_items", 10)
+            .with("rotate_log_storage_interval", 20)
+            .with("compress_snapshots_with_zstd_format", zstd);
+    fill(settings());
+    try (Keeper keeper = Keeper.start(settings);
+        RawClient client = RawClient.withSession(keeper.port())) {
+      writeUntilSnapshot(keeper, client, 6);
+      for (Path file : files("snapshots")) {
+        if (file.toString().endsWith(".snapshot")) {
+          Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) - 1));
+        }
+      }
+      writeUntilSnapshot(keeper, client, 14);
+      assertThat(RawClient.figure(keeper.port(), "zk_damaged_snapshots")).isEqualTo("2");
+    }
+
+    assertThat(znodes(settings)).isEqualTo(WRITES);
+  }
+
+  private static void writeUntilSnapshot(Keeper keeper, RawClient client, int count)
+      throws IOException {
+    while (Integer.parseInt(RawClient.figure(keeper.port(), "zk_snapshots_written")) < count) {
+      assertThat(
+              client
+                  .call(
+                      OpCode.SET_DATA, new PacketWriter().string("/").buffer(new byte[1]).int32(-1))
+                  .status())
+          .isZero();
+    }
+  }
+
+  @Test
+  void aLogThatHasLostItsEndIsRefused() throws Exception {
+    fill(settings().with("rotate_log_storage_interval", 70).with("snapshot_distance", 1000));
+    Path last = newest("changelog");
+    Files.write(last, Arrays.copyOf(Files.readAllBytes(last), 300));
+    assertRefused(ErrorCode.CORRUPTED_DATA, "has lost its end");
+    Files.delete(last);
+    assertRefused(ErrorCode.CORRUPTED_DATA, "has lost its end", "changelog_end");
+
+    Files.delete(directory.resolve("changelog_end"));
+
+    assertThat(znodes(settings())).isBetween(1, WRITES - 1);
   }
 }

@@ -93,6 +93,7 @@ class RecoveryTest {
       damage(world, odd, inCommit);
       world.settle();
       assertThat(odd.disk.exists("evidence-2/report.txt")).isTrue();
+      assertThat(odd.process.replica.report().recoveryCount()).isEqualTo(2);
 
       world.expectsMismatch = true;
       damage(world, odd, inCommit);
@@ -257,5 +258,57 @@ class RecoveryTest {
           .as("kind %d", kind)
           .isEqualTo(kind != 0);
     }
+  }
+
+  /** The leader and one follower acknowledge writes. Then only the other follower has its disk. */
+  private static Simulation withEmptiedMember(long seed, boolean guarded) throws IOException {
+    Simulation world = started(seed, 3);
+    world.run(8000);
+    SimMember lagging = anyMember(world, false);
+    world.isolate(lagging);
+    world.run(8000);
+    SimMember leader = anyMember(world, true);
+    SimMember emptied = world.member(6 - leader.id - lagging.id);
+    world.heal();
+    world.isolate(leader);
+    emptied.kill();
+    emptied.disk = new SimDisk(seed);
+    emptied.start();
+    if (!guarded) {
+      emptied.kill();
+      emptied.disk.delete("first_start");
+    }
+    world.run(20_000);
+    return world;
+  }
+
+  @Test
+  void aMemberThatHasLostItsDiskElectsNoneThatLacksWrites() throws IOException {
+    for (long seed = Seeds.seed(); seed < Seeds.seed() + Seeds.count(Sweep.size(2, 20)); seed++) {
+      Simulation world = withEmptiedMember(seed, true);
+      assertThat(world.leader()).isEmpty();
+      world.heal();
+      world.settle();
+      assertThat(world.members).noneMatch(member -> exists(member, "first_start"));
+    }
+  }
+
+  @Test
+  void theChecksFindTheLossWithoutThatGuard() {
+    assertThatThrownBy(() -> withEmptiedMember(1, false)).isInstanceOf(AssertionError.class);
+  }
+
+  @Test
+  void twoMembersThatHaveLostTheirDisksDoNotOutvoteTheThird() {
+    Simulation world = started(Seeds.seed(), 3);
+    world.run(8000);
+    world.members.forEach(SimMember::kill);
+    world.member(1).disk = new SimDisk(1);
+    world.member(2).disk = new SimDisk(2);
+    world.members.forEach(SimMember::start);
+
+    world.run(20_000);
+
+    assertThat(world.leader()).isEmpty();
   }
 }

@@ -76,6 +76,7 @@ public final class KeeperCommand implements Callable<Integer> {
     return new CommandLine(new KeeperCommand(shell))
         .addSubcommand(new KeeperDiffCommand(shell))
         .addSubcommand(new KeeperImportCommand(shell))
+        .addSubcommand(new KeeperRebuildCommand(shell))
         .addSubcommand(new KeeperReplaceCommand(shell));
   }
 
@@ -92,7 +93,7 @@ public final class KeeperCommand implements Callable<Integer> {
     KeeperSettings settings = options.read(given);
     if (!settings.values().containsKey("path")) {
       throw new ParameterException(
-          spec.commandLine(), "missing --path, or a command: diff, import or replace");
+          spec.commandLine(), "missing --path, or a command: diff, import, rebuild or replace");
     }
     HeapWatchdog.start();
     try (Keeper keeper = Keeper.start(settings)) {

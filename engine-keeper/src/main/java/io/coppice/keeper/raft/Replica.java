@@ -67,6 +67,8 @@ public final class Replica implements Member {
    *
    * @param leader 0 if none is known
    * @param syncedFollowers empty unless this member leads
+   * @param recoveryCount the recoveries of this process, and those whose evidence it found at its
+   *     start
    */
   public record Report(
       int id,
@@ -78,7 +80,36 @@ public final class Replica implements Member {
       long lastIndex,
       long snapshotIndex,
       long snapshotCount,
-      long syncCount) {}
+      long syncCount,
+      long recoveryCount,
+      long damagedSnapshotCount) {
+    /** A report of a member that has met no damage. */
+    public Report(
+        int id,
+        int leader,
+        int term,
+        Membership members,
+        List<Integer> syncedFollowers,
+        long committedIndex,
+        long lastIndex,
+        long snapshotIndex,
+        long snapshotCount,
+        long syncCount) {
+      this(
+          id,
+          leader,
+          term,
+          members,
+          syncedFollowers,
+          committedIndex,
+          lastIndex,
+          snapshotIndex,
+          snapshotCount,
+          syncCount,
+          0,
+          0);
+    }
+  }
 
   private final ReplicaConfig config;
   private final Disk disk;
@@ -86,9 +117,11 @@ public final class Replica implements Member {
   private final Listener listener;
   private final Changelog.SegmentFiles segments;
   private final MemberFile member;
+  private final FirstStart firstStart;
   private final Deque<byte[]> inbox = new ArrayDeque<>();
   private final Set<Long> touched = new LinkedHashSet<>();
   private long inboxBytes;
+  private long recoveryCount;
   private boolean pumping;
   private boolean closed;
 
@@ -138,11 +171,15 @@ public final class Replica implements Member {
     member = stored.orElse(new MemberFile(config.id(), config.initialVoters()));
     log = LogContents.read(disk);
     checkDirectory(stored.isPresent());
+    log.requireWhole();
+    recoveryCount = Evidence.archivedCount(disk);
     loop = new Loop(host, this::failed);
     open(config.recover() || disk.exists(Evidence.DIRECTORY));
     if (stored.isEmpty()) {
+      FirstStart.mark(disk, member, start.index());
       member.write(disk);
     }
+    firstStart = new FirstStart(disk, member, host);
     members = member.initialMembership();
   }
 
@@ -220,7 +257,9 @@ public final class Replica implements Member {
           if (recovering) {
             LOG.log(
                 System.Logger.Level.INFO,
-                "member " + config.id() + " waits for a leader's snapshot to recover from");
+                "member "
+                    + config.id()
+                    + " waits for a leader's snapshot to recover from; if too few sound members are left to elect one, use coppice keeper rebuild");
           } else {
             startRaft();
           }
@@ -286,6 +325,7 @@ public final class Replica implements Member {
           start = key.index() == 0 ? start : snapshots.adopt();
           Evidence.noteRecovery(disk, host.time().wallMillis());
           Evidence.archive(disk);
+          recoveryCount++;
           LOG.log(
               System.Logger.Level.INFO,
               "recovered from the snapshot of member " + leader + " at index " + key.index());
@@ -455,9 +495,19 @@ public final class Replica implements Member {
   }
 
   private void handle(int sender, RaftMessage message, long senderLastIndex) throws IOException {
+    if (!firstStart.admits(sender, message, Math.max(senderLastIndex, state.lastIndex()))) {
+      return;
+    }
     boolean current = message.getTerm() >= term();
     if (current && message instanceof AppendEntriesRequest append) {
       consensus.handle(vetted(sender, append), senderLastIndex);
+      // A leader that has committed an entry of its own term has committed all earlier writes.
+      if (firstStart.isPending()
+          && state.committedIndex() >= append.getCommitIndex()
+          && state.termAt(state.committedIndex()) == append.getTerm()) {
+        changelog.flush();
+        firstStart.end();
+      }
     } else if (current
         && message instanceof InstallSnapshotRequest install
         && install.getSnapshotChunk() != null
@@ -542,6 +592,7 @@ public final class Replica implements Member {
   public boolean isTrusted() {
     return consensus != null
         && !loop.isStopped()
+        && !firstStart.isPending()
         && !state.hasSuspect()
         && (disputedTerm != term() || disputedIndex <= state.lastIndex());
   }
@@ -574,7 +625,9 @@ public final class Replica implements Member {
         state.lastIndex(),
         snapshots.latest().index(),
         snapshots.writtenCount(),
-        changelog.syncCount());
+        changelog.syncCount(),
+        recoveryCount,
+        files.damagedCount());
   }
 
   private void failed(Throwable cause) {

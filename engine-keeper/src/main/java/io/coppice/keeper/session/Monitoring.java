@@ -19,6 +19,8 @@ public final class Monitoring {
           "packets_sent",
           "requests_answered",
           "snapshots_written",
+          "damaged_snapshots",
+          "recoveries",
           "changelog_syncs");
 
   private final Clients clients;
@@ -154,6 +156,8 @@ public final class Monitoring {
     figures.put("last_log_idx", report.lastIndex());
     figures.put("last_snapshot_idx", report.snapshotIndex());
     figures.put("snapshots_written", report.snapshotCount());
+    figures.put("damaged_snapshots", report.damagedSnapshotCount());
+    figures.put("recoveries", report.recoveryCount());
     figures.put("changelog_syncs", report.syncCount());
     figures.put("quorum_size", report.members().voters().size());
     figures.put("synced_followers", report.syncedFollowers().size());

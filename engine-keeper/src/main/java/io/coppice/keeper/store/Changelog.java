@@ -112,6 +112,7 @@ public final class Changelog implements Closeable {
     records.int8(VOTE).int32(term).int32(vote).int8(COMMITTED).int64(committedIndex);
     writeFrame();
     disk.syncDirectory(DIRECTORY);
+    new LogEnd(number, file.sizeBytes()).write(disk);
   }
 
   /** Appends an entry, which is durable after {@link #flush}. */
@@ -205,8 +206,10 @@ public final class Changelog implements Closeable {
    */
   public void seal() throws IOException {
     flush();
+    LogEnd end = new LogEnd(segments.lastKey(), file.sizeBytes());
     markCommitted(committedIndex);
     writeFrame();
+    end.write(disk);
   }
 
   /** Closes without flushing. */

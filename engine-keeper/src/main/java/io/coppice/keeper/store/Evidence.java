@@ -79,6 +79,11 @@ public record Evidence(Snapshot snapshot, Entry entry, byte[] command) {
     disk.syncDirectory("");
   }
 
+  /** The number of directories {@code evidence-N}. */
+  public static int archivedCount(Disk disk) throws IOException {
+    return disk.list("", name -> name.matches(ARCHIVED + "[0-9]+")).size();
+  }
+
   /** Notes the time of a recovery in the directory, before it is archived. */
   public static void noteRecovery(Disk disk, long wallMillis) throws IOException {
     AtomicFile.write(

@@ -183,6 +183,20 @@ public final class LogContents {
     }
   }
 
+  /** Throws CORRUPTED_DATA if the log of a stopped keeper is known to have been longer. */
+  public void requireWhole() throws IOException {
+    LogEnd end = LogEnd.read(disk);
+    if (lastSegment < end.segment()
+        || (lastSegment == end.segment() && validBytes < end.sizeBytes())) {
+      throw EngineException.of(
+          ErrorCode.CORRUPTED_DATA,
+          "the keeper's changelog has lost its end, and with it acknowledged writes: %s is missing or shorter than %d bytes. Put that file back, or replace this member (coppice keeper replace). To give those writes up on a keeper that runs alone, delete %s",
+          disk.describe(Changelog.path(end.segment())),
+          end.sizeBytes(),
+          disk.describe(LogEnd.PATH));
+    }
+  }
+
   /** Whether no segment was ever completely begun. */
   public boolean isAbsent() {
     return segments.isEmpty();

@@ -21,6 +21,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PushbackInputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -175,12 +176,38 @@ public final class SnapshotFile {
       } catch (UncheckedIOException e) {
         throw e.getCause(); // from the disk; the decompressor's own exceptions are checked
       } catch (MalformedPacketException | LZ4Exception | IOException e) {
-        throw new EngineException(
-            ErrorCode.CORRUPTED_DATA,
-            "the snapshot " + disk.describe(path) + " is damaged: " + e.getMessage(),
-            e);
+        throw damaged(disk, path, e);
       }
     }
+  }
+
+  /**
+   * Checks the checksums of all blocks of a file, and that its compressed frame is complete.
+   *
+   * @throws EngineException CORRUPTED_DATA
+   */
+  static void verify(Disk disk, String path) throws IOException {
+    try (ReadableFile file = disk.open(path)) {
+      try (PushbackInputStream rest = new PushbackInputStream(decompressing(file))) {
+        DataInputStream in = new DataInputStream(rest);
+        readBlock(in);
+        for (int next; (next = rest.read()) >= 0; ) {
+          rest.unread(next);
+          readBlock(in);
+        }
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
+      } catch (MalformedPacketException | LZ4Exception | IOException e) {
+        throw damaged(disk, path, e);
+      }
+    }
+  }
+
+  private static EngineException damaged(Disk disk, String path, Exception cause) {
+    return new EngineException(
+        ErrorCode.CORRUPTED_DATA,
+        "the snapshot " + disk.describe(path) + " is damaged: " + cause.getMessage(),
+        cause);
   }
 
   private static InputStream decompressing(ReadableFile file) throws IOException {

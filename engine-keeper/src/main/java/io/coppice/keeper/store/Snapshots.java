@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.keeper.state.Tree;
 import io.coppice.keeper.state.TreeChanges;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
@@ -15,6 +16,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
 /**
@@ -23,11 +25,16 @@ import java.util.regex.Pattern;
  * that it builds on. Successive snapshots never need the same file, so damage to one file spares
  * one of them.
  *
- * <p>A file gets its name only when it is complete and synced. Thread-safe, but one thread writes.
+ * <p>A file gets its name only when it is synced and has been read back. A full one is read again
+ * for each snapshot that builds on it. Thread-safe, but one thread writes.
  */
 public final class Snapshots {
   private static final System.Logger LOG = System.getLogger(Snapshots.class.getName());
   private static final String DIRECTORY = "snapshots";
+
+  /** A base is written anew after so many uses, because reading it may only reach a cache. */
+  private static final int MAX_BASE_USES = 50;
+
   private static final Pattern NAME =
       Pattern.compile("\\d{18}-\\d{1,9}\\.(snapshot|\\d{18}-\\d{1,9}\\.changes)");
 
@@ -75,7 +82,11 @@ public final class Snapshots {
   private final Policy policy;
 
   /** The last full snapshots that were written, with the one that was used last at the end. */
-  private final Deque<Snapshot> bases = new ConcurrentLinkedDeque<>();
+  private final Deque<Base> bases = new ConcurrentLinkedDeque<>();
+
+  private final AtomicLong damagedCount = new AtomicLong();
+
+  private record Base(Snapshot snapshot, int uses) {}
 
   public Snapshots(Disk disk, boolean hashed, boolean zstd) {
     this(disk, hashed, zstd, Policy.FULL);
@@ -205,6 +216,7 @@ public final class Snapshots {
     }
     for (Stored file : damaged) {
       disk.replace(file.path(), file.path() + ".damaged");
+      damagedCount.incrementAndGet();
     }
     if (!damaged.isEmpty()) {
       LOG.log(
@@ -217,9 +229,10 @@ public final class Snapshots {
   /** Writes a snapshot durably: as changes if the policy allows it, else in full. */
   public void write(Snapshot snapshot) throws IOException {
     int needed = Math.min(2, policy.kept());
-    Optional<Snapshot> base = Optional.ofNullable(bases.size() < needed ? null : bases.poll());
+    Optional<Base> next = Optional.ofNullable(bases.size() < needed ? null : bases.poll());
+    Optional<Snapshot> base = next.filter(one -> one.uses() < MAX_BASE_USES).map(Base::snapshot);
     Optional<List<String>> changed = Optional.empty();
-    if (base.isPresent() && disk.exists(Key.of(base.get()).path())) {
+    if (base.isPresent() && isSound(Key.of(base.get()).path())) {
       changed =
           TreeChanges.pathsBetween(
               base.get().tree(),
@@ -231,14 +244,33 @@ public final class Snapshots {
       String temporary = path + AtomicFile.TEMPORARY_SUFFIX;
       discard(temporary);
       SnapshotFile.writeChanges(disk, temporary, snapshot, changed.get(), zstd);
+      SnapshotFile.verify(disk, temporary);
       rename(temporary, path);
-      bases.add(base.get());
+      bases.add(new Base(base.get(), next.orElseThrow().uses() + 1));
     } else {
       writeFull(snapshot);
       if (policy.changedPercent() > 0) {
-        bases.add(snapshot);
+        bases.add(new Base(snapshot, 0));
       }
     }
+  }
+
+  private boolean isSound(String path) {
+    try {
+      SnapshotFile.verify(disk, path);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false; // no snapshot that is kept needed it
+    } catch (IOException | EngineException e) {
+      damagedCount.incrementAndGet();
+      LOG.log(System.Logger.Level.ERROR, e.getMessage() + "; writing a full snapshot instead");
+      return false;
+    }
+  }
+
+  /** How many damaged files it has found. */
+  public long damagedCount() {
+    return damagedCount.get();
   }
 
   /** Writes a full snapshot durably. */
@@ -252,6 +284,7 @@ public final class Snapshots {
   public void writeTemporary(String temporary, Snapshot snapshot) throws IOException {
     discard(temporary);
     SnapshotFile.write(disk, temporary, snapshot, zstd);
+    SnapshotFile.verify(disk, temporary);
   }
 
   /** A path for a file that is being received. */
