@@ -15,16 +15,12 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.BackupLocation;
-import io.coppice.parts.format.ChecksumsFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongConsumer;
 
@@ -80,6 +76,11 @@ public final class BackupReader implements Closeable {
     return chain.manifest().base().map(Manifest.Base::location);
   }
 
+  /** Says what the backup lacks, as the result of its BACKUP did. Empty if it records nothing. */
+  public List<String> warnings() {
+    return chain.manifest().scope().warnings();
+  }
+
   /** Where the base backups that it reads were found, nearest first. */
   public List<String> basesRead() {
     return chain.describeBases();
@@ -104,25 +105,7 @@ public final class BackupReader implements Closeable {
    * @param progress gets the size of each file when it has been checked
    */
   public List<EngineException> faults(String directory, LongConsumer progress) throws IOException {
-    List<EngineException> faults = new ArrayList<>();
-    Set<FileInfo> seen = new HashSet<>();
-    Copier copier = new Copier(bytes -> Cancellation.current().check());
-    for (FileInfo file : chain.filesBelow(directory)) {
-      try {
-        String stored = file.storedBytes() == 0 ? "" : file.storedName();
-        if (seen.add(new FileInfo("", "", file.content(), file.base(), stored))) {
-          chain.read(file, copier, bytes -> {});
-        }
-        if (file.file().equals(ChecksumsFile.NAME) && faults.isEmpty()) {
-          chain.requireWholePart(file, copier);
-        }
-      } catch (EngineException e) {
-        Cancellation.current().check();
-        faults.add(e);
-      }
-      progress.accept(file.content().sizeBytes());
-    }
-    return faults;
+    return chain.faults(directory, progress);
   }
 
   /** The bytes of a small file; BACKUP_ENTRY_NOT_FOUND if the manifest has none of that name. */

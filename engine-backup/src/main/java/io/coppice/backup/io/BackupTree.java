@@ -113,6 +113,7 @@ public final class BackupTree implements Closeable {
     if (isArchive(found.path())) {
       store.delete(found.path());
       store.syncNames();
+      deleteNotes(found);
       return;
     }
     try (FileStore backup = locations.directory(location(found.path()))) {
@@ -123,6 +124,7 @@ public final class BackupTree implements Closeable {
       }
       backup.delete(BackupOutput.MANIFEST);
       backup.syncNames();
+      deleteNotes(found);
       backup.deleteFiles(DirectoryOutput::isOfBackup);
       backup.syncNames();
       backup.delete(BackupOutput.LOCK);
@@ -131,6 +133,13 @@ public final class BackupTree implements Closeable {
       backup.syncNames();
     }
     store.deleteEmptyDirectory(found.path());
+  }
+
+  private void deleteNotes(Found found) throws IOException {
+    try (IncrementNotes notes = new IncrementNotes(locations, location(found.path()))) {
+      notes.delete();
+    }
+    store.deleteEmptyDirectory(IncrementNotes.directoryOf(found.path()));
   }
 
   /** The lock keeps a backup from resuming what is being deleted. */

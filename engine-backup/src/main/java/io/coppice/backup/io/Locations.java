@@ -72,10 +72,48 @@ public record Locations(
 
   /** A location below a directory or prefix. */
   static BackupLocation below(BackupLocation directory, String path) {
-    List<String> arguments = new ArrayList<>(directory.arguments());
-    arguments.set(
-        directory.engine().equals("Disk") ? 1 : 0, DiskPath.join(pathOf(directory), path));
-    return new BackupLocation(directory.engine(), arguments);
+    return withPath(directory, DiskPath.join(pathOf(directory), path));
+  }
+
+  /** Another path on the same disk, or with the same keys. */
+  static BackupLocation withPath(BackupLocation location, String path) {
+    List<String> arguments = new ArrayList<>(location.arguments());
+    arguments.set(location.engine().equals("Disk") ? 1 : 0, path);
+    return new BackupLocation(location.engine(), arguments);
+  }
+
+  /** A location without keys that depends on no configured path and no symbolic link. */
+  BackupLocation absolute(BackupLocation location) throws IOException {
+    return location.engine().equals("File")
+        ? BackupLocation.file(real(file(pathOf(location))).toString())
+        : location.withoutKeys();
+  }
+
+  /**
+   * Whether a file of a backup may lead to a location. It cannot name a host that nobody else has.
+   */
+  boolean mayFollow(BackupLocation backup, BackupLocation recorded) {
+    return !recorded.engine().equals("S3")
+        || sameHost(backup, recorded)
+        || configured(pathOf(recorded)).isPresent();
+  }
+
+  /** Whether a location has a manifest, or the file of an archive. */
+  boolean hasBackup(BackupLocation location) throws IOException {
+    Place place = place(location, false);
+    try (FileStore store = place.store()) {
+      return store
+          .size(place.kind().isPresent() ? place.archive() : BackupOutput.MANIFEST)
+          .isPresent();
+    }
+  }
+
+  /** Whether a location has the lock of a writer. */
+  boolean hasLock(BackupLocation location) throws IOException {
+    Place place = place(location, false);
+    try (FileStore store = place.store()) {
+      return store.size(place.archive() + BackupOutput.LOCK).isPresent();
+    }
   }
 
   /** Opens a directory or prefix for durable changes. The caller closes the result. */
@@ -87,7 +125,7 @@ public record Locations(
     return place(location, true).store();
   }
 
-  private static String pathOf(BackupLocation location) {
+  static String pathOf(BackupLocation location) {
     List<String> arguments = location.arguments();
     boolean fits =
         switch (location.engine()) {
@@ -263,9 +301,7 @@ public record Locations(
    */
   public List<BackupLocation> candidates(BackupLocation increment, BackupLocation recorded) {
     List<BackupLocation> all = new ArrayList<>();
-    if (!recorded.engine().equals("S3")
-        || sameHost(increment, recorded)
-        || configured(pathOf(recorded)).isPresent()) {
+    if (mayFollow(increment, recorded)) {
       all.add(withKeysOf(increment, recorded.withoutKeys()));
     }
     List<String> arguments = new ArrayList<>(increment.arguments());

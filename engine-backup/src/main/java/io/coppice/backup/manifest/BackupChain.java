@@ -40,6 +40,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipException;
@@ -86,9 +89,19 @@ public final class BackupChain implements Closeable {
 
   /** Reads the header of a backup, and keeps none of its entries. */
   public static Manifest header(Locations locations, BackupLocation location) throws IOException {
+    return header(locations, location, content -> false, file -> {});
+  }
+
+  /** Reads the header of a backup, and passes on the entries whose content is wanted. */
+  static Manifest header(
+      Locations locations,
+      BackupLocation location,
+      Predicate<Content> wanted,
+      Consumer<FileInfo> files)
+      throws IOException {
     Allowance allowance = new Allowance();
     try (FileSource source = require(locations, location, allowance)) {
-      return ManifestReader.read(source, content -> false, file -> {}, allowance);
+      return ManifestReader.read(source, wanted, files, allowance);
     }
   }
 
@@ -456,6 +469,33 @@ public final class BackupChain implements Closeable {
             expected);
       }
     }
+  }
+
+  /**
+   * Reads each content in and below a directory once, and tells what is wrong.
+   *
+   * @param progress gets the size of each file when it has been checked
+   */
+  public List<EngineException> faults(String directory, LongConsumer progress) throws IOException {
+    List<EngineException> faults = new ArrayList<>();
+    Set<FileInfo> seen = new HashSet<>();
+    Copier copier = new Copier(bytes -> Cancellation.current().check());
+    for (FileInfo file : filesBelow(directory)) {
+      try {
+        String stored = file.storedBytes() == 0 ? "" : file.storedName();
+        if (seen.add(new FileInfo("", "", file.content(), file.base(), stored))) {
+          read(file, copier, bytes -> {});
+        }
+        if (file.file().equals(ChecksumsFile.NAME) && faults.isEmpty()) {
+          requireWholePart(file, copier);
+        }
+      } catch (EngineException e) {
+        Cancellation.current().check();
+        faults.add(e);
+      }
+      progress.accept(file.content().sizeBytes());
+    }
+    return faults;
   }
 
   @Override

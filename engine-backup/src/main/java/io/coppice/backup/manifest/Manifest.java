@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
@@ -21,6 +22,7 @@ import java.util.UUID;
  *   coppice_format       1: the file ends with coppice_checksum
  *   deduplicate_files, timestamp, uuid, backup_id
  *   base_backup, base_backup_uuid        if a file uses the base
+ *   coppice_origin, coppice_whole_tables, coppice_warnings        see Scope; a warning is a line
  *   contents/file
  *     name, size, checksum               no checksum for size 0
  *     use_base                           the base has a file with this size and checksum,
@@ -29,10 +31,13 @@ import java.util.UUID;
  *   coppice_checksum     the file hash of "NAME=TEXT LF" for each of the above elements with text
  * </pre>
  *
- * ClickHouse skips the two elements of Coppice.
+ * ClickHouse skips the elements of Coppice, and earlier releases those of the scope.
  */
 public record Manifest(
-    UUID uuid, Instant made, String id, boolean deduplicated, Optional<Base> base) {
+    UUID uuid, Instant made, String id, boolean deduplicated, Optional<Base> base, Scope scope) {
+  static final String ORIGIN = "coppice_origin";
+  static final String WHOLE_TABLES = "coppice_whole_tables";
+  static final String WARNINGS = "coppice_warnings";
   static final String FORMAT = "coppice_format";
   static final String CHECKSUM = "coppice_checksum";
   static final DateTimeFormatter TIME =
@@ -44,6 +49,35 @@ public record Manifest(
    * @param location as in a statement
    */
   public record Base(String location, UUID uuid) {}
+
+  /**
+   * The facts about a backup that its files do not show.
+   *
+   * @param origin the server or the cluster whose tables it has; empty if unknown
+   * @param wholeTables whether it has all partitions of each of its tables
+   * @param warnings say what it lacks. They are cut to the size that every release reads
+   */
+  public record Scope(String origin, boolean wholeTables, List<String> warnings) {
+    private static final int MAX_WARNINGS = 20;
+    private static final int MAX_CHARS = 500;
+
+    /** The scope of a backup that does not record one. */
+    public static final Scope UNKNOWN = new Scope("", false, List.of());
+
+    public Scope {
+      origin = line(origin);
+      warnings = warnings.stream().limit(MAX_WARNINGS).map(Scope::line).toList();
+    }
+
+    private static String line(String text) {
+      return text.substring(0, Math.min(text.length(), MAX_CHARS)).replaceAll("\\p{C}", " ");
+    }
+  }
+
+  /** A manifest without a scope. */
+  public Manifest(UUID uuid, Instant made, String id, boolean deduplicated, Optional<Base> base) {
+    this(uuid, made, id, deduplicated, base, Scope.UNKNOWN);
+  }
 
   /** Writes the manifest, file by file. The stream stays open. */
   public void write(OutputStream stream, Iterable<FileInfo> files) throws IOException {
@@ -58,6 +92,11 @@ public record Manifest(
     if (base.isPresent()) {
       xml.element("base_backup", base.get().location());
       xml.element("base_backup_uuid", base.get().uuid().toString());
+    }
+    if (!scope.equals(Scope.UNKNOWN)) {
+      xml.element(ORIGIN, scope.origin());
+      xml.element(WHOLE_TABLES, scope.wholeTables() ? "1" : "0");
+      xml.element(WARNINGS, String.join("\n", scope.warnings()));
     }
     xml.raw("<contents>");
     for (FileInfo file : files) {

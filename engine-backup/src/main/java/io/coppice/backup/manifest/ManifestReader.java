@@ -220,7 +220,11 @@ public final class ManifestReader {
             .map(
                 location ->
                     new Manifest.Base(
-                        location, UUID.fromString(required(header, "base_backup_uuid")))));
+                        location, UUID.fromString(required(header, "base_backup_uuid")))),
+        new Manifest.Scope(
+            header.getOrDefault(Manifest.ORIGIN, ""),
+            "1".equals(header.get(Manifest.WHOLE_TABLES)),
+            header.getOrDefault(Manifest.WARNINGS, "").lines().toList()));
   }
 
   /** The parser holds a whole comment or attribute in memory. */

@@ -2,6 +2,7 @@ package io.coppice.backup.run;
 
 import io.coppice.backup.cluster.StageSync;
 import io.coppice.backup.io.BackupOutput;
+import io.coppice.backup.io.IncrementNotes;
 import io.coppice.backup.io.Locations;
 import io.coppice.backup.manifest.BackupChain;
 import io.coppice.backup.manifest.FileInfo;
@@ -63,6 +64,11 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
       output.claimResumable(claimant.get());
     } else {
       output.claim();
+    }
+    if (baseLocation().isPresent()) {
+      try (IncrementNotes notes = new IncrementNotes(operation.locations(), baseLocation().get())) {
+        notes.add(operation.statement().location());
+      }
     }
   }
 
@@ -154,6 +160,20 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
         plan.stored().stream().map(FileInfo::storedName).collect(Collectors.toSet()));
   }
 
+  private Manifest.Scope scope() {
+    return new Manifest.Scope(
+        operation
+            .request()
+            .cluster()
+            .map(name -> "cluster " + name)
+            .orElseGet(() -> claimant.get().server()),
+        operation.settings().withData()
+            && operation.statement().elements().stream()
+                .noneMatch(
+                    one -> one instanceof Backup.OfTable table && !table.partitions().isEmpty()),
+        operation.state().warnings());
+  }
+
   private void commit(BackupOutput output, BackupPlan plan, Optional<Manifest.Base> base)
       throws IOException {
     boolean usesBase = plan.entries().stream().anyMatch(file -> file.base().sizeBytes() > 0);
@@ -163,7 +183,8 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
             Instant.ofEpochMilli(operation.time().wallMillis()),
             operation.state().id(),
             operation.settings().deduplicate(),
-            base.filter(any -> usesBase));
+            base.filter(any -> usesBase),
+            scope());
     if (output.isResumed()) {
       deleteUnused(output, plan);
       // Where case is ignored, a file may have lain under the spelling of an earlier attempt.

@@ -69,11 +69,20 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   public void runAsInitiator(StageSync sync, Runnable launch) throws IOException {
     try (BackupChain chain = open()) {
       operation.totals(chain.filesBelow(""));
+      warnOfGaps(chain);
     }
     launch.run();
     sync.await(COMPLETED);
     operation.collectWarnings(sync);
     sync.decide();
+  }
+
+  private void warnOfGaps(BackupChain chain) {
+    chain
+        .manifest()
+        .scope()
+        .warnings()
+        .forEach(warning -> operation.warn("when the backup was made: " + warning));
   }
 
   private BackupChain open() throws IOException {
@@ -93,6 +102,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     Map<TableName, List<RestoreTarget.StagedPart>> staged;
     try (BackupChain chain = open()) {
       operation.totals(chain.filesBelow(""));
+      if (sync.isEmpty()) {
+        warnOfGaps(chain);
+      }
       plan = plan(chain, sync);
       if (sync.isPresent()) {
         volunteer(plan, sync.get(), staging);

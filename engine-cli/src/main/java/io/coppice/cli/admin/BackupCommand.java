@@ -100,6 +100,10 @@ public final class BackupCommand {
           int newest,
       @Option(names = "--keep-days", paramLabel = "DAYS", description = "Younger backups stay too.")
           Integer days,
+      @Option(
+              names = "--ignore-contents",
+              description = "Newer backups count even if they lack tables or rows of older ones.")
+          boolean ignoreContents,
       @Option(names = "--dry-run", description = "Only shows what would be removed.")
           boolean dryRun,
       @Option(
@@ -118,26 +122,37 @@ public final class BackupCommand {
         new RetentionRule(
             newest,
             days == null ? Instant.MAX : Instant.now().minus(Duration.ofDays(days)),
-            path -> local && isBehindLink(root, root.resolve(path)));
+            path -> local && isBehindLink(root, root.resolve(path)),
+            !ignoreContents);
     try (Scratch scratch = Scratch.temporary(UUID.randomUUID())) {
       Locations locations = new Locations(destinations(config), false, scratch);
       try (BackupTree tree =
           new BackupTree(locations, location(local ? root.toString() : directory))) {
-        for (RetentionRule.Verdict verdict : retention.judge(tree, locations)) {
-          if (verdict.reason().isEmpty() && !dryRun) {
-            tree.remove(verdict.backup(), UUID.randomUUID());
-          }
-          shell.line(
-              verdict.backup().path()
-                  + ": "
-                  + verdict
-                      .reason()
-                      .map(why -> "kept, because " + why)
-                      .orElse(dryRun ? "would be removed" : "removed"));
+        List<RetentionRule.Verdict> verdicts = retention.judge(tree, locations);
+        if (dryRun) {
+          verdicts.forEach(verdict -> report(verdict, "would be removed"));
+        } else {
+          RetentionRule.carryOut(
+              verdicts, tree, locations, UUID.randomUUID(), verdict -> report(verdict, "removed"));
         }
+        return verdicts.stream().anyMatch(verdict -> verdict.fault().isPresent())
+            ? ExitStatus.FAILURE
+            : 0;
       }
     }
-    return 0;
+  }
+
+  private void report(RetentionRule.Verdict verdict, String removed) {
+    shell.line(
+        verdict.backup().path()
+            + ": "
+            + verdict.reason().map(why -> "kept, because " + why).orElse(removed));
+    verdict.fault().ifPresent(fault -> shell.line("  it cannot be restored: " + fault));
+    verdict.manifest().ifPresent(manifest -> reportGaps(manifest.scope().warnings()));
+  }
+
+  private void reportGaps(List<String> warnings) {
+    warnings.forEach(warning -> shell.line("  incomplete: " + warning));
   }
 
   private static boolean isBehindLink(Path root, Path path) {
@@ -169,6 +184,7 @@ public final class BackupCommand {
                   location,
                   Amounts.count(files.size(), "file"),
                   Amounts.count(faults.size(), "fault")));
+      reportGaps(backup.warnings());
       return faults.isEmpty() ? 0 : ExitStatus.FAILURE;
     }
   }
@@ -184,6 +200,7 @@ public final class BackupCommand {
       throws IOException {
     try (BackupReader backup = open(location, base, config)) {
       shell.line(summary(location, backup));
+      reportGaps(backup.warnings());
       listTables(backup);
       return 0;
     } catch (EngineException e) {
@@ -214,6 +231,7 @@ public final class BackupCommand {
             || name.matches(".*\\.(zipx?|tar|tgz|tzst|tar\\.\\w+)")) {
           try (BackupReader backup = open(child.toString(), null, config)) {
             shell.line(summary(name, backup));
+            reportGaps(backup.warnings());
           } catch (EngineException e) {
             shell.line(name + ": " + e.getMessage());
             status = ExitStatus.FAILURE;

@@ -391,14 +391,15 @@ class BackupStatementsTest {
         "SETTINGS data_file_name_generator = 'checksum', data_file_name_prefix_length = " + prefix;
     sql("BACKUP DATABASE d TO Disk('sim', '1') " + settings);
     insert("d.t", 10);
+    List<String> written = files("1");
     sql("ALTER TABLE d.t MODIFY COMMENT 'more'");
     sql("BACKUP DATABASE d TO Disk('sim', '2') " + settings + ", base_backup = Disk('sim', '1')");
     sql("RESTORE DATABASE d AS e FROM Disk('sim', '2')");
 
     assertThat(sql(ROWS + "e.t")).isEqualTo("20\t190\t30");
-    assertThat(files("1")).allMatch(name -> name.matches("1/(.backup|" + pattern + ")"));
+    assertThat(written).allMatch(name -> name.matches("1/(.backup|" + pattern + ")"));
     assertThat(sql("SELECT num_entries + 1 FROM system.backups LIMIT 1"))
-        .isEqualTo("" + files("1").size());
+        .isEqualTo("" + written.size());
     refused(
         ErrorCode.WRONG_BACKUP_SETTINGS,
         "BACKUP ALL TO File('b') SETTINGS data_file_name_generator = 'x'");

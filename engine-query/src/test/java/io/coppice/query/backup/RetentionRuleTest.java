@@ -23,6 +23,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,12 +38,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Removing old backups never breaks a chain. */
 class RetentionRuleTest {
-  private static final BackupLocation ROOT = BackupLocation.disk("b", "");
 
   private final SimTime time = new SimTime(1_800_000_000_000L);
   private final Engine engine =
       Engine.open(EngineConfig.on(new SimDisk(0)).withBackgroundThreads(0).withTime(time));
   private SimDisk disk;
+  private String root = "";
+  private Runnable beforeRemoval = () -> {};
 
   @BeforeEach
   void create() throws IOException {
@@ -64,6 +66,10 @@ class RetentionRuleTest {
   private void make(String... backups) {
     disk = new SimDisk(Seeds.seed());
     engine.backups().configure(BackupConfig.DEFAULT.withDestinations(destinations()));
+    add(backups);
+  }
+
+  private void add(String... backups) {
     for (String backup : backups) {
       String[] paths = backup.split(" on ");
       Backup statement = Backup.to(BackupLocation.disk("b", paths[0]), Backup.all());
@@ -80,13 +86,11 @@ class RetentionRuleTest {
   private List<String> prune(int newest, Instant since) throws IOException {
     try (Scratch scratch = new Scratch(new SimDisk(0), "tmp")) {
       Locations locations = new Locations(destinations(), false, scratch);
-      try (BackupTree tree = new BackupTree(locations, ROOT)) {
-        for (RetentionRule.Verdict verdict :
-            new RetentionRule(newest, since, path -> false).judge(tree, locations)) {
-          if (verdict.reason().isEmpty()) {
-            tree.remove(verdict.backup(), new UUID(0, 0));
-          }
-        }
+      try (BackupTree tree = new BackupTree(locations, BackupLocation.disk("b", root))) {
+        List<RetentionRule.Verdict> verdicts =
+            new RetentionRule(newest, since, path -> false).judge(tree, locations);
+        beforeRemoval.run();
+        RetentionRule.carryOut(verdicts, tree, locations, new UUID(0, 0), verdict -> {});
         return tree.list().stream().map(BackupTree.Found::path).toList();
       }
     }
@@ -171,5 +175,88 @@ class RetentionRuleTest {
         assertThat(disk.exists(path + "/.backup")).as("%s at %d", path, point).isTrue();
       }
     }
+  }
+
+  private String run(String... statements) throws IOException {
+    String rows = "";
+    for (String sql : statements) {
+      time.advance(Duration.ofDays(1));
+      rows = Texts.tsv(new Session(engine), engine.allocator(), sql);
+    }
+    return rows;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1", "1.tar"})
+  void aBaseStaysForAnIncrementInAnotherDirectoryAlsoAfterBothHaveMoved(String base)
+      throws IOException {
+    make("old/full/" + base, "old/daily/1 on old/full/" + base, "old/full/2");
+    root = "old/full";
+    assertThat(prune(1, Instant.MAX)).containsExactly(base, "2");
+    disk.rename("old", "new");
+    root = "new/full";
+    assertThat(prune(1, Instant.MAX)).containsExactly(base, "2");
+
+    disk.deleteRecursively("new/daily");
+    prune(1, Instant.MAX);
+
+    assertThat(disk.list(root)).extracting(Disk.Entry::name).containsExactly("2");
+  }
+
+  @Test
+  void anIncrementAndTheRemovalOfItsBaseExcludeEachOther() throws IOException {
+    make("1", "2");
+    beforeRemoval = () -> add("3 on 1");
+    assertThatThrownBy(() -> prune(1, Instant.MAX)).hasMessageContaining("builds on it now");
+    add("4 on 1");
+    requireWhole(List.of("3", "4"));
+
+    AtomicFile.write(disk, "1/.increments/removing", new byte[0]);
+    assertThatThrownBy(() -> add("5 on 1")).hasMessageContaining("is being removed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TABLE t TO %s",
+        "TABLE u TO %s SETTINGS structure_only = 1",
+        "TABLE u PARTITION 1 TO %s"
+      })
+  void aBackupIsReplacedOnlyByOneThatHasItsTablesWhole(String newer) throws IOException {
+    make();
+    run(
+        "CREATE TABLE u PARTITION BY number ORDER BY number AS SELECT * FROM numbers(2)",
+        "BACKUP TABLE u TO Disk('b', '1')",
+        "BACKUP " + newer.formatted("Disk('b', '2')"));
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
+
+    run("ALTER TABLE u DROP PARTITION 0", "BACKUP ALL TO Disk('b', '3')");
+
+    assertThat(prune(1, Instant.MAX)).containsExactly("3");
+  }
+
+  @Test
+  void aBackupThatCannotBeRestoredReplacesNone() throws IOException {
+    make("1", "2", "3 on 2", "4");
+    disk.deleteRecursively("2");
+    String file = "4/data/default/t/all_1_1_0/data.bin";
+    AtomicFile.write(disk, file, new byte[disk.readAll(file, 1000).length]);
+
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "3", "4");
+  }
+
+  @Test
+  void theBackupOfAnotherServerReplacesNone() throws IOException {
+    make("1");
+    time.advance(Duration.ofDays(1));
+    try (Engine other = Engine.open(EngineConfig.on(new SimDisk(1)).withTime(time))) {
+      other.backups().configure(BackupConfig.DEFAULT.withDestinations(destinations()));
+      new Session(other)
+          .execute("CREATE TABLE t ORDER BY number AS SELECT * FROM numbers(2)")
+          .close();
+      other.backups().run(Backup.to(BackupLocation.disk("b", "2"), Backup.all()));
+    }
+
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
   }
 }

@@ -3,6 +3,11 @@ package io.coppice.simulation.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.backup.io.BackupTree;
+import io.coppice.backup.io.Locations;
+import io.coppice.backup.io.Scratch;
+import io.coppice.backup.manifest.RetentionRule;
+import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -10,11 +15,13 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.DistributedTable;
 import io.coppice.fixtures.Sweep;
+import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.TableName;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -157,6 +164,33 @@ class CompleteBackupTest {
     assertThat(a.sql("SELECT fields['problem'] FROM system.coppice_status").toString())
         .contains("is incomplete");
     assertThat(restored("SELECT k FROM d.t")).containsExactly("2", "3");
+  }
+
+  @Test
+  void anIncompleteBackupSaysSoLaterAndReplacesNoCompleteOne() throws IOException {
+    start(SEED);
+    b.sql("INSERT INTO d.t VALUES (2)");
+    a.sql("BACKUP DATABASE d" + TO.replace("'one'", "'complete'"));
+    stop(b);
+    a.sql("BACKUP DATABASE d" + TO + " SETTINGS coppice_allow_incomplete = 1");
+
+    try (Scratch scratch = new Scratch(new SimDisk(0), "tmp")) {
+      Locations locations =
+          new Locations(Destinations.NONE.withDisk("b", cluster.destination), false, scratch);
+      try (BackupTree tree = new BackupTree(locations, BackupLocation.disk("b", ""))) {
+        assertThat(new RetentionRule(1, Instant.MAX, path -> false).judge(tree, locations))
+            .extracting(verdict -> verdict.reason().orElse("removed"))
+            .containsExactly(
+                "it is among the newest", "too few newer backups are complete and undamaged");
+      }
+    }
+    assertThat(
+            a.sql(
+                    "RESTORE TABLE d.t AS d.copy FROM"
+                        + TO.substring(TO.indexOf(" Disk"))
+                        + " SETTINGS shard_num_in_backup = 1")
+                .get(0))
+        .contains("RESTORED", "offline");
   }
 
   @Test

@@ -1,0 +1,206 @@
+package io.coppice.backup.io;
+
+import io.coppice.backup.store.FileStore;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.SipHash;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The notes that increments leave with their base, so that its removal finds them wherever they
+ * are. Confined to one thread; its owner closes it.
+ *
+ * <pre>
+ * BASE/.increments/HASH.txt, or ARCHIVE.increments/HASH.txt
+ *
+ * coppice increment 1
+ * the location of the increment, as in a statement
+ * the path that the base had then
+ * </pre>
+ *
+ * <p>The empty file {@code removing} lies there during a removal. An increment writes its note and
+ * then looks for that file, and a removal does the opposite. So at least one sees the other.
+ */
+public final class IncrementNotes implements Closeable {
+  static final String DIRECTORY = ".increments";
+  private static final String HEADER = "coppice increment 1";
+  private static final String REMOVING = "removing";
+  private static final int LIMIT_BYTES = 1 << 16;
+
+  private final Locations locations;
+  private final BackupLocation base;
+  private final FileStore store;
+
+  /**
+   * A backup that has left a note and is still there.
+   *
+   * @param complete false while it is being written or can be resumed
+   * @param attempt of an unfinished one that records it
+   */
+  public record Increment(BackupLocation location, boolean complete, Optional<UUID> attempt) {}
+
+  public IncrementNotes(Locations locations, BackupLocation base) throws IOException {
+    this.locations = locations;
+    this.base = base;
+    this.store = locations.directory(Locations.withPath(base, directoryOf(Locations.pathOf(base))));
+  }
+
+  static String directoryOf(String backup) {
+    return ArchiveKind.of(backup).isPresent()
+        ? backup + DIRECTORY
+        : DiskPath.join(backup, DIRECTORY);
+  }
+
+  /**
+   * Leaves the note of an increment that has its lock. A base that takes no writes gets none.
+   *
+   * @throws EngineException BACKUP_NOT_FOUND if the base is being removed
+   */
+  public void add(BackupLocation increment) throws IOException {
+    if (!locations.hasBackup(base)) {
+      return; // reading it reports that
+    }
+    byte[] text =
+        String.join(
+                "\n",
+                HEADER,
+                locations.absolute(increment).text(),
+                Locations.pathOf(locations.absolute(base)),
+                "")
+            .getBytes(StandardCharsets.UTF_8);
+    try {
+      write(SipHash.hash128(text).numberHex() + ".txt", text);
+    } catch (IOException | EngineException e) {
+      Cancellation.current().check();
+      System.getLogger(IncrementNotes.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "can''t note the increment {0} in its base, so prune only a directory that has both: {1}",
+              increment,
+              e.getMessage());
+      return;
+    }
+    if (store.size(REMOVING).isPresent()) {
+      throw EngineException.of(
+          ErrorCode.BACKUP_NOT_FOUND,
+          "the base backup is being removed; choose another, or delete %s if no prune is running",
+          store.describe(REMOVING));
+    }
+  }
+
+  private void write(String name, byte[] text) throws IOException {
+    if (store.size(name).isEmpty()) {
+      BackupOutput.write(store.createAtomically(name, text.length), out -> out.write(text));
+    }
+    store.syncNames();
+  }
+
+  /**
+   * The noted backups that are still there: where they were written, or moved with the base.
+   *
+   * @throws EngineException if a note or its location cannot be read
+   */
+  public List<Increment> list() throws IOException {
+    List<String> names = new ArrayList<>();
+    store.forEachFile(names::add);
+    List<Increment> found = new ArrayList<>();
+    for (String name : names.stream().filter(one -> one.endsWith(".txt")).sorted().toList()) {
+      for (BackupLocation location : candidates(name)) {
+        at(location).ifPresent(found::add);
+      }
+    }
+    return found;
+  }
+
+  private Set<BackupLocation> candidates(String note) throws IOException {
+    List<String> lines;
+    try (InputStream in = Channels.newInputStream(store.open(note))) {
+      lines = new String(in.readNBytes(LIMIT_BYTES), StandardCharsets.UTF_8).lines().toList();
+    }
+    if (lines.size() != 3 || !lines.get(0).equals(HEADER)) {
+      throw EngineException.of(
+          ErrorCode.BACKUP_VERSION_NOT_SUPPORTED,
+          "%s is damaged, or is not of version '%s'",
+          store.describe(note),
+          HEADER);
+    }
+    BackupLocation noted = ((Backup) Parser.statement("BACKUP ALL TO " + lines.get(1))).location();
+    if (!locations.mayFollow(base, noted)) {
+      throw EngineException.of(
+          ErrorCode.DATABASE_ACCESS_DENIED,
+          "%s names %s, whose endpoint the configuration lacks",
+          store.describe(note),
+          noted);
+    }
+    Set<BackupLocation> all = new LinkedHashSet<>(List.of(locations.withKeysOf(base, noted)));
+    moved(lines.get(2), Locations.pathOf(noted)).ifPresent(all::add);
+    return all;
+  }
+
+  /** The location of an increment if the directory that had both backups has moved. */
+  private Optional<BackupLocation> moved(String basePath, String incrementPath) {
+    int differing = Arrays.mismatch(basePath.toCharArray(), incrementPath.toCharArray());
+    int common = basePath.lastIndexOf('/', differing - 1) + 1;
+    String now = Locations.pathOf(base);
+    String tail = basePath.substring(common);
+    return !now.equals(basePath) && now.endsWith("/" + tail)
+        ? Optional.of(
+            Locations.withPath(
+                base,
+                now.substring(0, now.length() - tail.length()) + incrementPath.substring(common)))
+        : Optional.empty();
+  }
+
+  /**
+   * The lock is looked for first, because a writer gives it up after it has written the manifest.
+   */
+  private Optional<Increment> at(BackupLocation location) throws IOException {
+    boolean locked = locations.hasLock(location);
+    Optional<Unfinished> unfinished = Optional.empty();
+    if (!Locations.isArchive(location)) {
+      try (FileStore backup = locations.directory(location)) {
+        unfinished = Unfinished.read(backup);
+      }
+    }
+    boolean complete = locations.hasBackup(location);
+    return complete || ((locked || unfinished.isPresent()) && !BackupTree.isHalfRemoved(unfinished))
+        ? Optional.of(new Increment(location, complete, unfinished.map(Unfinished::attempt)))
+        : Optional.empty();
+  }
+
+  /** Refuses new increments of the base, or allows them again. */
+  public void removing(boolean begun) throws IOException {
+    if (begun) {
+      write(REMOVING, new byte[0]);
+    } else {
+      store.delete(REMOVING);
+      store.syncNames();
+    }
+  }
+
+  /** Deletes the notes of a base that is gone. */
+  void delete() throws IOException {
+    store.deleteFiles(any -> true);
+  }
+
+  @Override
+  public void close() throws IOException {
+    store.close();
+  }
+}
