@@ -4,6 +4,7 @@ import static io.coppice.server.OneHostCluster.run;
 import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -70,7 +71,13 @@ class RoutesPropertyTest {
       int count = Seeds.count(Sweep.size(10, 60));
       long seed = first;
       for (; (seed < first + count || System.nanoTime() < end) && wrong.size() < 10; seed++) {
-        compare(seed, answered, wrong);
+        try (SmallThresholds small = SmallThresholds.drawIfOdd(seed)) {
+          int before = wrong.size();
+          compare(seed, answered, wrong);
+          if (wrong.size() > before) {
+            System.out.println(small);
+          }
+        }
       }
       System.out.println(
           "RoutesPropertyTest: " + (seed - first) + " conditions, answers " + answered);

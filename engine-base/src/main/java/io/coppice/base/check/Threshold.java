@@ -169,6 +169,9 @@ public enum Threshold {
   /** More groups are partitioned if their input cannot be read again. */
   GROUP_MANY_IN_CHAIN(100_000, 1, 256),
 
+  /** A batch of partitioned rows ends at this size, because ordering it takes as much again. */
+  GROUP_SCATTERED_BYTES(4 << 20, 256, 4096),
+
   /** The groups in one run of a result. */
   GROUP_RESULT_RUN_ROWS(8192, 1, 32),
 
@@ -333,6 +336,9 @@ public enum Threshold {
   FINAL_CHECKED_ROWS(1 << 17, 8, 64),
 
   // Threads
+
+  /** Runs are held as a whole, so an operator with less memory takes single batches. */
+  THREAD_RUN_BYTES(64 << 20, 256, 4096),
 
   /** Work on so many values is worth handing to other threads. */
   THREAD_VALUES(1 << 15, 1, 64);

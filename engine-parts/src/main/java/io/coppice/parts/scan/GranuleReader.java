@@ -322,7 +322,7 @@ final class GranuleReader implements AutoCloseable {
       return task.bySegment();
     }
     return selects(task) && !task.part().remote()
-        ? task.slices(Threshold.SCAN_PIECE_ROWS.size())
+        ? task.slices(Threshold.SCAN_PIECE_ROWS.cap(Math.max(1, task.rows())))
         : List.of(task);
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -19,9 +20,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
 public final class RunStages {
   /** Batches of a run whose rows an operator holds, or whose result it merges. */
   static final int BATCHES = 4;
-
-  /** Runs are held as a whole, so an operator with less memory than this takes single batches. */
-  private static final long MIN_BYTES = 64 << 20;
 
   private RunStages() {}
 
@@ -78,12 +76,14 @@ public final class RunStages {
 
   /** The runs of a chain, if an operator with so much memory can hold some. */
   static Optional<RunSource> within(long memoryBytes, Rows from) throws IOException {
-    return memoryBytes < MIN_BYTES ? Optional.empty() : from.runs(BATCHES);
+    return Threshold.THREAD_RUN_BYTES.isReachedBy(memoryBytes)
+        ? from.runs(BATCHES)
+        : Optional.empty();
   }
 
   /** The threads whose runs fit in so much memory. */
   static Workers affordable(Workers workers, long memoryBytes) {
-    return workers.atMost(memoryBytes / MIN_BYTES);
+    return workers.atMost(Threshold.THREAD_RUN_BYTES.timesIn(memoryBytes));
   }
 
   static boolean allRepeatable(List<TypedExpression> expressions) {

@@ -19,8 +19,6 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * disk.
  */
 final class ScatteredRows implements BatchSink {
-  /** A batch ends at this size, because ordering it takes as much again. */
-  private static final long MAX_BATCH_BYTES = 4 << 20;
 
   private final Grouping grouping;
   private final int bits;
@@ -57,7 +55,9 @@ final class ScatteredRows implements BatchSink {
     this.makers = makers;
     this.resources = resources;
     this.shareBytes =
-        Math.max(MAX_BATCH_BYTES, limitBytes / 4 / (resources.workers().threads() + 1));
+        Math.max(
+            Threshold.GROUP_SCATTERED_BYTES.size(),
+            limitBytes / 4 / (resources.workers().threads() + 1));
     this.inputs = new RowBuffer(grouping.inputColumns(), resources.allocator());
   }
 
@@ -83,12 +83,12 @@ final class ScatteredRows implements BatchSink {
       for (BatchColumn column : columns) {
         rowBytes += column.rowBytes();
       }
-      int step = (int) Math.max(1, MAX_BATCH_BYTES / rowBytes);
+      int step = (int) Math.max(1, Threshold.GROUP_SCATTERED_BYTES.size() / rowBytes);
       for (int from = 0; from < piece.rows(); from += step) {
         inputs.append(columns, from, Math.min(piece.rows(), from + step));
         // A join may make any number of rows of a batch.
         if (Threshold.SCAN_BATCH_ROWS.isReachedBy(inputs.rows())
-            || inputs.sizeBytes() > MAX_BATCH_BYTES * 3 / 4) {
+            || Threshold.GROUP_SCATTERED_BYTES.isExceededBy(inputs.sizeBytes() * 4 / 3)) {
           endBatch();
         }
       }

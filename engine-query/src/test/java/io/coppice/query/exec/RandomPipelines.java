@@ -22,12 +22,14 @@ final class RandomPipelines {
   /**
    * Tables of so many rows in one part, in overlapping parts and with versions, and a small one.
    */
-  static List<String> tables(int rows) {
+  static List<String> tables(int rows, int manyKeys, int granuleRows) {
     String columns =
         "(id UInt64, few UInt8, many UInt32, word LowCardinality(String), v Int64, x Float64)";
     String values =
         "SELECT number, intHash32(number) %% 7 * (number %% 3 > 0), intHash32(number + %d) %%"
-            + " 60000, concat('w', toString(intHash32(number + 2) %% 300)),"
+            + " "
+            + manyKeys
+            + ", concat('w', toString(intHash32(number + 2) %% 300)),"
             + " toInt64(intHash32(number + %<d) %% 2001) - 1000, intHash32(number + 4) %% 400 / 4"
             + " FROM numbers("
             + rows
@@ -35,13 +37,18 @@ final class RandomPipelines {
     List<String> statements =
         new ArrayList<>(
             List.of(
-                "CREATE TABLE whole " + columns + " ENGINE = MergeTree ORDER BY (few, id)",
+                "CREATE TABLE whole "
+                    + columns
+                    + " ENGINE = MergeTree ORDER BY (few, id) SETTINGS index_granularity = "
+                    + 8 * granuleRows,
                 "CREATE TABLE parts "
                     + columns
-                    + " ENGINE = MergeTree ORDER BY (word, many) SETTINGS index_granularity = 1024",
+                    + " ENGINE = MergeTree ORDER BY (word, many) SETTINGS index_granularity = "
+                    + granuleRows,
                 "CREATE TABLE versions "
                     + columns
-                    + " ENGINE = ReplacingMergeTree ORDER BY id SETTINGS index_granularity = 1024",
+                    + " ENGINE = ReplacingMergeTree ORDER BY id SETTINGS index_granularity = "
+                    + granuleRows,
                 "CREATE TABLE small " + columns + " ENGINE = MergeTree ORDER BY id",
                 "INSERT INTO whole " + values.formatted(1, "1"),
                 "INSERT INTO small " + values.formatted(1, "number < 500")));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -136,12 +137,14 @@ class SortingTest {
         List<String> first = all.subList(offset, Math.min(all.size(), offset + limit));
         String tail = " LIMIT " + limit + " OFFSET " + offset;
         String nested = select.replace("FROM t", "FROM (SELECT * FROM t)") + tail;
-        for (String sql :
-            List.of(
-                select + tail,
-                nested + AS_WRITTEN,
-                nested + SPILL + ", query_plan_enable_optimizations = 0")) {
-          assertThat(lines(engine, sql)).as(sql).isEqualTo(first);
+        try (SmallThresholds small = SmallThresholds.drawIfOdd(Seeds.seed() + round)) {
+          for (String sql :
+              List.of(
+                  select + tail,
+                  nested + AS_WRITTEN,
+                  nested + SPILL + ", query_plan_enable_optimizations = 0")) {
+            assertThat(lines(engine, sql)).as(sql).isEqualTo(first);
+          }
         }
         assertThat(engine.allocator().getAllocatedMemory()).isZero();
       }

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -49,6 +50,7 @@ class ThreadsPropertyTest {
 
   @TempDir private static Path directory;
   private static Engine engine;
+  private String database = "default";
 
   @BeforeAll
   static void createTables() throws IOException {
@@ -59,7 +61,12 @@ class ThreadsPropertyTest {
                 .withBackgroundThreads(0)
                 .withThreads(MAX_THREADS));
     Session session = new Session(engine);
-    for (String statement : RandomPipelines.tables(Sweep.size(150_000, 400_000))) {
+    for (String statement : RandomPipelines.tables(Sweep.size(150_000, 400_000), 60_000, 1024)) {
+      session.update(statement);
+    }
+    session.update("CREATE DATABASE tiny");
+    session.update("USE tiny");
+    for (String statement : RandomPipelines.tables(1200, 100, 16)) {
       session.update(statement);
     }
   }
@@ -90,6 +97,28 @@ class ThreadsPropertyTest {
     }
   }
 
+  @Test
+  void tinyTablesGiveTheSameAnswersUnderSmallThresholds() throws Exception {
+    database = "tiny";
+    long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
+    long last = Seeds.seed() + Seeds.count(Sweep.size(20, 300));
+    for (long seed = Seeds.seed(); seed < last || System.nanoTime() < end; seed++) {
+      String query =
+          new RandomPipelines(seed * 0x9E3779B97F4A7C15L).next().replace("000, 5", "0, 5");
+      Random random = new Random(~seed);
+      String context = "seed %d: %s".formatted(seed, query);
+      List<String> usual = sorted(answer(query, "coppice_use_plan_cache = 0"));
+      try (SmallThresholds small = SmallThresholds.draw(seed)) {
+        String settings = "coppice_use_plan_cache = 0, max_threads = " + (1 + random.nextInt(5));
+        assertThat(sorted(answer(query, settings))).as(context).isEqualTo(usual);
+        stopEarly(query, settings, random);
+      } catch (RuntimeException e) {
+        throw new AssertionError(context, e);
+      }
+      assertThat(engine.allocator().getAllocatedMemory()).as(context).isZero();
+    }
+  }
+
   private void check(String query, Random random, String context) throws Exception {
     String alone = answer(query, "max_threads = 1");
     assertThat(sorted(alone).equals(sorted(answer(query, IN_BATCHES))))
@@ -112,13 +141,14 @@ class ThreadsPropertyTest {
     return lines.lines().sorted().toList();
   }
 
-  private static Session session(String settings) throws IOException {
+  private Session session(String settings) throws IOException {
     Session session = new Session(engine);
+    session.update("USE " + database);
     session.update("SET " + settings);
     return session;
   }
 
-  private static String answer(String query, String settings) throws IOException {
+  private String answer(String query, String settings) throws IOException {
     return Texts.tsv(session(settings), engine.allocator(), query);
   }
 
@@ -126,7 +156,7 @@ class ThreadsPropertyTest {
    * Ends a query by KILL, by an interrupt, at a limit of rows or of memory, or by closing its
    * result.
    */
-  private static void stopEarly(String query, String settings, Random random) throws Exception {
+  private void stopEarly(String query, String settings, Random random) throws Exception {
     int way = random.nextInt(5);
     Session session =
         session(

@@ -2,6 +2,7 @@ package io.coppice.query.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.cluster.Cluster;
@@ -117,6 +118,7 @@ class LayersPropertyTest {
       RandomLayers layers = new RandomLayers(seed);
       String query = layers.query(6);
       String step = "as it is written";
+      String drawn = "";
       try {
         session.update("SET query_plan_enable_optimizations = 0");
         for (String view : layers.views) {
@@ -124,19 +126,22 @@ class LayersPropertyTest {
         }
         List<String> expected = rows(query);
         withRows += expected.isEmpty() ? 0 : 1;
-        step = "with the rules";
-        session.update("SET query_plan_enable_optimizations = 1");
-        assertThat(rows(query)).isEqualTo(expected);
-        assertThat(rows("SELECT count() FROM (" + query + ")"))
-            .containsExactly(String.valueOf(expected.size()));
-        assertThat(rows("EXPLAIN " + query)).isNotEmpty();
-        if (seed % 4 == 0) {
-          step = "with a kept plan";
+        try (SmallThresholds small = SmallThresholds.drawIfOdd(seed)) {
+          drawn = small.toString();
+          step = "with the rules";
+          session.update("SET query_plan_enable_optimizations = 1");
           assertThat(rows(query)).isEqualTo(expected);
-          step = "with shared groups";
-          String sharing = SHARING.replace("@", query);
-          assertThat(rows(sharing))
-              .isEqualTo(rows(sharing + " SETTINGS query_plan_enable_optimizations = 0"));
+          assertThat(rows("SELECT count() FROM (" + query + ")"))
+              .containsExactly(String.valueOf(expected.size()));
+          assertThat(rows("EXPLAIN " + query)).isNotEmpty();
+          if (seed % 3 == 0) {
+            step = "with a kept plan";
+            assertThat(rows(query)).isEqualTo(expected);
+            step = "with shared groups";
+            String sharing = SHARING.replace("@", query);
+            assertThat(rows(sharing))
+                .isEqualTo(rows(sharing + " SETTINGS query_plan_enable_optimizations = 0"));
+          }
         }
         for (String view : layers.views) {
           session.update("DROP VIEW " + view.split(" ", -1)[2] + " SYNC");
@@ -144,7 +149,8 @@ class LayersPropertyTest {
       } catch (RuntimeException | AssertionError e) {
         String message = e instanceof EngineException ? e.getMessage() : e.toString();
         wrong.add(
-            "seed %d, %s: %s%n%s%n%.600s".formatted(seed, step, layers.views, query, message));
+            "seed %d, %s: %s%n%s%n%.600s%n%s"
+                .formatted(seed, step, layers.views, query, message, drawn));
       }
     }
     System.out.printf("%d queries, %d with rows%n", seed - Seeds.seed(), withRows);

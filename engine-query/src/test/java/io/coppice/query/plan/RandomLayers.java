@@ -126,7 +126,7 @@ final class RandomLayers {
   }
 
   private Layer around(Layer inner) {
-    return switch (random.nextInt(16)) {
+    return switch (random.nextInt(20)) {
       case 0, 1, 2 -> projected(inner);
       case 3, 4 -> filtered(inner);
       case 5, 6 -> guarded(inner);
@@ -137,6 +137,8 @@ final class RandomLayers {
       case 11 -> combined(inner);
       case 12 -> joined(inner);
       case 13 -> unnested(inner);
+      case 14, 15 -> flagged(inner);
+      case 16, 17 -> numbered(inner);
       default -> stored(inner);
     };
   }
@@ -184,9 +186,14 @@ final class RandomLayers {
                   made(sql + " % 3", Kind.INTEGER),
                   made("toInt8(" + random.nextInt(3) + ")", Kind.INTEGER),
                   made("'b'", Kind.TEXT),
+                  made(guardedQuotient(sql), Kind.INTEGER),
+                  flag(column),
                   made("toString(" + sql + ")", Kind.TEXT));
       case TEXT ->
-          pick(made("length(" + sql + ")", Kind.INTEGER), made("upper(" + sql + ")", Kind.TEXT));
+          pick(
+              made("length(" + sql + ")", Kind.INTEGER),
+              made("if(match(%s, '^[0-9]$'), toInt8(%<s), -1)".formatted(sql), Kind.INTEGER),
+              made("upper(" + sql + ")", Kind.TEXT));
       case FLOAT -> made("-" + sql, Kind.FLOAT);
       case ARRAY ->
           made("arrayMap(k -> toInt8(ifNull(k + " + other + ", 0)), " + sql + ")", Kind.ARRAY);
@@ -218,22 +225,108 @@ final class RandomLayers {
     return switch (column.kind) {
       case INTEGER ->
           column.nonZero
-              ? pick("intDiv(60, " + sql + ") > 9", "60 % " + sql + " = 0")
+              ? pick(
+                  "intDiv(60, " + sql + ") > 9",
+                  "60 % " + sql + " = 0",
+                  "NOT throwIf(" + sql + " = 0)",
+                  "intDiv(6, " + sql + ")" + in(Kind.INTEGER))
               : pick(
                   sql + pick(" = ", " != ", " < ", " >= ") + number,
                   sql + " IN (0, 2, " + number + ")",
-                  sql + " IN (SELECT id FROM keys)",
+                  membership(column),
+                  guardedQuotient(sql) + " < 20",
+                  "(" + sql + " = 0 OR 60 % " + sql + " = 0)",
                   sql + " <= " + integer(layer).sql(),
                   sql + " IS NOT NULL",
                   "(" + sql + " < 2 OR " + (random.nextBoolean() ? "0" : condition(layer)) + ")",
                   "(" + sql + " != 0 AND intDiv(6, " + sql + ") < 4)");
-      case TEXT -> pick(sql + " = 'b'", sql + " > '1'", "lower(" + sql + ") != 'a'");
+      case TEXT ->
+          pick(
+              sql + " = 'b'",
+              sql + " > '1'",
+              "lower(" + sql + ") != 'a'",
+              membership(column),
+              "(match(%s, '^[0-9]$') AND toInt8(%<s) > 0)".formatted(sql));
       case FLOAT -> pick("1 / " + sql + " > 0", sql + " = 0", "isNaN(" + sql + ")");
       case ARRAY ->
           pick(
               "has(" + sql + ", 1)",
+              membership(column),
+              "arrayExists(x -> x != 0 AND intDiv(6, x) > 2, " + sql + ")",
               "arrayExists(x -> x < " + integer(layer).sql() + ", " + sql + ")");
     };
+  }
+
+  /** A division that would fail for the rows which its guard excludes. */
+  private String guardedQuotient(String divisor) {
+    return pick(
+            "if(@ = 0, 0, intDiv(60, @))",
+            "multiIf(@ < 1, -1, intDiv(6, @) > 2, 0, 60 % @)",
+            "CASE WHEN @ != 0 THEN intDiv(60, @) END",
+            "intDiv(60, nullIf(@, 0))")
+        .replace("@", divisor);
+  }
+
+  /** IN with a subquery of strings or integers. */
+  private String in(Kind kind) {
+    int number = random.nextInt(3);
+    String members =
+        kind == Kind.TEXT
+            ? pick(
+                "s FROM narrow WHERE k % 3 != " + number,
+                "tag FROM keys WHERE id = " + (number + 1))
+            : pick(
+                "id FROM keys",
+                "id FROM keys WHERE tag = '" + number + "'",
+                "n FROM t WHERE n IS NULL OR n != " + number,
+                "k FROM odd WHERE k IN (SELECT id + " + number + " FROM keys)",
+                "number * 3 + " + number + " FROM numbers(300)");
+    return pick(" IN", " IN", " IN", " NOT IN") + " (SELECT " + members + ")";
+  }
+
+  private String membership(Column column) {
+    return column.kind == Kind.ARRAY
+        ? "arrayExists(x -> %s, %s)"
+            .formatted(pick("x" + in(Kind.INTEGER), "toString(x)" + in(Kind.TEXT)), column.sql())
+        : column.sql() + in(column.kind);
+  }
+
+  private Item flag(Column column) {
+    return made("toInt8(" + membership(column) + ")", Kind.INTEGER);
+  }
+
+  /** Tests one column against other sets in each of several layers. */
+  private Layer flagged(Layer inner) {
+    Column column = any(inner, one -> one.kind != Kind.FLOAT);
+    Layer layer = inner;
+    for (int left = 1 + random.nextInt(3); left > 0; left--) {
+      List<Item> items = all(layer);
+      items.add(flag(column));
+      layer = select(items, from(layer) + pick("", "", "", " WHERE " + membership(column)));
+      layer = random.nextInt(4) == 0 ? stored(layer) : layer;
+    }
+    return layer;
+  }
+
+  /** Applies a function that depends on the order of rows to rows in a total order. */
+  private Layer numbered(Layer inner) {
+    String sorted = from(new Layer("SELECT *" + from(inner) + order(inner), inner.columns));
+    String value = integer(inner).sql();
+    List<Item> items = all(inner);
+    switch (random.nextInt(4)) {
+      case 0 -> items.add(made("toInt64(rowNumberInAllBlocks())", Kind.INTEGER));
+      case 1 -> sorted += " WHERE rowNumberInAllBlocks() % 3 != 1";
+      case 2 ->
+          items.add(made("lagInFrame(" + value + ") OVER (" + order(inner) + ")", Kind.INTEGER));
+      default -> {
+        Column key = integer(inner);
+        items.removeIf(item -> !item.column.equals(key));
+        items.add(made(pick("any(", "anyLast(") + value + ")", Kind.INTEGER));
+        items.add(made("groupArray(3)(toInt8(" + value + "))", Kind.ARRAY));
+        sorted += " GROUP BY " + key.sql();
+      }
+    }
+    return select(items, sorted);
   }
 
   private Layer filtered(Layer inner) {

@@ -3,6 +3,7 @@ package io.coppice.query.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -134,7 +135,9 @@ class SemiJoinsTest {
               + (1 + random.nextInt(3));
       String spilling = query + ", max_bytes_before_external_join = 1";
       String expected = tsv(query);
-      assertThat(tsv(spilling)).as("seed %d: %s", seed, spilling).isEqualTo(expected);
+      try (SmallThresholds small = SmallThresholds.drawIfOdd(random.nextInt())) {
+        assertThat(tsv(spilling)).as("seed %d: %s", seed, spilling).isEqualTo(expected);
+      }
       assertThat(tsv(spilling + ", query_plan_enable_optimizations = 0"))
           .as("seed %d, without the rules: %s", seed, spilling)
           .isEqualTo(expected);

@@ -2,6 +2,7 @@ package io.coppice.query.property;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -58,7 +59,8 @@ class PruningPropertyTest {
     try (Engine engine = Engine.open(config)) {
       for (long seed = FIRST; seed < FIRST + SEEDS && failures.size() < MAX_FAILURES; seed++) {
         Run run = new Run(engine, seed);
-        try {
+        try (SmallThresholds small = SmallThresholds.drawIfOdd(seed)) {
+          run.log.add("-- " + small);
           run.all();
         } catch (AssertionError | RuntimeException e) {
           failures.add(

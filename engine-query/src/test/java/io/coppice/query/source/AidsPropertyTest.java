@@ -2,6 +2,7 @@ package io.coppice.query.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Durability;
@@ -86,17 +87,19 @@ class AidsPropertyTest {
                 .withBackgroundThreads(0))) {
       engine = opened;
       file = directory.resolve("t.parquet");
-      int count = Seeds.count(Sweep.size(2, 40));
+      int count = Seeds.count(Sweep.size(4, 40));
       for (seed = first;
           (seed < first + count || System.nanoTime() < end) && wrong.isEmpty();
           seed++) {
-        table = new RandomAidedTable(seed);
-        createTables();
-        for (int round = 0; round < 3; round++) {
-          for (int i = 0; i < 8; i++) {
-            compareQueries(table.condition());
+        try (SmallThresholds small = SmallThresholds.drawIfOdd(seed)) {
+          table = new RandomAidedTable(seed);
+          createTables();
+          for (int round = 0; round < 3; round++) {
+            for (int i = 0; i < 8; i++) {
+              compareQueries(table.condition());
+            }
+            change(table.condition());
           }
-          change(table.condition());
         }
       }
     }
