@@ -291,9 +291,10 @@ class BackupStatementsTest {
     }
   }
 
+  /** The files of backups, without the notes that increments leave with their bases. */
   private List<String> files(String below) throws IOException {
     List<String> files = new ArrayList<>();
-    for (Disk.Entry entry : disk.list(below)) {
+    for (Disk.Entry entry : disk.list(below, name -> !name.equals(".increments"))) {
       String path = DiskPath.join(below, entry.name());
       files.addAll(entry.directory() ? files(path) : List.of(path));
     }

@@ -207,15 +207,14 @@ public final class TableState {
 
   /** The present definition, with mutations that do not change any more. */
   private Present frozen() {
-    return locked(
-        () ->
-            new Present(
-                entry,
-                definition,
-                history,
-                dataVersion,
-                mutations.last(),
-                mutations.frozenForReads()));
+    Present now = present();
+    return new Present(
+        now.entry(),
+        now.definition(),
+        now.history(),
+        now.dataVersion(),
+        now.lastMutation(),
+        mutations.frozenForReads());
   }
 
   public TablePublisher publisher() {

@@ -24,7 +24,11 @@ public final class JointPublications {
 
   private final VersionStore store;
   private final Signal ended;
+
+  @SuppressWarnings(
+      "ThreadLocalUsage") // a thread can insert into two engines, and close removes the value
   private final ThreadLocal<Publication> bound = new ThreadLocal<>();
+
   private final Set<Publication> open = ConcurrentHashMap.newKeySet();
 
   public JointPublications(VersionStore store, Signal ended) {
