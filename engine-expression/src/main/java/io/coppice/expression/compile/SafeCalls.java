@@ -72,7 +72,12 @@ public final class SafeCalls {
     }
     Expression first = arguments.get(0);
     List<Expression> rest = arguments.subList(1, arguments.size());
-    if (has.test(Trait.SAFE_FOR_NUMBERS) && arguments.stream().allMatch(this::isNumber)
+    // A division of decimals fails for 0 too.
+    SafeCalls numbers =
+        function.equals("divide") && !rest.stream().allMatch(SafeCalls::isConstant)
+            ? new SafeCalls(columns)
+            : this;
+    if (has.test(Trait.SAFE_FOR_NUMBERS) && arguments.stream().allMatch(numbers::isNumber)
         || has.test(Trait.SAFE_FOR_STRINGS) && arguments.stream().allMatch(this::isString)
         || has.test(Trait.SAFE_CHOICE) && haveCommonType(rest.size() == 1 ? arguments : rest)
         || has.test(Trait.SAFE_COMPARISON) && rest.size() == 1 && compares(first, rest.get(0))) {
@@ -171,7 +176,7 @@ public final class SafeCalls {
   }
 
   /** Whether all values have one type. A function may refuse the type of any other. */
-  private static boolean isStatic(DataType type) {
+  public static boolean isStatic(DataType type) {
     return !type.hasDynamicStructure() && !type.contains(DataType::isVariantOrDynamic);
   }
 

@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Function;
+import io.coppice.expression.compile.DeferredErrors;
 import io.coppice.expression.compile.DocumentConstants;
 import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.LazyBranches;
@@ -338,6 +339,9 @@ public final class ExpressionCompiler {
     }
     if (PinnedSettings.isCall(call)) {
       return pinned(call);
+    }
+    if (DeferredErrors.isCall(call)) {
+      return DeferredErrors.compile(call, this);
     }
     if (DocumentConstants.isCall(call)) {
       return DocumentConstants.compile(call);

@@ -140,8 +140,7 @@ public final class Selector {
   }
 
   private static Optional<TypedExpression> prefiltered(TypedExpression hint) {
-    return Hints.prefiltered(hint)
-        .filter(one -> one.filterable() && one.repeatable() && one.boundedCost());
+    return Hints.prefiltered(hint).filter(one -> one.filterable() && one.repeatable());
   }
 
   private static boolean alwaysTrue(TypedExpression condition) {

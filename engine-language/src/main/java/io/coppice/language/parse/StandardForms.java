@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
+import org.antlr.v4.runtime.tree.TerminalNode;
 
 /** Forms of SQL that the parser turns into calls of functions, as ClickHouse's does. Stateless. */
 final class StandardForms {
@@ -104,7 +105,9 @@ final class StandardForms {
         Stream.iterate(comparison, Objects::nonNull, ParserRuleContext::getParent)
             .filter(
                 node ->
-                    node instanceof ClickHouseParser.ValueContext operand && isQuantifier(operand))
+                    node instanceof ClickHouseParser.ValueContext operand
+                        && isQuantifier(operand)
+                        && !isIn(operand))
             .count();
     if (depth >= MAX_NESTED_QUANTIFIERS) {
       throw EngineException.of(
@@ -113,6 +116,13 @@ final class StandardForms {
           SyntaxErrors.position(comparison.getStart()),
           MAX_NESTED_QUANTIFIERS);
     }
+  }
+
+  /** Whether a quantifier and the operator before it mean IN or NOT IN. */
+  private static boolean isIn(ClickHouseParser.ValueContext quantifier) {
+    return quantifier.getParent().getChild(1) instanceof TerminalNode operator
+        && (operator.getText() + quantifier.getStart().getText())
+            .matches("(?i)==?(ANY|SOME)|(!=|<>)ALL");
   }
 
   /** A comparison with ALL, ANY or SOME rows of a query; empty if it is another. */
@@ -128,33 +138,45 @@ final class StandardForms {
     if (comparison.equals(all ? "notEquals" : "equals")) {
       return Optional.of(FunctionCall.operator(all ? "notIn" : "in", left, rows));
     }
-    Subquery summary = summary(rows, all);
+    List<String> extremes =
+        switch (comparison) {
+          case "equals", "notEquals" -> List.of("min", "max");
+          case "less", "lessOrEquals" -> List.of(all ? "min" : "max");
+          case "greater", "greaterOrEquals" -> List.of(all ? "max" : "min");
+          default -> List.of();
+        };
+    if (extremes.isEmpty()) {
+      return Optional.empty();
+    }
+    Subquery summary = summary(rows, extremes, all);
     String each = all ? "and" : "or";
-    Expression withLeast = FunctionCall.operator(comparison, left, element(summary, 1));
-    Expression withGreatest = FunctionCall.operator(comparison, left, element(summary, 2));
-    return Optional.ofNullable(
-            switch (comparison) {
-              case "equals", "notEquals" -> FunctionCall.operator(each, withLeast, withGreatest);
-              case "less", "lessOrEquals" -> all ? withLeast : withGreatest;
-              case "greater", "greaterOrEquals" -> all ? withGreatest : withLeast;
-              default -> null;
-            })
-        .map(test -> FunctionCall.operator(each, test, element(summary, 3)))
-        .map(test -> FunctionCall.operator(all ? "or" : "and", test, element(summary, 4)));
+    Expression test = FunctionCall.operator(comparison, left, element(summary, 1));
+    if (all || extremes.size() > 1) {
+      test =
+          FunctionCall.operator(
+              each, test, FunctionCall.operator(comparison, left, element(summary, 2)));
+    }
+    test = FunctionCall.operator(each, test, element(summary, 3));
+    return Optional.of(FunctionCall.operator(all ? "or" : "and", test, element(summary, 4)));
   }
 
   /**
-   * Four values of a query: its least, its greatest, a truth value that is NULL if it has a NULL,
-   * and one that decides the comparison if it has no rows.
+   * Four values of a query: the first extreme, a NaN or else the last extreme, a truth value that
+   * is NULL if it has a NULL, and one that decides the comparison if it has no rows.
    */
-  private static Subquery summary(Subquery rows, boolean all) {
+  private static Subquery summary(Subquery rows, List<String> extremes, boolean all) {
     Expression value = new Expression.Asterisk();
+    Expression isNan = FunctionCall.of("notEquals", value, value);
     Expression hasNull = FunctionCall.of("max", FunctionCall.of("isNull", value));
     return new Subquery(
         Select.of(
             List.of(
-                FunctionCall.of("min", value),
-                FunctionCall.of("max", value),
+                FunctionCall.of(extremes.get(0), value),
+                FunctionCall.of(
+                    "if",
+                    FunctionCall.of("max", isNan),
+                    FunctionCall.of("anyIf", value, isNan),
+                    FunctionCall.of(extremes.get(extremes.size() - 1), value)),
                 FunctionCall.of(
                     "if",
                     hasNull,

@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.DeferredErrors;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
@@ -37,6 +38,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -45,7 +47,8 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>EXISTS is a left join with any one of its rows.
  *   <li>A value is an aggregation. If the subquery only compares its rows with outer values for
- *       equality, they are grouped by those and then joined.
+ *       equality, they are grouped by those and then joined. An error in a group is raised only if
+ *       an outer row asks for that group.
  *   <li>Otherwise the outer rows are numbered, joined with all their partners, and grouped.
  * </ul>
  */
@@ -53,10 +56,20 @@ final class CorrelatedSubquery {
   /** These count 0 for no rows. Other aggregate functions are NULL then. */
   private static final Pattern COUNTS = Pattern.compile("(?i)(count|uniq).*");
 
+  /** Deferring errors is slow if they are frequent, as those of these functions may be. */
+  private static final Pattern OFTEN_FAILING =
+      Pattern.compile("intDiv|modulo|throwIf|accurateCast");
+
+  private static final Pattern PARSING =
+      Pattern.compile("(?i)(?!.*Or(Null|Zero|Default)$)(cast|to\\w+|parse\\w+)");
+
   private final Context context;
   private final String name;
   private final boolean exists;
   private final Identifier mark;
+
+  /** Stands for the deferred error of a group. */
+  private final Identifier error;
 
   /** The rows that pass the subquery's own conditions, under names that the outer query lacks. */
   private final PlanNode rows;
@@ -92,6 +105,7 @@ final class CorrelatedSubquery {
     this.name = name;
     this.exists = body.item().isEmpty();
     this.mark = Identifier.of(name + " matches");
+    this.error = Identifier.of(name + " error");
     this.outer = List.copyOf(values.values());
     Map<String, DataType> types = new HashMap<>(body.rows().types());
     values.forEach(
@@ -192,13 +206,21 @@ final class CorrelatedSubquery {
     Set<FunctionCall> calls = new LinkedHashSet<>();
     AggregatePlan.collectAggregates(item, calls);
     Map<Expression, Expression> results = new HashMap<>();
-    Optional<Map<Expression, Expression>> keys = equalities(input, on, calls);
+    Map<Boolean, List<Expression>> own =
+        on.stream()
+            .collect(
+                Collectors.partitioningBy(
+                    one -> Needed.columns(List.of(one), input.types()).isEmpty()));
+    Optional<Map<Expression, Expression>> keys = equalities(input, own.get(false), calls);
     PlanNode plan =
         keys.isPresent()
-            ? groupedFirst(input, keys.get(), calls, results)
+            ? groupedFirst(input, keys.get(), own.get(true), calls, results)
             : joinedFirst(input, on, columns, calls, results);
     ExpressionCompiler compiler = context.compiler(plan.types());
     Expression value = Expressions.replace(item, part -> result(part, results, compiler));
+    if (results.containsKey(error)) {
+      value = DeferredErrors.raising(results.get(error), value);
+    }
     columns.put(name, nullable(value, compiler) ? FunctionCall.of("toNullable", value) : value);
     return computed(plan, columns);
   }
@@ -279,14 +301,27 @@ final class CorrelatedSubquery {
         return Optional.empty();
       }
     }
-    // Grouping first computes the arguments for rows that no outer row asks for. A mere overflow
-    // does not justify joining first, which can take quadratic time.
-    SafeCalls safe = new SafeCalls(rows.types()).ignoringOverflow();
     return !keys.isEmpty()
-            && calls.stream()
-                .allMatch(inner.and(call -> call.children().stream().allMatch(safe::cannotFail)))
+            && calls.stream().allMatch(inner.and(call -> !Expressions.any(call, this::failsOften)))
         ? Optional.of(keys)
         : Optional.empty();
+  }
+
+  private boolean failsOften(Expression part) {
+    return part instanceof FunctionCall call
+        && (OFTEN_FAILING.matcher(call.name()).matches()
+            || PARSING.matcher(call.name()).matches()
+                && Needed.columns(List.of(call), rows.types()).stream()
+                    .anyMatch(
+                        one -> rows.types().get(one).contains(DataType::isStringOrFixedString)))
+        && canFail(call);
+  }
+
+  /** The overflow of a decimal does not count, because their sum can overflow as well. */
+  private boolean canFail(Expression value) {
+    return value instanceof FunctionCall
+        && Trees.hasColumns(value)
+        && !new SafeCalls(rows.types()).ignoringOverflow().cannotFail(value);
   }
 
   /** 0 and -0 are equal, but would be two groups. */
@@ -302,16 +337,52 @@ final class CorrelatedSubquery {
         || inner.isIntegerOrBool() && outer.isIntegerOrBool();
   }
 
+  /**
+   * @param guarded the conditions on its own rows that can fail
+   */
   private PlanNode groupedFirst(
       PlanNode input,
       Map<Expression, Expression> keys,
+      List<Expression> guarded,
       Set<FunctionCall> calls,
       Map<Expression, Expression> results) {
     Map<Expression, Identifier> columns = new HashMap<>();
-    PlanNode groups = grouped(rows, keys.values().stream().distinct().toList(), calls, columns);
+    Set<Expression> errors = new LinkedHashSet<>();
+    UnaryOperator<Expression> attempted =
+        one -> {
+          errors.add(DeferredErrors.error(one));
+          return DeferredErrors.value(one);
+        };
+    Optional<Expression> passesOrFails =
+        new Guards(rows.types())
+            .inTurn(guarded)
+            .map(
+                all ->
+                    FunctionCall.of(
+                        "or",
+                        attempted.apply(all),
+                        FunctionCall.of("notEmpty", DeferredErrors.error(all))));
+    Map<Expression, FunctionCall> deferring = new LinkedHashMap<>();
+    for (FunctionCall call : calls) {
+      deferring.put(
+          call,
+          (FunctionCall)
+              Expressions.withChildren(call, one -> canFail(one) ? attempted.apply(one) : one));
+    }
+    Expressions.chain("greatest", List.copyOf(errors))
+        .ifPresent(
+            any ->
+                deferring.put(
+                    error, FunctionCall.of("anyIf", any, FunctionCall.of("notEmpty", any))));
+    PlanNode groups =
+        grouped(
+            SelectAnalyzer.filter(rows, passesOrFails, PlanNode.Filter.Clause.OUTER),
+            keys.values().stream().distinct().toList(),
+            new LinkedHashSet<>(deferring.values()),
+            columns);
     Map<String, Identifier> names = new HashMap<>();
     groups.types().keySet().forEach(one -> names.put(one, Identifier.of(name + " has " + one)));
-    calls.forEach(call -> results.put(call, names.get(columns.get(call).name())));
+    deferring.forEach((written, call) -> results.put(written, names.get(columns.get(call).name())));
     results.put(mark, mark);
     List<Expression> equal = new ArrayList<>();
     keys.forEach(

@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.DeferredErrors;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -255,9 +256,10 @@ final class DistributedSelect {
     return Optional.of(part).filter(Expression.Lambda.class::isInstance);
   }
 
-  /** The set that a subquery has given has no text. */
+  /** The set that a subquery has given has no text for a shard, nor has a deferred error. */
   static boolean hasText(Expression expression) {
-    return !Expressions.any(expression, Expression.Subquery.class::isInstance);
+    return !Expressions.any(
+        expression, part -> part instanceof Expression.Subquery || DeferredErrors.isCall(part));
   }
 
   /** The columns that a shard is to send: those of its SELECT planned here over no rows. */

@@ -9,6 +9,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.FailingAliases;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
@@ -74,7 +75,9 @@ final class GuardedSource implements Source {
     guard.require(List.of(), before);
     return new GuardedSource(
         context,
-        inner.merged(guard.restrictedBeforeFinal(before, context.searches(inner::textIndex))),
+        inner.merged(
+            guard.restrictedBeforeFinal(
+                withoutFailingAliases(before), context.searches(inner::textIndex))),
         guard);
   }
 
@@ -92,6 +95,11 @@ final class GuardedSource implements Source {
   @Override
   public Optional<TableDefinition> storedTable() {
     return inner.storedTable().filter(any -> guard.allColumns());
+  }
+
+  @Override
+  public Optional<TableDefinition> aliasTable() {
+    return inner.aliasTable().filter(any -> guard.allColumns());
   }
 
   @Override
@@ -123,7 +131,12 @@ final class GuardedSource implements Source {
   private Optional<Expression> checked(List<String> columns, Optional<Expression> filter) {
     guard.require(columns, filter);
     context.read().meter().conceal();
-    return guard.restricted(filter, context.searches(inner::textIndex));
+    return guard.restricted(withoutFailingAliases(filter), context.searches(inner::textIndex));
+  }
+
+  /** The error of an ALIAS could show a row that the policy hides. */
+  private Optional<Expression> withoutFailingAliases(Optional<Expression> filter) {
+    return filter.map(one -> new FailingAliases(context::compiler).writtenOut(one, inner));
   }
 
   @Override

@@ -326,12 +326,17 @@ final class SelectAnalyzer {
         || limits.limit() == 0
         || limits.offset() > 0
         || !select.settings().isEmpty()
-        || select.orderBy().stream().anyMatch(element -> element.fill().isPresent())
-        || Stream.of(items, order, keys, where.stream().toList())
+        || select.orderBy().stream()
+            .flatMap(element -> element.fill().stream())
+            .anyMatch(
+                fill ->
+                    fill.from().isPresent() || !exists && fill.to().or(fill::staleness).isPresent())
+        || order.stream().anyMatch(ArrayExpansions::in)
+        || Stream.of(items, keys, where.stream().toList())
             .flatMap(List::stream)
             .anyMatch(one -> WindowAnalyzer.in(one) || ArrayExpansions.in(one))
         || (exists
-            ? aggregates && select.groupBy().isEmpty()
+            ? aggregates && keys.isEmpty()
             : items.size() > 1
                 || !keys.isEmpty()
                 || select.subtotals().isPresent()
@@ -339,7 +344,7 @@ final class SelectAnalyzer {
                 || select.distinct() && !aggregates
                 || !select.orderBy().isEmpty() && select.limit().isPresent())) {
       throw OuterNames.refused(
-          exists && aggregates && select.groupBy().isEmpty()
+          exists && aggregates && keys.isEmpty()
               ? "behind EXISTS with an aggregate function and no GROUP BY, which always has a row"
               : "with more than a filter and an aggregate function or a value");
     }

@@ -68,6 +68,9 @@ public final class JoinRows extends ColumnRows {
   /** For each left row, the next right row to try. */
   private int[] candidates = new int[0];
 
+  /** The index of {@link GuardedKeys}, if the candidates come from it; else null. */
+  private JoinIndex narrowed;
+
   /** The left rows before this have no more candidates. */
   private int row;
 
@@ -189,7 +192,10 @@ public final class JoinRows extends ColumnRows {
     try (BatchMemory ofKeys = new BatchMemory(allocator)) {
       TypedExpression.Batch values = new TypedExpression.Batch(left, ofKeys);
       List<BatchColumn> keys = spec.keys().stream().map(key -> key.left().column(values)).toList();
-      find(keys, ofKeys);
+      narrowed = table.guardedKeys().find(values, candidates, workers);
+      if (narrowed == null) {
+        find(keys, ofKeys);
+      }
       if (spec.closest().isPresent()) {
         table.findClosest(spec.closest().get().left().column(values), candidates);
       }
@@ -285,7 +291,7 @@ public final class JoinRows extends ColumnRows {
       }
       for (;
           right >= 0 && count < mostPairs;
-          right = firstOnly ? JoinIndex.NONE : table.next(right)) {
+          right = firstOnly ? JoinIndex.NONE : nextCandidate(right)) {
         if (count == lefts.length) {
           grow(count + 1);
         }
@@ -299,6 +305,10 @@ public final class JoinRows extends ColumnRows {
     }
     row = at;
     return count;
+  }
+
+  private int nextCandidate(int right) {
+    return narrowed == null ? table.next(right) : narrowed.next(right);
   }
 
   /** The pairs of a whole batch whose rows have one partner at most. */

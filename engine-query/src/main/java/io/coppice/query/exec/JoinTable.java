@@ -63,6 +63,7 @@ public final class JoinTable implements AutoCloseable {
   private Block block;
   private long rowBytes;
   private JoinIndex index;
+  private final GuardedKeys guarded;
 
   /** In place of {@link #index} for ASOF. */
   private AsofIndex asof;
@@ -74,10 +75,17 @@ public final class JoinTable implements AutoCloseable {
    * @param feed the stored columns; taken over
    */
   public JoinTable(JoinSpec spec, Feed feed, Limits limits, GroupResources resources) {
-    this(spec, feed, limits, resources, 0);
+    this(spec, new GuardedKeys(spec), feed, limits, resources, 0);
   }
 
-  private JoinTable(JoinSpec spec, Feed feed, Limits limits, GroupResources resources, int level) {
+  private JoinTable(
+      JoinSpec spec,
+      GuardedKeys guarded,
+      Feed feed,
+      Limits limits,
+      GroupResources resources,
+      int level) {
+    this.guarded = guarded;
     this.resources = resources;
     this.level = level;
     this.stringBytes = new long[spec.stored().size()];
@@ -92,6 +100,11 @@ public final class JoinTable implements AutoCloseable {
 
   public JoinSpec spec() {
     return spec;
+  }
+
+  /** The further keys, which are added before the table is built. */
+  public GuardedKeys guardedKeys() {
+    return guarded;
   }
 
   /**
@@ -114,7 +127,7 @@ public final class JoinTable implements AutoCloseable {
         spilled.finish();
         return;
       }
-      reserved.growTo(JoinIndex.heapBytes(all.rows()));
+      reserved.growTo(indexBytes(all.rows()));
       all.add(Block.defaults(Batches.types(spec.stored())), 0, 1);
       block = all.join(spec.stored(), workers, allocator);
       rowBytes = block.rowBytes();
@@ -128,6 +141,9 @@ public final class JoinTable implements AutoCloseable {
               rows(),
               workers,
               read.cancellation());
+      if (!guarded.isEmpty() && !index.unique()) {
+        guarded.build(block, rows(), resources);
+      }
     }
   }
 
@@ -158,12 +174,16 @@ public final class JoinTable implements AutoCloseable {
     }
   }
 
+  private long indexBytes(long rowCount) {
+    return JoinIndex.heapBytes(rowCount) * (guarded.isEmpty() ? 1 : 2);
+  }
+
   private boolean mustSpill() {
     if (spec.keys().isEmpty() || level == MAX_LEVELS) {
       return false;
     }
     long longestStrings = Arrays.stream(stringBytes).max().orElse(0);
-    long indexBytes = JoinIndex.heapBytes(Math.min(rowsRead, MAX_ROWS));
+    long indexBytes = indexBytes(Math.min(rowsRead, MAX_ROWS));
     // The rows are there twice while they are put together.
 
     return rowsRead > MAX_ROWS
@@ -189,7 +209,8 @@ public final class JoinTable implements AutoCloseable {
 
   /** The table of one partition, whose rows are taken over. */
   JoinTable ofPartition(Rows rows) {
-    return new JoinTable(spec, Feed.of(rows, read), new Limits(0, 0), resources, level + 1);
+    return new JoinTable(
+        spec, guarded.copy(), Feed.of(rows, read), new Limits(0, 0), resources, level + 1);
   }
 
   private void check() {
@@ -319,7 +340,7 @@ public final class JoinTable implements AutoCloseable {
       block.close();
     }
     Closing.all(
-        Stream.<AutoCloseable>of(asof, reserved, feed, spilled, files)
+        Stream.<AutoCloseable>of(asof, guarded, reserved, feed, spilled, files)
             .filter(Objects::nonNull)
             .toList());
   }

@@ -251,6 +251,15 @@ final class PipelinePlanner {
     JoinTable table = table(spec, node.right(), List.copyOf(stored.keySet()));
     Pipeline to;
     try {
+      for (JoinCondition.Comparison key : JoinCondition.guardedKeys(node, context::compiler)) {
+        TypedExpression right = compiler.compile(key.right());
+        // A condition that is folded to a constant has no stored columns.
+        if (right.columns().stream().map(Identifier::of).allMatch(stored::containsKey)) {
+          table
+              .guardedKeys()
+              .add(compiler.compile(key.left()), right, !key.function().equals("equals"));
+        }
+      }
       filters.learn(node, condition, table);
       to = of(node.left());
     } catch (IOException | RuntimeException | Error e) {

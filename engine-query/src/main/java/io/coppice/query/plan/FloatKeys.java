@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -21,11 +22,10 @@ record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
       // No left value is -0, so that stands for a NaN on the right.
       return keyOf(withoutSignedZero(sides.left()), withNanAs(-0.0, sides.right()));
     }
-    return types()
-            .allMatch(
-                type ->
-                    type instanceof DataType.ArrayType array && array.element().bare().isFloat())
-        ? keyOf(ofElements(sides.left()), ofElements(sides.right()))
+    return types().allMatch(type -> type.isArray() || type.isMap() || type.isTuple())
+        ? keyOf(
+            normal(sides.left(), compiler.typeOf(sides.left()), Double.NaN),
+            normal(sides.right(), compiler.typeOf(sides.right()), -0.0))
         : Optional.empty();
   }
 
@@ -44,11 +44,39 @@ record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
     return Optional.of(new JoinCondition.Comparison(sides.function(), left, right));
   }
 
-  /** In an array, every NaN equals every other. */
-  private static Expression ofElements(Expression array) {
+  /**
+   * A value without -0, and with a replacement for NaN. In an array or a map, every NaN equals
+   * every other.
+   */
+  private static Expression normal(Expression value, DataType type, double nan) {
+    DataType bare = type.bare();
+    if (bare instanceof DataType.ArrayType array) {
+      return ofElements(value, array.element());
+    }
+    if (bare instanceof DataType.MapType map) {
+      return FunctionCall.of(
+          "tuple",
+          ofElements(FunctionCall.of("mapKeys", value), map.key()),
+          ofElements(FunctionCall.of("mapValues", value), map.value()));
+    }
+    if (bare instanceof DataType.TupleType tuple) {
+      Expression[] elements = new Expression[tuple.elements().size()];
+      Arrays.setAll(
+          elements,
+          i ->
+              normal(
+                  FunctionCall.of("tupleElement", value, Literal.IntegerLiteral.of(i + 1L)),
+                  tuple.elements().get(i).type(),
+                  nan));
+      return FunctionCall.of("tuple", elements);
+    }
+    return bare.isFloat() ? withNanAs(nan, value) : value;
+  }
+
+  private static Expression ofElements(Expression array, DataType element) {
     return FunctionCall.of(
         "arrayMap",
-        new Expression.Lambda(List.of("x"), withNanAs(Double.NaN, Identifier.of("x"))),
+        new Expression.Lambda(List.of("x"), normal(Identifier.of("x"), element, Double.NaN)),
         array);
   }
 

@@ -110,7 +110,7 @@ public final class Guards {
   }
 
   /** The AND of conditions. A plain AND would compute an operand even where its guard is NULL. */
-  Optional<Expression> inTurn(List<Expression> conditions) {
+  public Optional<Expression> inTurn(List<Expression> conditions) {
     return Expressions.chain(
         "and",
         conditions.stream().skip(1).anyMatch(this::canFail)
@@ -120,6 +120,14 @@ public final class Guards {
 
   private static Expression falseForNull(Expression condition) {
     return FunctionCall.of("ifNull", condition, Literal.IntegerLiteral.of(0));
+  }
+
+  /** The condition in a test of pairs or in a prefilter; empty for any other expression. */
+  static Optional<Expression> unwrapped(Expression test) {
+    return test.children().stream()
+        .findFirst()
+        .filter(inner -> falseForNull(inner).equals(test))
+        .or(() -> Hints.prefiltered(test));
   }
 
   private static Stream<Expression> before(Expression condition, List<Expression> written) {

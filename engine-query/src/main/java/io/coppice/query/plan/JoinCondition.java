@@ -3,6 +3,8 @@ package io.coppice.query.plan;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -103,6 +105,25 @@ public record JoinCondition(
         keys,
         closest.stream().findFirst().map(one -> widened(one, compiler)),
         new Guards(all).inTurn(rest));
+  }
+
+  /** The equalities that {@link Guards} has kept from being keys, as keys. */
+  public static List<Comparison> guardedKeys(
+      PlanNode.Join join, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    List<Expression> guarded =
+        join.conditions().stream()
+            .flatMap(one -> Guards.unwrapped(one).stream())
+            .filter(Effects::isRepeatable)
+            .toList();
+    if (guarded.isEmpty()) {
+      return List.of();
+    }
+    PlanNode.Join all = PlanNode.Join.inner(join.left(), join.right(), guarded);
+    ExpressionCompiler compiler = compilers.apply(all.types());
+    // Equal values of two variants would be different keys.
+    return of(all, compilers).keys().stream()
+        .filter(key -> SafeCalls.isStatic(compiler.typeOf(key.left())))
+        .toList();
   }
 
   private static boolean hasFloats(Expression comparison, ExpressionCompiler compiler) {

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Orders a tree of inner and cross joins. Of all pairs of inputs that an equality connects, it
@@ -255,8 +256,14 @@ final class JoinOrder {
       take(one -> isKey(Hints.prefiltered(one).orElse(one), left, right))
           .forEach(one -> on.add(Hints.prefiltered(one).orElse(one)));
     }
-    take(guards.within(columns).and(Hints::isHint)); // no index serves several tables
+    List<Expression> hints = take(guards.within(columns).and(Hints::isHint));
     on.addAll(take(one -> isFreeKey(one, left, right) || guards.isReady(one, written, columns)));
+    // No index serves several tables, but a key that waits for its guards can still spare pairs.
+    Stream.concat(
+            hints.stream().flatMap(one -> Hints.prefiltered(one).stream()), conditions.stream())
+        .filter(one -> isKey(one, left, right))
+        .map(Hints::prefilter)
+        .forEach(on::add);
     for (Set<String> set : equal) {
       Optional<String> a = set.stream().filter(left.columns()::contains).findFirst();
       Optional<String> b = set.stream().filter(right.columns()::contains).findFirst();

@@ -103,8 +103,12 @@ public final class Optimizer {
       plan = FilterMoves.ofSearches(reach).of(plan);
     }
     plan =
-        new FilterMoves(across ? reach : FilterMoves.Reach.NONE)
-            .of(rewrite(plan, new BindSearches(compilers.apply(Map.of()))));
+        withoutFailingAliases(
+            rewrite(plan, new BindSearches(compilers.apply(Map.of()))), compilers);
+    // The conditions of outer queries meet the ALIAS columns only after they have moved.
+    plan =
+        withoutFailingAliases(
+            new FilterMoves(across ? reach : FilterMoves.Reach.NONE).of(plan), compilers);
     ColumnPruning pruning = new ColumnPruning(across);
     if (across && has(plan, PlanNode.Subquery.class::isInstance)) {
       plan = mergeLayers(pruning.of(rewrite(plan, new NeedlessSorts(compilers))), compilers);
@@ -118,6 +122,11 @@ public final class Optimizer {
             pruning.of(plan),
             node -> isPlanned(node) ? planned((PlanNode.Read) node, compilers, across) : node);
     return across ? mergeLayers(plan, compilers) : plan;
+  }
+
+  private static PlanNode withoutFailingAliases(
+      PlanNode plan, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    return has(plan, FailingAliases::occurIn) ? rewrite(plan, new FailingAliases(compilers)) : plan;
   }
 
   private static PlanNode mergeLayers(

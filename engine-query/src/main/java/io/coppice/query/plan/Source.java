@@ -50,6 +50,11 @@ public interface Source extends Relation, AutoCloseable {
     return Optional.empty();
   }
 
+  /** The table whose ALIAS columns a plan may replace by their expressions. */
+  default Optional<TableDefinition> aliasTable() {
+    return storedTable();
+  }
+
   /** What a filter means here: text indexes decide how the searches in it find tokens. */
   default Expression meant(Expression condition) {
     return condition;

@@ -268,7 +268,10 @@ public final class FinalSource implements Source {
       }
       if (!late.isEmpty()) {
         TypedExpression condition = Conditions.compile(context, all(late).orElseThrow(), types());
-        steps.add(rows -> new FilterRows(rows, condition, context.allocator()));
+        // An ALIAS may fail for a row that the condition drops.
+        steps.add(
+            stored.containsAll(condition.columns()) ? 0 : steps.size(),
+            rows -> new FilterRows(rows, condition, context.allocator()));
       }
       if (!names.equals(wanted)) {
         steps.add(projection(names, wanted));
@@ -303,6 +306,11 @@ public final class FinalSource implements Source {
       // Granules that two ranges share count once.
       return new RunPiece.Read(Math.min(read.rows(), range.rowCount()), read.bytes());
     }
+  }
+
+  @Override
+  public Optional<TableDefinition> aliasTable() {
+    return Optional.of(definition);
   }
 
   /** Adds a column after those that it is computed from. */

@@ -48,6 +48,25 @@ class TenantPoliciesTest {
   }
 
   @Test
+  void anAliasFailsForNoHiddenRow() {
+    db.admin(
+        "CREATE TABLE d.e (k UInt8, text String, n Int32 ALIAS toInt32(text)) ENGINE = ReplacingMergeTree ORDER BY k; INSERT INTO d.e VALUES (1, '42'), (2, 'secret')");
+    db.admin(
+        "GRANT SELECT ON d.e TO ann; GRANT SELECT(n) ON d.e TO bob; CREATE POLICY p ON d.e USING length(text) = 2 TO ann, bob");
+    for (String user : List.of("ann", "bob")) {
+      for (String rest :
+          List.of(
+              "WHERE n > 5",
+              "FINAL",
+              "FINAL WHERE n > 5",
+              "FINAL PREWHERE n > 5",
+              "ORDER BY n LIMIT 1")) {
+        assertThat(db.run(db.login(user), "SELECT n FROM d.e " + rest)).as(rest).isEqualTo("42");
+      }
+    }
+  }
+
+  @Test
   void aTenantCannotChangeAConstantOrReadOnlySetting() {
     policyBySetting();
     for (String escape :

@@ -55,13 +55,13 @@ class OperatorsTest {
           .reading()
           .formatted(String.join(",", lambda.parameters()), reading(lambda.body()));
     }
-    // Unlike ClickHouse, ALL also asks its query for NULLs and for no rows.
+    // Unlike ClickHouse, ALL also asks its query for NaN, for NULL and for no rows.
     if (isOfQuery(expression)) {
       return "query";
     }
     if (expression instanceof FunctionCall call
         && call.name().matches("and|or")
-        && isOfQuery(call.arguments().get(1))) {
+        && (isOfQuery(call.arguments().get(1)) || comparesWithQuery(call.arguments().get(1)))) {
       return reading(call.arguments().get(0));
     }
     if (expression instanceof FunctionCall call) {
@@ -70,6 +70,12 @@ class OperatorsTest {
           .collect(Collectors.joining(",", call.name() + "(", ")"));
     }
     return expression instanceof Expression.Subquery ? "query" : expression.text();
+  }
+
+  private static boolean comparesWithQuery(Expression expression) {
+    return expression instanceof FunctionCall call
+        && call.name().equals("less")
+        && isOfQuery(call.arguments().get(1));
   }
 
   private static boolean isOfQuery(Expression expression) {

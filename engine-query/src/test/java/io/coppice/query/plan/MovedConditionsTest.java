@@ -79,6 +79,17 @@ class MovedConditionsTest {
   }
 
   @Test
+  void aCorrelatedAggregateOfShardsDefersItsErrors() throws IOException {
+    session.update(
+        "CREATE TABLE t ENGINE = MergeTree ORDER BY k AS SELECT number AS k, toDecimal64(number, 2) AS x FROM numbers(3)");
+    session.update("CREATE TABLE d AS t ENGINE = Distributed(twice, currentDatabase(), t)");
+    assertThat(
+            rows(
+                "SELECT (SELECT sum(6 / x) FROM d WHERE k = number AND 2 / x > 0) FROM numbers(1, 2)"))
+        .containsExactly("12", "6");
+  }
+
+  @Test
   void aSafeComparisonFailsForNoValue() throws IOException {
     List<String> failures = new ArrayList<>();
     int answered = 0;
