@@ -128,7 +128,8 @@ class DowngradeTest {
   /** There are more parts than {@code max_suspicious_broken_parts} allows to be broken. */
   @Test
   @Tag("peer")
-  void theReleaseFetchesThePackedPartsOfASharedTableAgain() throws Exception {
+  void ba281d02FetchesThePackedPartsOfASharedTableAgain() throws Exception {
+    Release.BA281D02.build();
     String create =
         "CREATE TABLE t (k UInt32, s String) ENGINE = ReplicatedMergeTree('/t', '%s') PARTITION BY"
             + " k % 12 ORDER BY k SETTINGS disk = 's3', shared_storage = 1,"
@@ -159,7 +160,7 @@ class DowngradeTest {
       String broken =
           "SELECT count() FROM system.detached_parts WHERE reason = 'broken-on-start'; ";
       String afterDowngrade = totals + broken + "ALTER TABLE t ATTACH PARTITION 0; " + totals;
-      assertThat(output(Release.LAST.of(replica.apply("second", afterDowngrade))))
+      assertThat(output(Release.BA281D02.of(replica.apply("second", afterDowngrade))))
           .isEqualTo("5500\t5500\n11\n6000\t6000\n");
       assertThat(output(replica.apply("second", totals)))
           .as("after a second upgrade")

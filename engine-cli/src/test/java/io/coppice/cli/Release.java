@@ -18,9 +18,10 @@ import java.util.List;
  */
 enum Release {
   R60FA973E("60fa973e"),
-  BA281D02("ba281d02");
+  BA281D02("ba281d02"),
+  C3A5BEF4("c3a5bef4");
 
-  static final Release LAST = BA281D02;
+  static final Release LAST = C3A5BEF4;
   private static final Path ROOT =
       Path.of(System.getProperty("coppice.root", "..")).toAbsolutePath();
 
@@ -85,7 +86,9 @@ enum Release {
     command.set(
         command.indexOf("-cp") + 1,
         "%1$s/*:%1$s/lib/*".formatted(home().resolve("engine-cli/target")));
-    command.add(1, "--add-opens=java.base/java.nio=ALL-UNNAMED"); // these releases need it
+    if (compareTo(BA281D02) <= 0) {
+      command.add(1, "--add-opens=java.base/java.nio=ALL-UNNAMED"); // these releases need it
+    }
     if (this == R60FA973E) {
       command.remove("--no-warm-up"); // it has none
     }

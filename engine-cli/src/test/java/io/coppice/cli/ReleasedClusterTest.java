@@ -47,6 +47,12 @@ class ReleasedClusterTest {
     if (release != Release.R60FA973E) {
       requireThatTheReplicatedDatabaseContinues(first, new RemoteServer(address, "ann"));
     }
+    if (release.compareTo(Release.C3A5BEF4) >= 0) {
+      sql(
+          first,
+          "INSERT INTO r.front SETTINGS coppice_producer = 'gate', coppice_producer_sequence = 1 VALUES (2), (3)");
+      assertThat(sql(first, "SELECT arraySort(groupArray(v)) FROM r.behind")).isEqualTo("[1,2,3]");
+    }
   }
 
   /** Its table has a producer, an unfinished mutation and row policies. */

@@ -12,6 +12,7 @@ import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
 import io.coppice.keeper.Keeper;
+import io.coppice.keeper.KeeperSettings;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,14 +20,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The objects, znodes and local files of a release's shared table still open. {@link #main} ran
  * {@code shared.sql} on the classes of that release to write {@code shared.tar.gz}, which is never
- * made again by later code.
+ * made again by later code. From c3a5bef4 on, it has a second replica with packed parts, and the
+ * keeper has incremental snapshots.
  */
 @Timeout(300)
 class ReleasedSharedTableTest {
@@ -38,10 +41,24 @@ class ReleasedSharedTableTest {
   public static void main(String[] arguments) throws IOException {
     Path directory = Path.of(arguments[1]);
     SimObjectStore store = new SimObjectStore(1);
-    try (Keeper keeper = Keeper.start(directory.resolve("keeper"));
+    List<String> script = Files.readAllLines(Path.of(arguments[0]));
+    KeeperSettings settings =
+        KeeperSettings.at(directory.resolve("keeper"))
+            .with("tcp_port", 0)
+            .with("snapshot_distance", 10)
+            .with("snapshot_changed_percent", 90);
+    try (Keeper keeper = Keeper.start(settings);
         Ensemble zookeeper = keeper.connect();
-        Engine engine = open(directory.resolve("first"), zookeeper, store)) {
-      run(engine, Files.readAllLines(Path.of(arguments[0])).toArray(String[]::new));
+        Engine first = open(directory.resolve("first"), zookeeper, store);
+        Engine packed = open(directory.resolve("packed"), zookeeper, store)) {
+      int last = script.size() - 1;
+      run(first, script.subList(0, last).toArray(String[]::new));
+      run(
+          packed,
+          script.get(0).replace("'first'", "'packed'"),
+          "SYSTEM SYNC REPLICA t",
+          "SYSTEM STOP MERGES t");
+      run(first, script.get(last));
     }
     for (String key : store.keys()) {
       Path file = directory.resolve("bucket").resolve(key);
@@ -83,9 +100,10 @@ class ReleasedSharedTableTest {
         .query(String.class, "SELECT concat(toString(k), s) FROM " + table + " ORDER BY k");
   }
 
-  @Test
-  void theTableOfBa281d02ContinuesAndTakesANewReplica() throws Exception {
-    Release.BA281D02.unpack("shared.tar.gz", directory);
+  @ParameterizedTest
+  @EnumSource(names = "R60FA973E", mode = EnumSource.Mode.EXCLUDE)
+  void theTableOfAReleaseContinuesAndTakesANewReplica(Release release) throws Exception {
+    release.unpack("shared.tar.gz", directory);
     SimObjectStore store = unpackedBucket();
     try (Keeper keeper = Keeper.start(directory.resolve("keeper"));
         Ensemble zookeeper = keeper.connect();
@@ -94,7 +112,7 @@ class ReleasedSharedTableTest {
       run(first, "ALTER TABLE t DELETE WHERE 0 SETTINGS mutations_sync = 1");
       assertThat(rows(first, "t")).containsExactly("0old", "1new", "4old", "6old", "7old");
 
-      String create = Files.readAllLines(Release.BA281D02.recorded("shared.sql")).get(0);
+      String create = Files.readAllLines(release.recorded("shared.sql")).get(0);
       run(
           second,
           create.replace("'first'", "'second'"),
@@ -106,6 +124,18 @@ class ReleasedSharedTableTest {
       assertThat(rows(first, "t")).isEqualTo(all);
       assertThat(rows(second, "t")).isEqualTo(all);
       assertThat(rows(second, "sharedTable('/t')")).isEqualTo(all);
+      if (release != Release.BA281D02) {
+        try (Engine packed = open(directory.resolve("packed"), zookeeper, store)) {
+          run(packed, "SYSTEM SYNC REPLICA t");
+          assertThat(rows(packed, "t")).isEqualTo(all);
+          assertThat(
+                  new Session(packed)
+                      .query(
+                          String.class,
+                          "SELECT name FROM system.detached_parts WHERE reason LIKE 'broken%'"))
+              .isEmpty();
+        }
+      }
     }
   }
 }

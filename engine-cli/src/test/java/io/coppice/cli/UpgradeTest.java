@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Follows the runbook's upgrade from each recorded release: three keepers, and the shards of the
@@ -194,8 +195,17 @@ class UpgradeTest {
     }
   }
 
+  /** The last release, and an earlier one that the seed chooses; all in the full check. */
+  static Stream<Release> releases() {
+    List<Release> earlier = new ArrayList<>(List.of(Release.values()));
+    earlier.remove(Release.LAST);
+    Collections.rotate(earlier, new SplittableRandom(Seeds.seed()).nextInt(earlier.size()));
+    return Stream.concat(
+        earlier.stream().limit(Seeds.count(1, earlier.size())), Stream.of(Release.LAST));
+  }
+
   @ParameterizedTest
-  @EnumSource(Release.class)
+  @MethodSource("releases")
   void eachAcknowledgedRowIsThereOnceAfterAllProcessesAreUpgraded(Release release)
       throws Exception {
     release.build();
