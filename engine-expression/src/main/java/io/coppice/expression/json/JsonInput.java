@@ -8,6 +8,7 @@ import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.scalar.Utf8;
 import io.coppice.expression.vector.Slices;
 import io.coppice.language.text.ByteText;
+import io.coppice.language.text.FloatText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.parts.value.TextBytes;
 import java.util.Arrays;
@@ -155,13 +156,36 @@ public final class JsonInput {
       return fraction(point);
     }
     if (!JsonTokens.fitsInteger(bytes, from, point)) {
-      throw broken("an integer of at most 64 bits (a larger one belongs in quotes)");
+      return printedFloat(point);
     }
     int start = bytes[from] == '-' ? from + 1 : from;
     long magnitude = NumberText.digits(bytes, start, point);
     at = point;
     number = start > from ? -magnitude : magnitude;
     return magnitude < 0 && start == from ? JsonScanner.Kind.UINT64 : JsonScanner.Kind.INT64;
+  }
+
+  /** Moves past an integer of any size; false if another value is next. */
+  boolean skipInteger() {
+    int stop = JsonTokens.endOfInteger(bytes, at, end);
+    if (stop == JsonTokens.INVALID
+        || (stop < end && (bytes[stop] == '.' || (bytes[stop] | ' ') == 'e'))) {
+      return false;
+    }
+    at = stop;
+    return true;
+  }
+
+  /** Reads an integer beyond 64 bits, if a Float64 prints as just these digits. */
+  private JsonScanner.Kind printedFloat(int stop) {
+    double value = NumberText.floating(bytes, at, stop, false);
+    byte[] printed = ByteText.bytes(FloatText.of(value));
+    if (!Arrays.equals(printed, 0, printed.length, bytes, at, stop)) {
+      throw broken("an integer of at most 64 bits (a larger one belongs in quotes)");
+    }
+    at = stop;
+    number = Double.doubleToRawLongBits(value);
+    return JsonScanner.Kind.DOUBLE;
   }
 
   private JsonScanner.Kind fraction(int point) {

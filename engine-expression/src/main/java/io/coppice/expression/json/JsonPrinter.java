@@ -24,7 +24,11 @@ public final class JsonPrinter {
       byte c = bytes[at];
       if (c == '"' || c == '-' || ByteScans.isDigit(c)) {
         long token = json.first(at, end);
-        if (c == '"') {
+        if (token == JsonScanner.MISSING) {
+          // JsonInput takes the digits of a large float, which the scanner does not.
+          token = Slices.of(at, JsonTokens.endOfInteger(bytes, at, end));
+          out.put(bytes, at, Slices.to(token) - at);
+        } else if (c == '"') {
           appendQuoted(json, token, out);
         } else {
           appendNumber(json, token, out);

@@ -70,6 +70,9 @@ final class TypedScalar extends TypedValue {
           && put(new byte[] {(byte) (c == 't' ? '1' : '0')}, 0, 1, false, out);
     } else {
       int from = in.at;
+      if (width > Long.BYTES && in.skipInteger()) {
+        return put(in.bytes, from, in.at, false, out);
+      }
       JsonScanner.Kind kind = in.number();
       return kind == JsonScanner.Kind.INT64 && type.isNativeInteger()
           ? putInteger(in.number, out)

@@ -244,12 +244,10 @@ class JsonInputTest {
               return text.toString();
             });
     String type = "'JSON(a Variant(Int8, Array(Date), Tuple(b String)), c Dynamic)'";
-    // What is not JSON for the functions is none for the type, and what is stored can be printed.
-    // A large Float64 is printed as an integer beyond 64 bits, which isValidJSON refuses as in
-    // 26.7.
+    // What is not JSON for the functions is none for the type, and what is stored can be read back.
     assertThat(
             raw(
-                "WITH accurateCastOrNull(s, %s) AS j SELECT countIf(j IS NOT NULL AND NOT (isValidJSON(s) AND isValidJSON(replaceRegexpAll(toString(j), '[1-9][0-9]{18,}', '1234')))), count(j) > 100 FROM %s"
+                "WITH accurateCastOrNull(s, %s) AS j SELECT countIf(j IS NOT NULL AND NOT (isValidJSON(s) AND accurateCastOrNull(toString(j), %<s) IS NOT NULL)), count(j) > 100 FROM %s"
                     .formatted(type, file(rows.getBytes(UTF_8), ", TSVRaw, 's String'"))))
         .isEqualTo("0\t1");
   }
@@ -326,5 +324,32 @@ class JsonInputTest {
                     + rows
                     + " SETTINGS schema_inference_hints = 'o JSON'"))
         .isEqualTo("1000");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "JSONEachRow",
+    "JSONCompact",
+    "JSONColumns",
+    "TSV",
+    "CSV",
+    "Values",
+    "Parquet",
+    "Arrow"
+  })
+  void largeFloatsAreReadBackFromAnExport(String format) throws IOException {
+    String document =
+        "CAST('{\"x\":1e20,\"y\":-1.2345e19,\"a\":[1e20,1],\"f\":3e20,\"h\":3.3e20,\"w\":\"123456789012345678901234567\"}', 'JSON(f Float64, h Float32, w Int128)')";
+    String file =
+        "file('%s', %s, 'j JSON(f Float64, h Float32, w Int128)')"
+            .formatted(directory.resolve(format), format);
+    raw("INSERT INTO FUNCTION " + file + " SELECT " + document);
+    assertThat(raw("SELECT j = " + document + " FROM " + file)).isEqualTo("1");
+  }
+
+  @Test
+  void aStringPathTakesTheDigitsOfALargeFloat() throws IOException {
+    assertThat(raw("SELECT CAST('{\"a\": [100000000000000000000, 1]}', 'JSON(a String)').a"))
+        .isEqualTo("[100000000000000000000,1]");
   }
 }
