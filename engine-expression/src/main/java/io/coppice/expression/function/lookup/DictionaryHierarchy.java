@@ -16,8 +16,6 @@ import java.util.stream.LongStream;
 
 /** The tree that the HIERARCHICAL attribute of a dictionary makes of its keys. Thread-safe. */
 final class DictionaryHierarchy {
-  /** As in ClickHouse; it also ends a cycle. */
-  private static final int DEEPEST = 1000;
 
   private final LookupRows rows;
   private final Values.Longs parents;
@@ -30,23 +28,20 @@ final class DictionaryHierarchy {
     this.root = parents.isNull(rows.absent()) ? 0 : parents.get(rows.absent());
   }
 
-  /** A key and its ancestors; none if it is not there. */
+  /** A key and its ancestors, each once; none if the key is not there. */
   List<Long> upwards(long key) {
-    List<Long> path = new ArrayList<>();
+    Set<Long> path = new LinkedHashSet<>();
     long at = key;
-    for (int row = rows.find(at);
-        row != rows.absent() && path.size() < DEEPEST;
-        row = rows.find(at)) {
-      path.add(at);
+    for (int row = rows.find(at); row != rows.absent() && path.add(at); row = rows.find(at)) {
       if (parents.isNull(row) || parents.get(row) == root) {
         break;
       }
       at = parents.get(row);
     }
-    return path;
+    return List.copyOf(path);
   }
 
-  /** The descendants of a key, level by level; all levels for 0. */
+  /** The descendants of a key, level by level; all levels for 0. A cycle ends before the key. */
   synchronized List<Long> downwards(long key, long levels) {
     if (children == null) {
       Heap.taking(2L * ValueSizes.OBJECT_BYTES * rows.count());
@@ -66,7 +61,7 @@ final class DictionaryHierarchy {
       level =
           level.stream()
               .flatMap(one -> children.getOrDefault(one, List.of()).stream())
-              .filter(found::add)
+              .filter(child -> child != key && found.add(child))
               .toList();
     }
     return List.copyOf(found);
