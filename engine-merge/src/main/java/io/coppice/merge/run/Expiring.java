@@ -91,6 +91,7 @@ public final class Expiring implements AutoCloseable {
               }
               rules.add(
                   new RolledUpExpiry(
+                      table,
                       columns,
                       (TtlAction.GroupBy) rule.action().orElseThrow(),
                       expression,

@@ -16,6 +16,7 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.TtlExpression;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,6 +55,9 @@ final class RolledUpExpiry implements ExpiryRule {
 
   private List<FieldVector> lastKey = List.of();
 
+  /** Null if the new rows have the keys of their first rows. */
+  private final RollUpOrder places;
+
   private static final class Call {
     final AggregateFunctions.Resolved function;
     final List<TypedExpression> arguments;
@@ -70,6 +74,7 @@ final class RolledUpExpiry implements ExpiryRule {
    * @param times of rows in blocks where some were folded, once all have expired
    */
   RolledUpExpiry(
+      TableDefinition table,
       List<ColumnDefinition> columns,
       TtlAction.GroupBy rule,
       TtlExpression expression,
@@ -85,6 +90,8 @@ final class RolledUpExpiry implements ExpiryRule {
     Map<String, DataType> schema = new LinkedHashMap<>();
     columns.forEach(c -> schema.put(c.name(), c.type()));
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings);
+    this.places =
+        RollUpOrder.isNeeded(table, rule) ? new RollUpOrder(table, compiler, allocator) : null;
     rule.keys().forEach(key -> keys.add(compiler.compile(key)));
     keys.forEach(key -> keyOrders.add(TypeOperators.of(key.type())));
     Map<String, Expression> set = new HashMap<>();
@@ -185,11 +192,14 @@ final class RolledUpExpiry implements ExpiryRule {
         take(rows, groups);
       }
       rememberKey(keysHere, count - 1);
-      if (!any && given == 0) {
+      if (!any && given == 0 && places == null) {
         passes = true;
         return block;
       }
-      MergedBlock result = assembled(block, Arrays.copyOf(order, left), given);
+      MergedBlock result =
+          places != null
+              ? placed(block, groups, given)
+              : assembled(block, Arrays.copyOf(order, left), given);
       if (any) {
         see(result);
       }
@@ -199,6 +209,18 @@ final class RolledUpExpiry implements ExpiryRule {
       if (!passes) {
         block.close();
       }
+    }
+  }
+
+  private MergedBlock placed(MergedBlock block, int[] groups, int given) {
+    List<FieldVector> made = new ArrayList<>();
+    try {
+      if (given > 0) {
+        make(given, made);
+      }
+      return places.placed(block, groups, MergedBlock.borrowed(made, given, List.of()));
+    } finally {
+      Vectors.close(made);
     }
   }
 
@@ -323,8 +345,12 @@ final class RolledUpExpiry implements ExpiryRule {
     List<FieldVector> made = new ArrayList<>();
     boolean done = false;
     try {
-      make(1, made);
-      MergedBlock last = new MergedBlock(made, 1);
+      if (places == null) {
+        make(1, made);
+      } else {
+        made.addAll(placed(new MergedBlock(List.of(), 0), new int[0], 1).columns());
+      }
+      MergedBlock last = new MergedBlock(made, made.get(0).getValueCount());
       see(last);
       done = true;
       return Optional.of(last);
@@ -340,5 +366,8 @@ final class RolledUpExpiry implements ExpiryRule {
     Vectors.close(lastKey);
     lastKey = List.of();
     calls.forEach(call -> call.states.close());
+    if (places != null) {
+      places.close();
+    }
   }
 }

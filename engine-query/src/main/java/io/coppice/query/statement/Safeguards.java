@@ -18,13 +18,23 @@ import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.query.context.Context;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Refuses a change that a setting forbids, or whose clauses would have no effect. */
 final class Safeguards {
+
+  /** The functions that choose one of a group's values, or round it. */
+  private static final Pattern CHOOSES =
+      Pattern.compile(
+          "(?i)min|max|any(Last)?|argM(in|ax)|(first|last)_value|toStartOf.*|toMonday|toDate.*|date_?trunc");
 
   private final Context context;
 
@@ -35,6 +45,16 @@ final class Safeguards {
   void check(CreateTable create) {
     if (create.attach()) {
       return;
+    }
+    Set<String> keys = new HashSet<>();
+    Stream.of(
+            create.partitionBy(),
+            create.primaryKey(),
+            create.orderBy().map(CreateTable.SortingKey::expression))
+        .flatMap(Optional::stream)
+        .forEach(key -> key.collectNames(keys));
+    if (!create.ifNotExists() || table(create.name()).isEmpty()) {
+      checkRollUps(create.ttl(), keys);
     }
     checkMoves(create.ttl(), () -> context.engine().storagePolicy(create.settings()));
     context.engine().storagePolicy(create.settings()); // refuses one that is unknown
@@ -47,6 +67,11 @@ final class Safeguards {
   void check(Alter alter) {
     for (Alter.Command command : alter.commands()) {
       if (command instanceof Alter.ModifyTtl modify) {
+        table(alter.table())
+            .ifPresent(
+                table ->
+                    checkRollUps(
+                        modify.elements(), TableDependencies.of(table.definition()).keyColumns()));
         table(alter.table())
             .ifPresent(table -> checkMoves(modify.elements(), () -> policyAfter(table, alter)));
       }
@@ -110,6 +135,31 @@ final class Safeguards {
       }
     }
     return policy;
+  }
+
+  /** Refuses a GROUP BY that computes new values for a key, because their rows cannot move. */
+  private void checkRollUps(List<CreateTable.TtlElement> rules, Set<String> keys) {
+    for (CreateTable.TtlElement rule : rules) {
+      if (rule.action() instanceof CreateTable.TtlAction.GroupBy group
+          && !ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS.in(context.settings())) {
+        for (CreateTable.Assignment set : group.assignments()) {
+          if (keys.contains(set.column()) && !chooses(set.expression(), set.column())) {
+            throw EngineException.of(
+                ErrorCode.BAD_TTL_EXPRESSION,
+                "TTL GROUP BY computes new values for the key column %s. With %s = 1, only the groups that stay in their partition and order are aggregated",
+                set.column(),
+                ChangeKeys.ALLOW_SUSPICIOUS_TTL_EXPRESSIONS);
+          }
+        }
+      }
+    }
+  }
+
+  private static boolean chooses(Expression value, String column) {
+    return value.bare() instanceof Expression.FunctionCall call
+        ? CHOOSES.matcher(call.name()).matches()
+            && call.arguments().stream().anyMatch(one -> chooses(one, column))
+        : value.bare() instanceof Expression.Identifier name && name.name().equals(column);
   }
 
   /**
