@@ -1,13 +1,12 @@
 package io.coppice.query.system;
 
-import static io.coppice.parts.function.FunctionDeclaration.Trait.ZONE;
-
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.text.ByteText;
@@ -55,7 +54,6 @@ import org.apache.arrow.vector.FieldVector;
 
 /** The tables parts, parts_columns, detached_parts and data_skipping_indices. Stateless. */
 final class PartTables {
-  private static final ZoneId ZONE = ZoneOffset.UTC;
 
   private PartTables() {}
 
@@ -73,7 +71,7 @@ final class PartTables {
   }
 
   /** A part's place. */
-  private record At(Engine engine, Table table, Part part, boolean active) {
+  private record At(Engine engine, Table table, Part part, boolean active, ZoneId zone) {
     TableDefinition definition() {
       return table.definition();
     }
@@ -81,12 +79,14 @@ final class PartTables {
 
   private static List<SystemRow> eachPart(SystemTables.Asked asked, OfPart of) throws IOException {
     Engine engine = asked.engine();
+    String named = asked.settings().getOrDefault(QueryKeys.SESSION_TIMEZONE.name(), "");
+    ZoneId zone = named.isEmpty() ? ZoneOffset.UTC : ZoneId.of(named);
     return ServedTables.rows(
         asked.tables(),
         (table, rows) -> {
           Set<Part> active = Set.copyOf(table.activeParts());
           for (Part part : table.allParts()) {
-            add(new At(engine, table, part, active.contains(part)), of, rows);
+            add(new At(engine, table, part, active.contains(part), zone), of, rows);
           }
         });
   }
@@ -254,7 +254,7 @@ final class PartTables {
   }
 
   /** The partition's value as {@code system.parts} prints it. */
-  static String partition(Engine engine, TableDefinition table, LoadedPart part)
+  static String partition(Engine engine, TableDefinition table, LoadedPart part, ZoneId zone)
       throws IOException {
     List<Expression> key = table.partitionKey();
     if (part.name().startsWith("patch-")) {
@@ -286,7 +286,7 @@ final class PartTables {
       ValueText.Style style = one ? ValueText.Style.PLAIN : ValueText.Style.QUOTED;
       List<String> values = new ArrayList<>();
       for (int i = 0; i < types.size(); i++) {
-        values.add(text(vectors.get(i), 0, types.get(i), style));
+        values.add(text(vectors.get(i), 0, types.get(i), style, zone));
       }
       return one ? values.get(0) : "(" + String.join(",", values) + ")";
     } finally {
@@ -295,15 +295,16 @@ final class PartTables {
   }
 
   private static String partition(At at, LoadedPart part) throws IOException {
-    return partition(at.engine(), at.definition(), part);
+    return partition(at.engine(), at.definition(), part, at.zone());
   }
 
-  private static String text(FieldVector vector, int row, DataType type, ValueText.Style style) {
+  private static String text(
+      FieldVector vector, int row, DataType type, ValueText.Style style, ZoneId zone) {
     if (Vectors.isNull(vector, row) && style == ValueText.Style.PLAIN) {
       return "ᴺᵁᴸᴸ"; // as where people look
     }
     TextBuffer buffer = new TextBuffer();
-    ValueText.of(type, style, ZONE).append(vector, row, buffer);
+    ValueText.of(type, style, zone).append(vector, row, buffer);
     return ByteText.of(buffer.toByteArray());
   }
 
@@ -346,8 +347,8 @@ final class PartTables {
         }
         DataType plain = date ? column.type() : new DateTimeType(Optional.empty());
         String kind = date ? "date" : "time";
-        row.set("min_" + kind, text(vector, 0, plain, ValueText.Style.PLAIN));
-        row.set("max_" + kind, text(vector, 1, plain, ValueText.Style.PLAIN));
+        row.set("min_" + kind, text(vector, 0, plain, ValueText.Style.PLAIN, ZoneOffset.UTC));
+        row.set("max_" + kind, text(vector, 1, plain, ValueText.Style.PLAIN, ZoneOffset.UTC));
       } finally {
         Vectors.close(vectors);
       }

@@ -2,12 +2,14 @@ package io.coppice.engine.store;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.ArrowMapping;
@@ -105,7 +107,8 @@ public final class PartitionIds {
     }
   }
 
-  private static List<DataType> types(TableDefinition table) {
+  /** The types of the partition key. */
+  public static List<DataType> types(TableDefinition table) {
     Map<String, DataType> schema = new LinkedHashMap<>();
     table.columns().forEach(c -> schema.put(c.name(), c.type()));
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).forKeys();
@@ -116,8 +119,13 @@ public final class PartitionIds {
    * A value that the key cannot hold is refused: wrapped or cut, it would name another partition.
    */
   private static FieldVector constant(Expression value, DataType type, BufferAllocator allocator) {
+    Surroundings written =
+        value instanceof Expression.FunctionCall call && PinnedSettings.isCall(call)
+            ? PinnedSettings.surroundings(call, Surroundings.system())
+            : Surroundings.system();
     TypedExpression cast =
         ExpressionCompiler.of(Map.of())
+            .in(written)
             .compile(
                 type.bare().isInteger()
                     ? Expression.FunctionCall.of(
