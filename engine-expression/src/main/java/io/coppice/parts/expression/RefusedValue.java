@@ -47,4 +47,9 @@ public final class RefusedValue extends RuntimeException {
     return EngineException.of(
         code, "column %s, row %d: %s", column, rowsBefore + index + 1, getMessage());
   }
+
+  /** The error for a value that is no row of an input, without the advice for inserts. */
+  public EngineException withoutPlace() {
+    return new EngineException(code, getMessage().replaceFirst("; convert it first.*", ""));
+  }
 }

@@ -35,7 +35,7 @@ public final class ChangeKeys {
           "allow_suspicious_ttl_expressions",
           false,
           "Allows a TTL rule that moves parts to an unknown disk or volume. Such a rule moves"
-              + " nothing.");
+              + " nothing. Also allows a GROUP BY that computes a column of a key.");
   public static final SettingKey<Boolean> DATABASE_ATOMIC_WAIT_FOR_DROP_AND_DETACH_SYNCHRONOUSLY =
       KEYS.flag(
               "database_atomic_wait_for_drop_and_detach_synchronously",
@@ -113,6 +113,13 @@ public final class ChangeKeys {
               false,
               "A replica is dropped at once, even if it has the last copy of rows. A partition is"
                   + " copied from a replica that lacks some of its rows.")
+          .with(SettingKey.Trait.OWN);
+
+  public static final SettingKey<Boolean> COPPICE_ALLOW_VALUE_LOSS =
+      KEYS.flag(
+              "coppice_allow_value_loss",
+              false,
+              "MODIFY COLUMN and ATTACH convert stored values even if they wrap, lose digits or become NULL.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE =

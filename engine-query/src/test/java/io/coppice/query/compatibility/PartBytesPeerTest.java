@@ -57,6 +57,9 @@ class PartBytesPeerTest {
                     .withDurability(Durability.FAST)
                     .withBackgroundThreads(0))) {
       Session session = new Session(engine);
+      session
+          .execute("SET coppice_allow_value_loss = 1")
+          .close(); // ClickHouse converts without a check
       peer.run("SET mutations_sync = 2, allow_deprecated_syntax_for_merge_tree = 1");
       List<String> statements = List.of(text.split(";\\n"));
       boolean onlyGrows = statements.stream().noneMatch(s -> s.matches("(?s)(ALTER|TRUNCATE).*"));

@@ -201,6 +201,9 @@ class AlterPeerTest {
     try (ChdbPeer peer = ChdbPeer.start(their);
         Engine engine = Engine.open(EngineConfig.at(our).withBackgroundThreads(0))) {
       Session session = new Session(engine);
+      session
+          .execute("SET coppice_allow_value_loss = 1")
+          .close(); // ClickHouse converts without a check
       String before = "";
       for (String sql : statements(script)) {
         ChdbPeer.Answer answer = peer.ask(sql, "TSV");

@@ -55,7 +55,8 @@ final class ValueSweep implements AutoCloseable {
     this.engine = Engine.open(EngineConfig.at(directory).withDurability(Durability.FAST));
     this.session = new Session(engine);
     this.witness = witness;
-    assertThat(ask(List.of(SETTINGS)).refused()).isFalse();
+    // The oracle describes the conversions themselves, which MODIFY COLUMN would refuse.
+    assertThat(ask(List.of(SETTINGS, "SET coppice_allow_value_loss = 1")).refused()).isFalse();
   }
 
   /** Runs so many rounds, and fails if an answer is wrong. */

@@ -303,7 +303,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       throws IOException {
     Alteration planned = Alteration.of(create(), commands, table.profile(), settings);
     mutating.finishAffected(commands);
-    requireConvertible(planned);
+    requireConvertible(planned, settings);
     TableDefinition after = table.definition(planned.create());
     PartFileRules.check(after, table.directory().nameRules());
     List<Alter.Command> pinned =
@@ -457,7 +457,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
           commands.stream().flatMap(one -> leaving(one).stream()).toList(),
           command instanceof Alter.DetachPartition);
     } else if (command instanceof Alter.AttachPartition attach) {
-      partitionCommands.attach(table, attach.partition());
+      partitionCommands.attach(table, attach.partition(), settings);
     } else if (command instanceof Alter.ReplacePartition replace) {
       AbstractMergeTreeStorage from =
           AbstractMergeTreeStorage.of(context.tables().storage(replace.from()));

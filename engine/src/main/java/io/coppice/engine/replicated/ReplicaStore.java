@@ -20,6 +20,7 @@ import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
@@ -563,7 +564,12 @@ final class ReplicaStore implements LocalTable {
         detached.add(parts().detach(part.name(), Optional.empty()).text());
       }
       between.run();
-      storage.partitions().attach(() -> detached);
+      // The parts are the replica's own, and follow conversions that were accepted before.
+      storage
+          .partitions()
+          .attach(
+              () -> detached,
+              Map.of(ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.name(), Literal.IntegerLiteral.of(1)));
     }
   }
 

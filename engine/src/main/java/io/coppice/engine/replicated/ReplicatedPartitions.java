@@ -14,6 +14,7 @@ import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.TableState;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.format.MetadataVersionFile;
@@ -44,6 +45,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -149,13 +151,13 @@ public final class ReplicatedPartitions {
   }
 
   /** Commits directories of detached/ as an insert would; each goes when it is known to be in. */
-  void attach(ReplicaHooks.Listing listing) {
+  void attach(ReplicaHooks.Listing listing, Map<String, Literal> settings) {
     attaching.take(
         () -> {
           try {
             protocol.partitions().awaitAttached();
             replica.shared().ifPresent(shared -> listSharedDetached());
-            attachEach(listing.directories());
+            attachEach(listing.directories(), settings);
             return listing;
           } catch (IOException e) {
             throw replica.typed(e);
@@ -213,7 +215,8 @@ public final class ReplicatedPartitions {
                 new NewPart(directory, like, part.compact(), part.header(), List.of(id), false)));
   }
 
-  private void attachEach(List<String> directories) throws IOException {
+  private void attachEach(List<String> directories, Map<String, Literal> settings)
+      throws IOException {
     for (String detached : directories) {
       if (replica.shared().isPresent()
           && SharedHolds.isPlaceholder(table.directory(), "detached/" + detached)) {
@@ -241,7 +244,7 @@ public final class ReplicatedPartitions {
     try {
       List<NewPart> parts = new ArrayList<>();
       for (String detached : directories) {
-        parts.add(copyOfDetached(detached, sharedEntry(detached), copies));
+        parts.add(copyOfDetached(detached, sharedEntry(detached), copies, settings));
       }
       for (int i = 0; i < parts.size(); i++) {
         new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT).run(List.of(parts.get(i)));
@@ -252,7 +255,8 @@ public final class ReplicatedPartitions {
     }
   }
 
-  private NewPart copyOfDetached(String detached, List<ListedPart> entry, List<String> copies)
+  private NewPart copyOfDetached(
+      String detached, List<ListedPart> entry, List<String> copies, Map<String, Literal> settings)
       throws IOException {
     PartName old = PartitionCommands.detachedPart(table, detached);
     // 18.16 leaves the mutation in the name, which is right if there was no other since.
@@ -268,7 +272,7 @@ public final class ReplicatedPartitions {
             kept ? old.mutation() : 0);
     String directory = replica.registry().temporary("tmp_attach", old);
     copies.add(directory);
-    PartAdaptation adaptation = new PartAdaptation(table);
+    PartAdaptation adaptation = new PartAdaptation(table, settings);
     boolean adapted =
         entry.isEmpty()
             ? adaptation.detached(detached, old, directory)

@@ -618,7 +618,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                   (id, mutation) ->
                       mutating.refuseAffected(
                           atOnce, id, mutation.parsedCommands().orElse(List.of())));
-              requireConvertible(alteration);
+              requireConvertible(alteration, settings);
               requireColumnsLeft(alteration);
               PartFileRules.check(
                   table.definition(alteration.create()), table.directory().nameRules());
@@ -759,7 +759,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     } else if (command instanceof Alter.DetachPartition detach) {
       partitions.drop(detach.partition(), true, awaited);
     } else if (command instanceof Alter.AttachPartition attach) {
-      partitions.attach(() -> partitionCommands.attachable(table, attach.partition()));
+      partitions.attach(() -> partitionCommands.attachable(table, attach.partition()), settings);
     } else if (command instanceof Alter.ReplacePartition replace) {
       AbstractMergeTreeStorage from =
           AbstractMergeTreeStorage.of(context.tables().storage(replace.from()));

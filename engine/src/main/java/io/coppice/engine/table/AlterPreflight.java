@@ -72,11 +72,17 @@ public final class AlterPreflight {
         LoadedPart.open(files, name.text(), PartSetSettings.of(before).hints(), table.allocator());
     LoadedPart seen = table.present().shape().seen(written);
     try {
-      requireConvertible(
-          seen,
+      List<String> converted =
           seen.columns().keySet().stream()
               .filter(column -> !seen.columns().get(column).equals(written.columns().get(column)))
-              .toList());
+              .toList();
+      requireConvertible(seen, converted);
+      for (String column : converted) {
+        if (written.holds(column)) {
+          new ConversionCheck(written, table.allocator())
+              .stored(column, seen.columns().get(column));
+        }
+      }
     } catch (EngineException e) {
       throw e.within("table " + table.name().text() + " was altered during the insert");
     }
@@ -115,6 +121,33 @@ public final class AlterPreflight {
         requireConvertible(seen, alteration.converted());
         if (!part.name().patch()) {
           requireComputable(seen, commands, after);
+        }
+      }
+    }
+  }
+
+  /** Refuses an ALTER whose conversions would change a value. */
+  public void checkValuesKept(Alteration alteration, TableDefinition after) throws IOException {
+    if (alteration.converted().isEmpty()) {
+      return;
+    }
+    try (PartSnapshot snapshot = table.partSet().snapshot()) {
+      for (Part part : withRows(snapshot)) {
+        LoadedPart old = seen(part, List.of(), before);
+        ConversionCheck check = new ConversionCheck(old, table.allocator());
+        for (String name : alteration.converted()) {
+          ColumnDefinition from = before.column(name).orElse(null);
+          ColumnDefinition to = after.column(name).orElse(null);
+          if (from == null || to == null) {
+            continue;
+          }
+          if (old.holds(name)) {
+            check.stored(name, to.type());
+          } else if (!part.name().patch()
+              && from.expression().isPresent()
+              && from.expression().equals(to.expression())) {
+            check.computed(before, from, to.type());
+          }
         }
       }
     }

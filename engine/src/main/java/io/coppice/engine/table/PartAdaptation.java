@@ -6,6 +6,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.EnumChanges;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column;
@@ -47,7 +49,15 @@ public final class PartAdaptation {
   private final TableDefinition definition;
   private final DetachedHistory history;
 
+  private final boolean allowsLoss;
+
   public PartAdaptation(TableState table) throws IOException {
+    this(table, Map.of());
+  }
+
+  /** For a statement, whose settings may let a conversion change values. */
+  public PartAdaptation(TableState table, Map<String, Literal> settings) throws IOException {
+    this.allowsLoss = ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings);
     this.table = table;
     this.definition = table.definition();
     this.history = DetachedHistory.read(table.directory());
@@ -71,6 +81,9 @@ public final class PartAdaptation {
     try {
       LoadedPart part = open(from, name);
       List<Command> commands = commands(part, missed);
+      if (!allowsLoss) {
+        requireValuesKept(part, commands);
+      }
       commands.addAll(dropRowIds(part.columns().keySet()));
       if (!commands.isEmpty()) {
         rewrite(part, from, to, commands);
@@ -118,6 +131,18 @@ public final class PartAdaptation {
         .filter(name -> stored.contains(name) && definition.column(name).isEmpty())
         .<Command>map(name -> new Alter.DropElement(Alter.Element.COLUMN, name, true))
         .toList();
+  }
+
+  private void requireValuesKept(LoadedPart part, List<Command> commands) throws IOException {
+    PartChange change = PartChange.none(part.columns());
+    for (Command command : commands) {
+      change = PartChange.serves(command) ? change.then(command) : change;
+    }
+    for (PartChange.Column column : change.columns().values()) {
+      if (part.holds(column.oldName())) {
+        new ConversionCheck(part, table.allocator()).stored(column.oldName(), column.wanted());
+      }
+    }
   }
 
   private void replace(String directory, PartName name, List<Command> commands) throws IOException {

@@ -530,14 +530,15 @@ public final class PartitionCommands {
     return table.definition().kind() != MergingKind.PLAIN ? Math.min(old.level(), 1) : 0;
   }
 
-  public void attach(TableState table, PartitionId partition) throws IOException {
+  public void attach(TableState table, PartitionId partition, Map<String, Literal> settings)
+      throws IOException {
     table.exclusively(
         () -> {
           List<String> chosen = attachable(table, partition);
           change(
               List.of(table),
               change -> {
-                PartAdaptation adaptation = new PartAdaptation(table);
+                PartAdaptation adaptation = new PartAdaptation(table, settings);
                 for (String directory : chosen) {
                   change.attachDetached(table, adaptation, directory);
                 }
