@@ -12,6 +12,12 @@ import java.util.OptionalLong;
 public final class InsertKeys {
   static final SettingTopic KEYS = new SettingTopic("Inserts");
 
+  public static final SettingKey<Boolean> INSERT_NULL_AS_DEFAULT =
+      KEYS.flag(
+          "insert_null_as_default",
+          true,
+          "In INSERT SELECT, NULL for a column that is not Nullable stands for its default; else it is an error.");
+
   public static final SettingKey<Long> MAX_INSERT_BLOCK_SIZE =
       KEYS.positive("max_insert_block_size", 1_048_449, "Rows at which a block of the input ends.")
           .alias("max_insert_block_size_rows")

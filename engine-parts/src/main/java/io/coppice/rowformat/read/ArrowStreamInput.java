@@ -190,7 +190,9 @@ public final class ArrowStreamInput implements BatchReader {
         } else if (message.headerType() == MessageHeader.RecordBatch) {
           RecordBatch batch = (RecordBatch) message.header(new RecordBatch());
           if (batch.length() > 0) {
-            return Optional.of(rows(batch, bytes, message.version()));
+            return Optional.of(
+                NullDefaults.filled(
+                    rows(batch, bytes, message.version()), table, options, allocator));
           }
         } else {
           throw new IllegalArgumentException(
@@ -260,7 +262,7 @@ public final class ArrowStreamInput implements BatchReader {
                   body.next(fields.get(i)),
                   rows,
                   column.name(),
-                  column.type(),
+                  fields.get(i).isNullable() ? NullDefaults.readAs(column, options) : column.type(),
                   true,
                   options.surroundings(),
                   allocator));

@@ -13,6 +13,7 @@ import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.rowformat.columnar.ColumnarFile;
@@ -20,10 +21,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -35,6 +39,7 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  */
 public final class ColumnarInput {
   private final ColumnarFile file;
+  private final TableDefinition table;
   private final String name;
   private final BatchReader.Options options;
   private final boolean nullAsDefault;
@@ -45,9 +50,13 @@ public final class ColumnarInput {
 
   private final Map<String, DataType> types = new LinkedHashMap<>();
 
+  /** The columns whose NULLs stand for a DEFAULT expression, with the types that keep them. */
+  private final Map<String, DataType> defaulted = new HashMap<>();
+
   public ColumnarInput(
       ColumnarFile file, String name, TableDefinition table, BatchReader.Options options) {
     this.file = file;
+    this.table = table;
     this.name = name;
     this.options = options;
     this.nullAsDefault = options.settings().is(FormatSetting.NULL_AS_DEFAULT);
@@ -58,6 +67,10 @@ public final class ColumnarInput {
       if (found.get(i).isPresent()) {
         names.put(found.get(i).get().name(), own.get(i));
         types.put(found.get(i).get().name(), found.get(i).get().type());
+        DataType kept = WholeFileInput.readAs(found.get(i).get(), options);
+        if (fileTypes.get(own.get(i)).nullable() && !kept.equals(found.get(i).get().type())) {
+          defaulted.put(found.get(i).get().name(), kept);
+        }
       }
     }
   }
@@ -75,7 +88,7 @@ public final class ColumnarInput {
 
   /** Whether a reader of some columns can begin in the middle of a row group at little cost. */
   public boolean canSkip(int group, List<String> columns) throws IOException {
-    for (String column : columns) {
+    for (String column : withInputs(columns)) {
       if (!file.canSkip(group, names.get(column))) {
         return false;
       }
@@ -109,7 +122,7 @@ public final class ColumnarInput {
 
   private Optional<ColumnarFile.Statistics> statistics(
       int group, String column, BufferAllocator allocator) {
-    if (!names.containsKey(column)) {
+    if (!names.containsKey(column) || defaulted.containsKey(column)) {
       return Optional.empty();
     }
     DataType from = fileTypes.get(names.get(column)).bare();
@@ -155,8 +168,27 @@ public final class ColumnarInput {
   public ColumnarFile.GroupReader read(int group, List<String> columns, long rowsBefore)
       throws IOException {
     Map<String, DataType> wanted = new LinkedHashMap<>();
-    columns.forEach(column -> wanted.put(names.get(column), types.get(column)));
-    return new Converting(file.read(group, wanted, nullAsDefault), columns, rowsBefore);
+    List<String> all = withInputs(columns);
+    all.forEach(column -> wanted.put(names.get(column), readAs(column)));
+    return new Converting(file.read(group, wanted, nullAsDefault), all, columns.size(), rowsBefore);
+  }
+
+  private DataType readAs(String column) {
+    return defaulted.getOrDefault(column, types.get(column));
+  }
+
+  /** Some columns, and then the others of the file that their defaults need. */
+  private List<String> withInputs(List<String> columns) {
+    Set<String> computed = new HashSet<>(columns);
+    computed.retainAll(defaulted.keySet());
+    return computed.isEmpty()
+        ? columns
+        : Stream.concat(
+                columns.stream(),
+                TableDependencies.of(table).closure(computed, any -> true).stream()
+                    .filter(names::containsKey))
+            .distinct()
+            .toList();
   }
 
   /** Gives the columns of a row group in the types of the table. */
@@ -164,16 +196,18 @@ public final class ColumnarInput {
     private final ColumnarFile.GroupReader from;
     private final List<String> wanted;
     private final List<DataType> given;
+    private final int shown;
     private List<BatchColumn> columns = List.of();
     private long rowsBefore;
 
-    Converting(ColumnarFile.GroupReader from, List<String> wanted, long rowsBefore) {
+    Converting(ColumnarFile.GroupReader from, List<String> wanted, int shown, long rowsBefore) {
+      this.shown = shown;
       this.from = from;
       this.wanted = wanted;
       this.rowsBefore = rowsBefore;
       this.given =
           wanted.stream()
-              .map(column -> file.givenType(names.get(column), types.get(column), nullAsDefault))
+              .map(column -> file.givenType(names.get(column), readAs(column), nullAsDefault))
               .toList();
     }
 
@@ -190,13 +224,26 @@ public final class ColumnarInput {
           throw DirectMemory.lacking(e, "reading " + name);
         }
       }
+      if (rows > 0 && !Collections.disjoint(defaulted.keySet(), wanted)) {
+        columns = withDefaults(rows, memory).subList(0, shown);
+      }
       rowsBefore += rows;
       return rows;
     }
 
+    private List<BatchColumn> withDefaults(int rows, BatchMemory memory) {
+      return NullDefaults.ofFormat(table, options, memory.allocator())
+          .orElseThrow()
+          .filled(
+              wanted.stream().map(column -> ArrowMapping.field(column, readAs(column))).toList(),
+              columns,
+              rows,
+              memory);
+    }
+
     private BatchColumn converted(
         BatchColumn column, DataType own, String columnName, BatchMemory memory) {
-      DataType type = types.get(columnName);
+      DataType type = readAs(columnName);
       if (column.isVector()
           || !own.bare().equals(type.bare())
           || (own.nullable() && !type.holdsNull())) {

@@ -23,6 +23,7 @@ public final class NativeInput implements BatchReader {
   private final Options options;
   private final NativeReader reader;
   private final String name;
+  private final BufferAllocator allocator;
 
   public NativeInput(
       InputStream in,
@@ -32,6 +33,7 @@ public final class NativeInput implements BatchReader {
       BufferAllocator allocator) {
     this.table = table;
     this.name = name;
+    this.allocator = allocator;
     this.options = options;
     this.reader =
         new NativeReader(
@@ -52,7 +54,7 @@ public final class NativeInput implements BatchReader {
         block.get().close();
         continue;
       }
-      return Optional.of(known(block.get()));
+      return Optional.of(NullDefaults.filled(known(block.get()), table, options, allocator));
     }
   }
 

@@ -1,13 +1,8 @@
 package io.coppice.rowformat.read;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
-import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
-import io.coppice.parts.expression.ColumnExpression;
-import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -15,12 +10,9 @@ import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.FormatSetting;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -153,7 +145,11 @@ final class RowBatch {
     boolean done = false;
     try {
       if (expressions) {
-        fillMissing(given);
+        Map<String, BitSet> lacking = new LinkedHashMap<>();
+        for (int i = 0; i < missing.length; i++) {
+          lacking.put(columns.get(i).name(), missing[i]);
+        }
+        new MissingValues(table, options.surroundings(), lacking, rows, allocator).fill(given);
       }
       List<FieldVector> all = new ArrayList<>(given.values());
       VectorSchemaRoot root =
@@ -165,113 +161,6 @@ final class RowBatch {
         Vectors.close(List.copyOf(given.values()));
       }
     }
-  }
-
-  private void fillMissing(Map<String, FieldVector> given) {
-    for (int i = 0; i < columns.size(); i++) {
-      ColumnDefinition column = columns.get(i);
-      FieldVector vector = given.get(column.name());
-      if (vector == null || missing[i].isEmpty() || column.expression().isEmpty()) {
-        continue;
-      }
-      FieldVector merged = vector.getField().createVector(allocator);
-      List<FieldVector> made = new ArrayList<>();
-      boolean done = false;
-      try {
-        FieldVector computed = compute(column, given, made, new TreeSet<>());
-        merge(vector, computed, missing[i], merged);
-        given.put(column.name(), merged);
-        vector.close();
-        missing[i].clear();
-        done = true;
-      } finally {
-        Vectors.close(made);
-        if (!done) {
-          merged.close();
-        }
-      }
-    }
-  }
-
-  private void merge(FieldVector given, FieldVector computed, BitSet lacking, FieldVector to) {
-    int row = 0;
-    while (row < rows) {
-      boolean lacks = lacking.get(row);
-      int end = lacks ? lacking.nextClearBit(row) : lacking.nextSetBit(row);
-      end = end < 0 ? rows : Math.min(end, rows);
-      Gather.appendRange(lacks ? computed : given, row, end - row, to, row);
-      row = end;
-    }
-    Vectors.finish(to, rows);
-  }
-
-  /** The values of a column's expression for all rows. */
-  private FieldVector compute(
-      ColumnDefinition column,
-      Map<String, FieldVector> given,
-      List<FieldVector> made,
-      Set<String> computing) {
-    if (!computing.add(column.name())) {
-      throw EngineException.of(
-          ErrorCode.CYCLIC_ALIASES,
-          "the default of column %s of table %s needs the column itself; break the cycle",
-          column.name(),
-          table.name());
-    }
-    Map<String, DataType> types = new HashMap<>();
-    for (ColumnDefinition other : table.columns()) {
-      types.put(other.name(), other.type());
-    }
-    ColumnExpression compiled =
-        ColumnExpression.of(
-            column.name(),
-            column.defaultKind().name(),
-            column.type(),
-            column.expression().orElseThrow(),
-            ExpressionCompiler.of(types).in(options.surroundings()));
-    List<FieldVector> inputs = new ArrayList<>();
-    for (String name : compiled.columns()) {
-      inputs.add(input(name, given, made, computing));
-    }
-    FieldVector computed;
-    try {
-      computed =
-          compiled.evaluate(
-              new VectorSchemaRoot(
-                  inputs.stream().map(FieldVector::getField).toList(), inputs, rows),
-              ArrowMapping.field(column.name(), column.type()),
-              allocator);
-    } catch (EngineException e) {
-      throw e.within("the default of column " + column.name());
-    }
-    made.add(computed);
-    computing.remove(column.name());
-    return computed;
-  }
-
-  private FieldVector input(
-      String name, Map<String, FieldVector> given, List<FieldVector> made, Set<String> computing) {
-    ColumnDefinition column = table.column(name).orElseThrow();
-    FieldVector vector = given.get(name);
-    int index = columns.indexOf(column);
-    if (vector != null && (missing[index].isEmpty() || column.expression().isEmpty())) {
-      return vector;
-    }
-    if (column.expression().isEmpty()) {
-      FieldVector plain = ArrowMapping.field(column.name(), column.type()).createVector(allocator);
-      made.add(plain);
-      Defaults.of(column.type()).appendAbsent(plain, 0, rows);
-      Vectors.finish(plain, rows);
-      return plain;
-    }
-    FieldVector computed = compute(column, given, made, computing);
-    if (vector == null) {
-      return computed;
-    }
-    FieldVector merged = vector.getField().createVector(allocator);
-    made.add(merged);
-    merge(vector, computed, missing[index], merged);
-    return merged;
   }
 
   /** Gives back the vectors of a batch that is not finished. */

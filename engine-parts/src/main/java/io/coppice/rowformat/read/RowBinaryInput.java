@@ -161,7 +161,7 @@ public final class RowBinaryInput implements BatchReader {
       }
       VectorSchemaRoot batch = wanted(vectors, rows);
       done = true;
-      return Optional.of(batch);
+      return Optional.of(NullDefaults.filled(batch, table, options, allocator));
     } finally {
       if (!done) {
         Vectors.close(vectors);

@@ -69,7 +69,7 @@ public final class WholeFileInput implements BatchReader {
     for (int i = 0; i < names.size(); i++) {
       if (found.get(i).isPresent()) {
         columns.put(names.get(i), found.get(i).get());
-        wanted.put(names.get(i), found.get(i).get().type());
+        wanted.put(names.get(i), readAs(found.get(i).get(), options));
       }
     }
     open.read(
@@ -97,6 +97,11 @@ public final class WholeFileInput implements BatchReader {
     return columns;
   }
 
+  /** The file's reader gives NULL the default of a type, but knows no DEFAULT expression. */
+  static DataType readAs(ColumnDefinition column, Options options) {
+    return column.expression().isPresent() ? NullDefaults.readAs(column, options) : column.type();
+  }
+
   private static void refuseNested(TableDefinition table, String column, String name) {
     if (table.column(column).isEmpty()
         && table.columns().stream().anyMatch(c -> c.name().startsWith(column + "."))) {
@@ -117,7 +122,7 @@ public final class WholeFileInput implements BatchReader {
     WholeFileFormat.Opened open = opened.isPresent() ? opened.get() : start();
     Optional<VectorSchemaRoot> batch = open.next();
     ended = batch.isEmpty();
-    return batch.map(this::converted);
+    return batch.map(rows -> NullDefaults.filled(converted(rows), table, options, allocator));
   }
 
   /** The rows in the names and types of the table; {@code batch} is closed. */
@@ -133,7 +138,7 @@ public final class WholeFileInput implements BatchReader {
                   vector,
                   ArrowMapping.typeOf(vector.getField()),
                   column.name(),
-                  column.type(),
+                  readAs(column, options),
                   opened.orElseThrow().isJsonText(vector.getName()),
                   options.surroundings(),
                   allocator));

@@ -95,7 +95,7 @@ final class FunctionInserts {
         if (table.isPresent()) {
           List<ColumnDefinition> given =
               insert.columns().isEmpty() ? table.get().storedColumns() : listed.get();
-          rows = named(planner, rows, given);
+          rows = named(planner, rows, given, table.get());
           rows = insert.columns().isEmpty() ? rows : completed(rows, table.get());
         }
         return target.write(sent == null ? rows : endingWith(rows, sent));
@@ -105,13 +105,14 @@ final class FunctionInserts {
     }
   }
 
-  private Rows named(QueryPlanner planner, Rows rows, List<ColumnDefinition> columns) {
+  private Rows named(
+      QueryPlanner planner, Rows rows, List<ColumnDefinition> columns, TableDefinition table) {
     if (columns.size() != rows.columns().size()) {
       throw Inserts.mismatch("FUNCTION " + call.name(), rows.columns().size(), columns.size());
     }
     List<OutputColumn> wanted =
         columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
-    return new NamedRows(planner.converted(rows, wanted), wanted);
+    return new NamedRows(InsertedRows.of(context, planner, rows, wanted, table), wanted);
   }
 
   /** The rows with the defaults of the columns that are not listed. */

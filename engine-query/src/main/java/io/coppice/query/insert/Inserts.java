@@ -136,6 +136,7 @@ public final class Inserts {
       throws IOException {
     try (ReceivedBlocks blocks =
         new ReceivedBlocks(context, from, columns, table.definition().columns())) {
+      blocks.withDefaultsOf(table.definition());
       QueuedInsert queued = new QueuedInsert(context);
       if (queues(insert, table) && blocks.endWithin(queued.maxBytes())) {
         return queued.insert(
@@ -301,7 +302,7 @@ public final class Inserts {
       if (rows.columns().size() != columns.size()) {
         throw mismatch(table.table().name().text(), rows.columns().size(), columns.size());
       }
-      rows = planner.converted(rows, named);
+      rows = InsertedRows.of(context, planner, rows, named, table.definition());
       rows.markAsOutput();
       try (StorageInsert into =
           begin(

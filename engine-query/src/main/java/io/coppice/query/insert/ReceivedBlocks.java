@@ -4,10 +4,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.InsertBlocks;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.source.ReaderRows;
+import io.coppice.rowformat.read.NullDefaults;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,6 +33,7 @@ final class ReceivedBlocks implements AutoCloseable {
   private final Deque<VectorSchemaRoot> ahead = new ArrayDeque<>();
   private long sizeBytes;
   private boolean ended;
+  private Optional<NullDefaults> defaults = Optional.empty();
 
   /** Takes a block, which is borrowed. */
   @FunctionalInterface
@@ -61,6 +65,12 @@ final class ReceivedBlocks implements AutoCloseable {
     from.begin(
         Batches.schema(expected.stream().map(c -> new OutputColumn(c.name(), c.type())).toList()),
         table);
+  }
+
+  /** Lets a NULL in the blocks stand for the default of a table's column. */
+  void withDefaultsOf(TableDefinition table) {
+    defaults =
+        NullDefaults.ofFormat(table, ReaderRows.options(context, names), context.allocator());
   }
 
   /** Reads ahead; true if all blocks have come and take no more than this in memory. */
@@ -141,6 +151,7 @@ final class ReceivedBlocks implements AutoCloseable {
           names);
     }
     sizeBytes += sizeBytes(block);
+    defaults.ifPresent(nulls -> ahead.add(nulls.filled(ahead.removeLast())));
   }
 
   @Override

@@ -1,0 +1,146 @@
+package io.coppice.rowformat.read;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.column.Defaults;
+import io.coppice.parts.column.Gather;
+import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.ColumnExpression;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.arrow.memory.BufferAllocator;
+import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/** Gives the rows of one batch that lack a value that of their column's DEFAULT. Used once. */
+final class MissingValues {
+  private final TableDefinition table;
+  private final Surroundings surroundings;
+  private final Map<String, BitSet> missing;
+  private final int rows;
+  private final BufferAllocator allocator;
+
+  /**
+   * @param missing by column, the rows that have only the default of its type; they are cleared
+   */
+  MissingValues(
+      TableDefinition table,
+      Surroundings surroundings,
+      Map<String, BitSet> missing,
+      int rows,
+      BufferAllocator allocator) {
+    this.table = table;
+    this.surroundings = surroundings;
+    this.missing = missing;
+    this.rows = rows;
+    this.allocator = allocator;
+  }
+
+  /** Replaces the vectors that lack values, and closes those. The caller owns all in the map. */
+  void fill(Map<String, FieldVector> given) {
+    List<FieldVector> made = new ArrayList<>();
+    try {
+      missing.forEach(
+          (name, lacking) -> {
+            if (!lacking.isEmpty() && given.containsKey(name)) {
+              input(name, given, made, new TreeSet<>());
+            }
+          });
+    } finally {
+      Vectors.close(made);
+    }
+  }
+
+  private FieldVector input(
+      String name, Map<String, FieldVector> given, List<FieldVector> made, Set<String> computing) {
+    ColumnDefinition column = table.column(name).orElseThrow();
+    FieldVector vector = given.get(name);
+    BitSet lacking = missing.getOrDefault(name, new BitSet());
+    if (vector != null && (lacking.isEmpty() || column.expression().isEmpty())) {
+      return vector;
+    }
+    if (column.expression().isEmpty()) {
+      FieldVector plain = ArrowMapping.field(name, column.type()).createVector(allocator);
+      made.add(plain);
+      Defaults.of(column.type()).appendAbsent(plain, 0, rows);
+      Vectors.finish(plain, rows);
+      return plain;
+    }
+    FieldVector computed = compute(column, given, made, computing);
+    if (vector == null) {
+      return computed;
+    }
+    FieldVector merged = vector.getField().createVector(allocator);
+    made.add(given.put(name, merged));
+    merge(vector, computed, lacking, merged);
+    lacking.clear();
+    return merged;
+  }
+
+  private void merge(FieldVector given, FieldVector computed, BitSet lacking, FieldVector to) {
+    int row = 0;
+    while (row < rows) {
+      boolean lacks = lacking.get(row);
+      int end = lacks ? lacking.nextClearBit(row) : lacking.nextSetBit(row);
+      end = end < 0 ? rows : Math.min(end, rows);
+      Gather.appendRange(lacks ? computed : given, row, end - row, to, row);
+      row = end;
+    }
+    Vectors.finish(to, rows);
+  }
+
+  /** The values of a column's expression for all rows. */
+  private FieldVector compute(
+      ColumnDefinition column,
+      Map<String, FieldVector> given,
+      List<FieldVector> made,
+      Set<String> computing) {
+    if (!computing.add(column.name())) {
+      throw EngineException.of(
+          ErrorCode.CYCLIC_ALIASES,
+          "the default of column %s of table %s needs the column itself; break the cycle",
+          column.name(),
+          table.name());
+    }
+    Map<String, DataType> types = new HashMap<>();
+    for (ColumnDefinition other : table.columns()) {
+      types.put(other.name(), other.type());
+    }
+    ColumnExpression compiled =
+        ColumnExpression.of(
+            column.name(),
+            column.defaultKind().name(),
+            column.type(),
+            column.expression().orElseThrow(),
+            ExpressionCompiler.of(types).in(surroundings));
+    List<FieldVector> inputs = new ArrayList<>();
+    for (String name : compiled.columns()) {
+      inputs.add(input(name, given, made, computing));
+    }
+    FieldVector computed;
+    try {
+      computed =
+          compiled.evaluate(
+              new VectorSchemaRoot(
+                  inputs.stream().map(FieldVector::getField).toList(), inputs, rows),
+              ArrowMapping.field(column.name(), column.type()),
+              allocator);
+    } catch (EngineException e) {
+      throw e.within("the default of column " + column.name());
+    }
+    made.add(computed);
+    computing.remove(column.name());
+    return computed;
+  }
+}
