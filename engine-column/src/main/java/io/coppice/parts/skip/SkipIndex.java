@@ -217,6 +217,13 @@ public abstract class SkipIndex {
       return Optional.empty();
     }
 
+    /**
+     * Answers that hold for any bytes, where {@link #ask} expects text without broken characters.
+     */
+    default Optional<Block> ofAnyText() {
+      return Optional.empty();
+    }
+
     @Override
     void close();
   }

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
@@ -25,9 +26,8 @@ import org.apache.arrow.vector.complex.ListVector;
  * CityHash64WithSeed(token, seed) and h2 the same with seed 845897321 * seed + 217728422, a token
  * sets for each i below hashes bit {@code (h1 + i * h2 + i * i) mod (8 * bytes)}.
  *
- * <p>Characters are found by their first byte alone. Where a text that is not UTF-8 has the first
- * byte of a character before a piece that is asked for, the index of ClickHouse, and so this one,
- * misses the piece.
+ * <p>Characters are found by their first byte alone. So a broken one takes the first bytes of a
+ * piece that follows it.
  */
 final class TokenIndex extends SkipIndex {
   private final int gram; // 0: words
@@ -185,14 +185,21 @@ final class TokenIndex extends SkipIndex {
     for (int k = 0; k < types().size(); k++) {
       filters.add(in.view(sizeBytes));
     }
-    return new TokenBlock(filters);
+    return new TokenBlock(filters, false);
   }
 
   private final class TokenBlock implements OpenBlock {
     private final List<ByteBuffer> filters;
+    private final boolean anyText;
 
-    TokenBlock(List<ByteBuffer> filters) {
+    TokenBlock(List<ByteBuffer> filters, boolean anyText) {
       this.filters = filters;
+      this.anyText = anyText;
+    }
+
+    @Override
+    public Optional<SkipIndex.Block> ofAnyText() {
+      return gram == 0 ? Optional.empty() : Optional.of(new TokenBlock(filters, true));
     }
 
     @Override
@@ -254,7 +261,15 @@ final class TokenIndex extends SkipIndex {
     }
 
     /** What the filter says of texts that hold {@code text}, at their start or end if so said. */
-    private IndexAnswer piece(ByteBuffer filter, byte[] text, boolean atStart, boolean atEnd) {
+    private IndexAnswer piece(ByteBuffer filter, byte[] piece, boolean atStart, boolean atEnd) {
+      boolean inside = gram > 0 && !atStart && piece.length > 0;
+      if (inside && Tokenizer.hasBrokenCharacter(piece, 0, piece.length)) {
+        return IndexAnswer.UNKNOWN;
+      }
+      byte[] text =
+          inside && (anyText || Tokens.continues(piece[0]))
+              ? Tokenizer.beyondBrokenCharacter(piece)
+              : piece;
       boolean[] absent = new boolean[1];
       cut(
           text,
@@ -266,7 +281,9 @@ final class TokenIndex extends SkipIndex {
             boolean cutOff =
                 gram == 0
                     ? first || last
-                    : (first && Tokens.continues(bytes[0])) || (last && Tokens.endsInside(bytes));
+                    : last
+                        && (Tokens.endsInside(bytes)
+                            || Tokenizer.hasBrokenCharacter(bytes, from, from + size));
             if (!cutOff && !mayHold(filter, Arrays.copyOfRange(bytes, from, from + size))) {
               absent[0] = true;
             }

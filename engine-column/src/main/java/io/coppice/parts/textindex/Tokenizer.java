@@ -144,6 +144,33 @@ public sealed interface Tokenizer
     return first < 0xc0 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf8 ? 4 : 1;
   }
 
+  /** Whether it counts characters, so that a broken one changes the tokens after it. */
+  default boolean countsCharacters() {
+    return overlaps() || this instanceof AsciiCjk;
+  }
+
+  /** Whether the first byte of a character in a text takes bytes that do not continue it. */
+  static boolean hasBrokenCharacter(byte[] text, int from, int to) {
+    for (int at = from; at < to; ) {
+      int end = Math.min(to, at + characterBytes(text[at]));
+      for (at++; at < end; at++) {
+        if ((text[at] & 0xc0) != 0x80) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** A piece of a text from the first character on that no broken one before it can reach. */
+  static byte[] beyondBrokenCharacter(byte[] piece) {
+    int from = Math.min(3, piece.length);
+    while (from < piece.length && (piece[from] & 0xc0) == 0x80) {
+      from++;
+    }
+    return Arrays.copyOfRange(piece, from, piece.length);
+  }
+
   private static boolean isLetter(byte b) {
     return (b | 0x20) >= 'a' && (b | 0x20) <= 'z';
   }

@@ -113,6 +113,12 @@ public final class Casts {
     if (fromWide && (to == PlainType.DATE || to.isDateTime())) {
       return (low, high) -> wrapping(from, to, low, high);
     }
+    if (from.isDateTime64() && to == PlainType.UINT32) {
+      return TimeOrder.where(
+          from,
+          (low, high) ->
+              TimeOrder.inDateTime(low, high, from, TimeConversions.calendar(from, call)));
+    }
     boolean fromTime = from.isInstant();
     boolean toDay = to.isDateOrDate32();
     if (fromTime && toDay) {

@@ -21,6 +21,14 @@ public final class TypeKeys {
               "CAST of a Nullable, Variant or Dynamic value gives a Nullable type.")
           .with(CHANGES_VALUES);
 
+  public static final SettingKey<String> COPPICE_FUNCTION_RULES =
+      KEYS.choice(
+              "coppice_function_rules",
+              "FunctionRules",
+              "current|former|throw",
+              "With former, CAST to DateTime drops the zone, toUnixTimestamp wraps, and a tuple or array times NULL is computed with 0. With throw, a call for which that matters is an error.")
+          .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
+
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =
       KEYS.flag(
               "cast_string_to_variant_use_inference",

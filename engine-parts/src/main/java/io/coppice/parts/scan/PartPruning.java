@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.CreateTable;
@@ -176,9 +177,12 @@ final class PartPruning implements Pruning {
     this.partitionSpace = spaces.partition();
     this.minMaxSpace = spaces.minMax();
     this.primarySpace = spaces.primary();
+    List<Expression> keys = new ArrayList<>(table.primaryKey());
+    keys.addAll(table.partitionKey());
+    table.indexes().forEach(index -> keys.add(index.expression()));
+    Expression ofKeys = CorrectedCalls.over(types).asInKeys(Aliases.expand(table, filter), keys);
     Expression expanded =
-        TableKeySpaces.named(
-            SubcolumnCalls.resolved(Aliases.expand(table, filter), spaces.stored()), table);
+        TableKeySpaces.named(SubcolumnCalls.resolved(ofKeys, spaces.stored()), table);
     this.types = withSubcolumns(types, expanded);
     // For keys, because rand() is another in the filter.
     PredicateBinder binder = new PredicateBinder(ExpressionCompiler.of(this.types).forKeys());
@@ -772,14 +776,23 @@ final class PartPruning implements Pruning {
     ByteReader in = content.get();
     int granularity = use.index().granularity();
     int blocks = (reading.part.granuleCount() + granularity - 1) / granularity;
+    BitSet ifBroken = new BitSet();
     boolean[] may =
         use.index().kind() == SkipIndex.Kind.MINMAX
             ? byMinMax(in, use, blocks)
-            : byBlocks(in, use, blocks, ranges, granularity);
+            : byBlocks(in, use, blocks, ranges, granularity, ifBroken);
+    BitSet doubted = new BitSet();
+    if (!ifBroken.isEmpty()) {
+      ranges.forEach(range -> doubted.set(range.from(), range.to()));
+      doubted.and(ifBroken);
+    }
+    BitSet broken =
+        new BrokenTexts(types, cache, allocator)
+            .among(doubted, reading.part, use.declared().expression());
     List<GranuleRange> kept = new ArrayList<>();
     for (GranuleRange range : ranges) {
       for (int granule = range.from(); granule < range.to(); granule++) {
-        if (may[granule / granularity]) {
+        if (may[granule / granularity] || broken.get(granule)) {
           add(kept, granule, granule + 1);
         }
       }
@@ -843,8 +856,18 @@ final class PartPruning implements Pruning {
     }
   }
 
+  /**
+   * Whether each block may have a row.
+   *
+   * @param ifBroken gets the other granules that may have one after a broken character
+   */
   private boolean[] byBlocks(
-      ByteReader in, IndexUse use, int blocks, List<GranuleRange> ranges, int granularity) {
+      ByteReader in,
+      IndexUse use,
+      int blocks,
+      List<GranuleRange> ranges,
+      int granularity,
+      BitSet ifBroken) {
     boolean[] wanted = new boolean[blocks];
     for (GranuleRange range : ranges) {
       for (int granule = range.from(); granule < range.to(); granule++) {
@@ -861,6 +884,12 @@ final class PartPruning implements Pruning {
                 bound.isPresent()
                     ? bound.get().ask(open).mayBeTrue()
                     : someRowMay(use, open.distinctRows());
+            if (!may[block]
+                && open.ofAnyText()
+                    .filter(any -> bound.orElseThrow().ask(any).mayBeTrue())
+                    .isPresent()) {
+              ifBroken.set(block * granularity, (block + 1) * granularity);
+            }
           }
         }
       }

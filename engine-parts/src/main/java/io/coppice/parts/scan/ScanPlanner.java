@@ -230,6 +230,7 @@ final class ScanPlanner {
                     (utc || index.ignoresZone())
                         && PartPruning.describes(index.declared(), part, dependencies, types),
                 rest -> filter(rest, Optional.empty()),
+                types,
                 cache,
                 allocator));
   }

@@ -4,6 +4,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.text.ByteText;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.predicate.Predicate;
 import io.coppice.parts.search.TextIndex;
@@ -14,6 +15,7 @@ import io.coppice.parts.textindex.Tokenizer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +42,7 @@ final class TextFilter {
   private final BiPredicate<TextIndex, LoadedPart> usable;
   private final Function<Expression, RowFilter> rest;
   private final MarkCache cache;
+  private final BrokenTexts brokenTexts;
   private final BufferAllocator allocator;
   private final Map<TextIndex, List<TokenQuery>> asked = new LinkedHashMap<>();
   private final Map<Expression, RowFilter> compiled = new HashMap<>();
@@ -54,8 +57,10 @@ final class TextFilter {
       TokenQueries queries,
       BiPredicate<TextIndex, LoadedPart> usable,
       Function<Expression, RowFilter> rest,
+      Map<String, DataType> types,
       MarkCache cache,
       BufferAllocator allocator) {
+    this.brokenTexts = new BrokenTexts(types, cache, allocator);
     this.condition = queries.filter();
     this.queries = queries;
     this.usable = usable;
@@ -71,6 +76,8 @@ final class TextFilter {
     } else if (query instanceof TokenQuery.AnyOf any) {
       disjunctive = true;
       any.queries().forEach(this::note);
+    } else if (query instanceof TokenQuery.Characters characters) {
+      note(characters.tokens());
     } else {
       asked.computeIfAbsent(indexOf(query), index -> new ArrayList<>()).add(query);
     }
@@ -330,11 +337,28 @@ final class TextFilter {
         }
         return new Answer(rows, whole);
       }
+      if (query instanceof TokenQuery.Characters characters) {
+        return new Answer(withCharacters(characters, wanted), false);
+      }
       try {
         return wanted.isEmpty() ? new Answer(wanted, true) : lookUp(query, wanted);
       } catch (EngineException e) {
         throw part.unreadableIndex(indexOf(query).name(), e);
       }
+    }
+
+    private RoaringBitmap withCharacters(TokenQuery.Characters query, RoaringBitmap wanted)
+        throws IOException {
+      RoaringBitmap possible = answer(query.sure(), wanted).rows;
+      RoaringBitmap rows = answer(query.tokens(), possible).rows;
+      BitSet doubted = new BitSet();
+      FoundRows.granules(RoaringBitmap.andNot(possible, rows), part)
+          .forEach(range -> doubted.set(range.from(), range.to()));
+      List<GranuleRange> broken =
+          brokenTexts.among(doubted, part, query.tokens().index().preprocessed()).stream()
+              .mapToObj(granule -> new GranuleRange(granule, granule + 1))
+              .toList();
+      return RoaringBitmap.or(rows, RoaringBitmap.and(possible, rowsOf(broken)));
     }
 
     private Answer lookUp(TokenQuery query, RoaringBitmap wanted) throws IOException {

@@ -74,17 +74,31 @@ record IndexedStrings(TextIndex index, boolean unprocessed, DataType type, boole
    */
   private Optional<Search> contain(List<byte[]> pieces, boolean atStart, boolean atEnd) {
     List<byte[]> tokens = new ArrayList<>();
+    List<byte[]> sure = new ArrayList<>();
     List<TokenQuery.Piece> fragments = new ArrayList<>();
     for (int i = 0; i < pieces.size(); i++) {
       byte[] piece = pieces.get(i);
       if (unprocessed ? index.onlyChangesCase() && isAscii(piece) : isUtf8(piece)) {
-        cut(
-            unprocessed ? index.preprocess(Literal.StringLiteral.of(piece)) : piece,
-            atStart && i == 0,
-            atEnd && i == pieces.size() - 1 && type == PlainType.STRING,
-            tokens,
-            fragments);
+        byte[] text = unprocessed ? index.preprocess(Literal.StringLiteral.of(piece)) : piece;
+        boolean starts = atStart && i == 0;
+        boolean ends = atEnd && i == pieces.size() - 1 && type == PlainType.STRING;
+        cut(text, starts, ends, tokens, fragments);
+        if (index.cutting().countsCharacters()) {
+          cut(
+              starts ? text : Tokenizer.beyondBrokenCharacter(text),
+              starts,
+              ends,
+              sure,
+              new ArrayList<>());
+        }
       }
+    }
+    if (index.cutting().countsCharacters() && !tokens.isEmpty()) {
+      return Optional.of(
+          Search.hint(
+              new TokenQuery.Characters(
+                  new TokenQuery.Tokens(index, true, Tokenizer.distinct(tokens)),
+                  all(sure).orElse(new TokenQuery.AllOf(List.of())))));
     }
     boolean searchable = !index.hasPostprocessor() && index.cutting().onlySeparates();
     return all(tokens)

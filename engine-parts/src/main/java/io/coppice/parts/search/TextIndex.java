@@ -186,7 +186,7 @@ public final class TextIndex {
   }
 
   /** The subject after the preprocessor. */
-  Expression preprocessed() {
+  public Expression preprocessed() {
     return preprocessed(subject);
   }
 

@@ -17,6 +17,13 @@ public sealed interface TokenQuery {
    */
   record Tokens(TextIndex index, boolean all, List<byte[]> tokens) implements TokenQuery {}
 
+  /**
+   * The rows that have the tokens of some pieces of text.
+   *
+   * @param sure what is left of that query where a broken character stands before each piece
+   */
+  record Characters(Tokens tokens, TokenQuery sure) implements TokenQuery {}
+
   /** The rows with a token that contains a piece, perhaps at its start or end. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Piece(TextIndex index, byte[] piece, boolean atStart, boolean atEnd)

@@ -71,6 +71,7 @@ public final class NameResolver {
   private final Map<String, Aliased> replaced = new HashMap<>();
 
   private boolean inReplacement;
+  private boolean keepsFormerCalls;
   private final Map<Identifier, Expression> constants = new HashMap<>();
   private final Map<String, Window> windows = new HashMap<>();
   private final Deque<String> within = new ArrayDeque<>();
@@ -104,6 +105,19 @@ public final class NameResolver {
   public NameResolver leavingUnknown() {
     outer = Optional::of;
     return this;
+  }
+
+  /** For a stored expression, whose {@link CorrectedCalls} were written out when it was made. */
+  NameResolver ofStored() {
+    keepsFormerCalls = true;
+    return this;
+  }
+
+  /** A call in a lambda waits for the lambda's function, which knows the parameters' types. */
+  private Expression corrected(Expression resolved) {
+    return resolved instanceof FunctionCall call && bound.isEmpty() && !keepsFormerCalls
+        ? FunctionRules.apply(call, source, subqueries)
+        : resolved;
   }
 
   private static boolean isConstant(Expression resolved) {
@@ -367,7 +381,7 @@ public final class NameResolver {
       if (ofSession.isPresent() || !ExpressionCompiler.deterministic(call.name())) {
         subqueries.dependOnStatement();
       }
-      return ofSession.orElseGet(() -> withNeededConstants(call(call)));
+      return ofSession.orElseGet(() -> corrected(withNeededConstants(call(call))));
     }
     if (expression instanceof Subquery subquery) {
       return subquery(subquery);

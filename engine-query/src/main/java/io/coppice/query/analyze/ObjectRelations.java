@@ -1,11 +1,14 @@
 package io.coppice.query.analyze;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.EngineObjects;
 import io.coppice.engine.SmallEngines;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.ViewStorage;
+import io.coppice.expression.compile.FunctionRegistry;
+import io.coppice.expression.convert.ValueLoss;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -15,8 +18,10 @@ import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.LookupRows;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ColumnDefinition;
@@ -136,7 +141,7 @@ final class ObjectRelations {
     ViewQuery bound = ViewQuery.read(context, view, query.body());
     Relation rows =
         bound.planner().relation(new Select.Source.Subquery(bound.body(), name), analysis);
-    if (!ViewQuery.hasOwnRights(view) && bound.context().settings().equals(context.settings())) {
+    if (!ViewQuery.hasOwnRights(view) && FunctionRules.agreeOtherwise(bound.context(), context)) {
       return Optional.of(rows); // it is one plan with the reader's
     }
     List<ColumnDefinition> columns =
@@ -160,10 +165,29 @@ final class ObjectRelations {
             new Literal.StringLiteral(parameter.type().orElseThrow().text()));
     // The value is computed here, with the reader's rights, database and settings.
     TypedExpression compiled = context.compiler(Map.of()).compile(value);
+    requireExact(context, name, values.get(name), compiled.type());
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector vector = compiled.evaluate(one, context.allocator())) {
       return ConstantExpressions.typed(
           Values.of(vector, compiled.type()), 0, compiled.declaredType());
+    }
+  }
+
+  /** A value that is wrapped or cut would find other rows. */
+  private static void requireExact(Context context, String name, Expression value, DataType type) {
+    TypedExpression given = context.compiler(Map.of()).compile(value);
+    Surroundings around = context.surroundings();
+    try {
+      new ValueLoss(
+              FunctionRegistry.instance().call("CAST", List.of(), around.zone().getId(), around))
+          .refuse(given.values(new TypedExpression.Batch(Map.of(), 1)), given.type(), type);
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      throw new EngineException(
+          ErrorCode.BAD_QUERY_PARAMETER,
+          "parameter %s of the view: %s. Convert the value with CAST"
+              .formatted(name, e.getMessage()),
+          e);
     }
   }
 }

@@ -175,7 +175,9 @@ final class ReadGuard {
     try {
       NameResolver names =
           new NameResolver(
-              relation, analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))));
+                  relation,
+                  analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))))
+              .ofStored();
       names.collect(condition);
       Expression policy = names.resolve(condition);
       if (!Conditions.compile(neutral, policy, relation.types())

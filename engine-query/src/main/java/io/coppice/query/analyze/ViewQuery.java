@@ -69,7 +69,7 @@ public record ViewQuery(Context context, Query.Body body) {
         view.filter(one -> !one.materialized()).isPresent()
             ? unstated(author.engine(), definer(author, view.get()))
             : Map.of();
-    Map<String, Literal> stated = new TreeMap<>();
+    Map<String, Literal> stated = new TreeMap<>(FunctionRules.ofNewView(author, query));
     for (SettingKey<?> key : SettingsRegistry.queryKeys(SettingKey::isPartOfMeaning)) {
       boolean needed =
           !key.agrees(author.settings(), Map.of())
@@ -98,6 +98,7 @@ public record ViewQuery(Context context, Query.Body body) {
   /** A query that the engine runs by itself, in a context without a session. */
   public static ViewQuery of(Context context, Query.Body query) {
     Map<String, Literal> stated = stated(query);
+    FunctionRules.ofStoredView(query).forEach(stated::putIfAbsent);
     Map<String, Literal> all = new LinkedHashMap<>(context.settings());
     all.putAll(stated);
     return new ViewQuery(stated.isEmpty() ? context : context.under(all), without(query, stated));
@@ -146,7 +147,7 @@ public record ViewQuery(Context context, Query.Body body) {
 
   /** Whether its expressions give the same values in the context of a reader with its rights. */
   boolean hasMeaningOf(Context reader) {
-    return context.settings().equals(reader.settings())
+    return FunctionRules.agreeOtherwise(context, reader)
         && (context.database().equals(reader.database()) || !LOOKUP.matcher(body.text(0)).find());
   }
 

@@ -8,6 +8,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.plan.Expressions;
 import java.util.List;
 import java.util.Optional;
@@ -18,8 +19,18 @@ public final class ResultTypes {
 
   /** The type, or empty if only the plan can determine it. */
   public static Optional<DataType> of(Expression resolved, ExpressionCompiler compiler) {
+    return compiled(resolved, compiler).map(TypedExpression::type);
+  }
+
+  /** As {@link #of}, with LowCardinality where a result's header has it. */
+  public static Optional<DataType> declared(Expression resolved, ExpressionCompiler compiler) {
+    return compiled(resolved, compiler).map(TypedExpression::declaredType);
+  }
+
+  private static Optional<TypedExpression> compiled(
+      Expression resolved, ExpressionCompiler compiler) {
     try {
-      return Optional.of(compiler.typeOf(ofOneRow(resolved, compiler)));
+      return Optional.of(compiler.compile(ofOneRow(resolved, compiler)));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
       return Optional.empty();
@@ -35,6 +46,12 @@ public final class ResultTypes {
     }
     if (call.name().equals("arrayJoin") && call.arguments().size() == 1) {
       return FunctionCall.of("arrayElement", call.arguments().get(0), Literal.IntegerLiteral.of(1));
+    }
+    if (expression instanceof Expression.Over
+        && WindowPlan.needsWindow(call.name())
+        && call.name().matches("(?i)(lag|lead)(InFrame)?|nth_value")
+        && !call.arguments().isEmpty()) {
+      return call.arguments().get(0);
     }
     if (!AggregatePlan.aggregates(call)) {
       return call;

@@ -140,7 +140,8 @@ public final class StatementResolver {
             .toList());
   }
 
-  private Statement resolve(Statement given) {
+  private Statement resolve(Statement written) {
+    Statement given = entersHere ? NewExpressions.of(context, written) : written;
     if (given instanceof CreateTable create) {
       return resolve(create);
     }

@@ -1,0 +1,269 @@
+package io.coppice.expression.setting;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.expression.compile.PinnedSettings;
+import io.coppice.expression.scalar.Types;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.LambdaArguments;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Writes out what some calls mean in a new statement. The functions themselves keep their former
+ * results, because stored keys, defaults and mutations depend on those. The corrected forms are
+ * ClickHouse's SQL, and are not corrected again:
+ *
+ * <ul>
+ *   <li>A cast to a time without a zone names the zone of its argument.
+ *   <li>{@code toUnixTimestamp} becomes a conversion that refuses a time beyond 32 bits.
+ *   <li>An operand of a tuple or array is converted so that NULL is refused, as the result holds
+ *       none.
+ * </ul>
+ *
+ * <p>Immutable.
+ */
+public final class CorrectedCalls {
+  /** The values of {@code coppice_function_rules}. */
+  public static final String CURRENT = "current";
+
+  public static final String FORMER = "former";
+  public static final String THROW = "throw";
+
+  private static final Set<String> CASTS = Set.of("CAST", "accurateCast", "accurateCastOrNull");
+  private static final Set<String> SECONDS = Set.of("toUnixTimestamp", "toRelativeSecondNum");
+  private static final Set<String> SCALING =
+      Set.of("multiply", "divide", "intDiv", "intDivOrZero", "modulo");
+  private static final Set<String> GIVING_TUPLES =
+      Set.of("IPv4CIDRToRange", "IPv6CIDRToRange", "mortonDecode");
+
+  /** Finds the declared type of an expression over some columns; empty if it has none. */
+  public interface Typing {
+    Optional<DataType> of(Expression expression, Map<String, DataType> columns);
+  }
+
+  private final Map<String, DataType> columns;
+  private final Typing typing;
+
+  public CorrectedCalls(Map<String, DataType> columns, Typing typing) {
+    this.columns = columns;
+    this.typing = typing;
+  }
+
+  /** For the expressions of a table's definition. */
+  public static CorrectedCalls over(Map<String, DataType> columns) {
+    return new CorrectedCalls(
+        columns,
+        (expression, types) -> {
+          try {
+            return Optional.of(ExpressionCompiler.of(types).compile(expression).declaredType());
+          } catch (EngineException e) {
+            Heap.rethrowIfFull(e);
+            return Optional.empty();
+          }
+        });
+  }
+
+  /** Whether a call is corrected for some types of its arguments. */
+  public static boolean mayChange(FunctionCall call) {
+    String name = ExpressionCompiler.canonicalName(call.name());
+    return concernsTime(call)
+        || GIVING_TUPLES.contains(name)
+        || (SCALING.contains(name)
+            && call.arguments().size() == 2
+            && call.arguments().stream().noneMatch(one -> one.bare() instanceof Literal));
+  }
+
+  /** Whether a call is corrected for some types of times. */
+  public static boolean concernsTime(FunctionCall call) {
+    return castsToTime(call)
+        || (SECONDS.contains(ExpressionCompiler.canonicalName(call.name()))
+            && !call.arguments().isEmpty());
+  }
+
+  /** Whether a call is a cast that may have to name a zone. */
+  public static boolean castsToTime(FunctionCall call) {
+    return call.arguments().size() == 2
+        && call.arguments().get(1) instanceof Literal.StringLiteral type
+        && CASTS.contains(ExpressionCompiler.canonicalName(call.name()))
+        && !(call.arguments().get(0) instanceof Literal)
+        && type.value().toLowerCase(Locale.ROOT).contains("time")
+        && !isWrittenConstant(call.arguments().get(0));
+  }
+
+  /** {@code ConstantExpressions} writes a time without a zone as a cast of its text in UTC. */
+  private static boolean isWrittenConstant(Expression value) {
+    return value instanceof FunctionCall call
+        && call.name().equals("CAST")
+        && call.arguments().size() == 2
+        && call.arguments().get(0) instanceof Literal
+        && call.arguments().get(1) instanceof Literal.StringLiteral type
+        && type.value().contains("'UTC'");
+  }
+
+  private static boolean occurs(Expression expression, Predicate<FunctionCall> wanted) {
+    return (expression instanceof FunctionCall call && wanted.test(call))
+        || expression.children().stream().anyMatch(child -> occurs(child, wanted));
+  }
+
+  /** An expression with the wanted calls corrected, at any depth. */
+  public Expression all(Expression expression, Predicate<FunctionCall> wanted) {
+    if (!occurs(expression, wanted)) {
+      return expression;
+    }
+    if (expression instanceof Expression.Parenthesized brackets) {
+      return new Expression.Parenthesized(all(brackets.inner(), wanted));
+    }
+    return expression instanceof FunctionCall call
+        ? corrected(
+            with(call, call.arguments().stream().map(one -> all(one, wanted)).toList()), wanted)
+        : expression;
+  }
+
+  /** Corrects a call and its lambda. The other arguments are corrected already. */
+  public FunctionCall one(FunctionCall call) {
+    return corrected(call, CorrectedCalls::mayChange);
+  }
+
+  private FunctionCall corrected(FunctionCall call, Predicate<FunctionCall> wanted) {
+    if (call.arguments().size() > 1
+        && call.arguments().get(0).bare() instanceof Expression.Lambda lambda) {
+      return PinnedSettings.isCall(call) || !occurs(lambda.body(), wanted)
+          ? call
+          : with(
+              call,
+              0,
+              new Expression.Lambda(
+                  lambda.parameters(), inside(call, lambda).all(lambda.body(), wanted)));
+    }
+    if (!wanted.test(call)) {
+      return call;
+    }
+    return castsToTime(call)
+        ? withZone(call)
+        : concernsTime(call) ? checkedSeconds(call) : refusingNull(call);
+  }
+
+  private CorrectedCalls inside(FunctionCall call, Expression.Lambda lambda) {
+    List<DataType> elements =
+        LambdaArguments.arrays(call).stream()
+            .flatMap(array -> typing.of(array, columns).stream())
+            .flatMap(type -> type.bare().children().stream())
+            .toList();
+    Map<String, DataType> inner = new HashMap<>(columns);
+    lambda.parameters().forEach(inner::remove);
+    for (int i = 0; elements.size() == lambda.parameters().size() && i < elements.size(); i++) {
+      inner.put(lambda.parameters().get(i), elements.get(i));
+    }
+    return new CorrectedCalls(inner, typing);
+  }
+
+  private FunctionCall withZone(FunctionCall cast) {
+    DataType to = Parser.type(((Literal.StringLiteral) cast.arguments().get(1)).value());
+    if (!to.bare().isInstant() || to.bare().zone().isPresent()) {
+      return cast;
+    }
+    return typing
+        .of(cast.arguments().get(0), columns)
+        .flatMap(from -> from.bare().zone())
+        .map(zone -> to.rewrite(part -> part.isInstant() ? Types.inZone(part, zone) : part))
+        .map(zoned -> with(cast, 1, new Literal.StringLiteral(zoned.text())))
+        .orElse(cast);
+  }
+
+  private FunctionCall checkedSeconds(FunctionCall call) {
+    Expression time = call.arguments().get(0);
+    DataType from = typing.of(time, columns).orElse(PlainType.NOTHING);
+    if (!(from.bare().isDateTime64()
+            || from.bare().isDateOrDate32()
+            || from.withoutLowCardinality().isStringOrFixedString())
+        || typing.of(call, columns).isEmpty()) {
+      return call;
+    }
+    if (from.bare().isDateTime64()) {
+      return FunctionCall.of("toUInt32", time);
+    }
+    return typing
+        .of(new FunctionCall("toDateTime", List.of(), call.arguments(), false), columns)
+        .map(type -> with(call, 0, ExpressionCompiler.stored(time, type)))
+        // A literal is checked as it is compiled.
+        .filter(checked -> !(time instanceof Literal) || typing.of(checked, columns).isEmpty())
+        .orElse(call);
+  }
+
+  private FunctionCall refusingNull(FunctionCall call) {
+    if (!mayBeContainer(call) || typing.of(call, columns).filter(DataType::isContainer).isEmpty()) {
+      return call;
+    }
+    return with(
+        call,
+        call.arguments().stream()
+            .map(
+                one ->
+                    typing
+                        .of(one, columns)
+                        .filter(type -> type.withoutLowCardinality().nullable())
+                        .map(type -> ExpressionCompiler.stored(one, type.bare()))
+                        .orElse(one))
+            .toList());
+  }
+
+  /** Spares plain arithmetic the cost of finding its types. */
+  private boolean mayBeContainer(Expression expression) {
+    if (expression instanceof Expression.Identifier name && columns.containsKey(name.name())) {
+      return columns.get(name.name()).bare().isContainer();
+    }
+    if (expression instanceof FunctionCall call
+        && (SCALING.contains(call.name())
+            || call.name().equals("plus")
+            || call.name().equals("minus"))) {
+      return call.arguments().stream().anyMatch(this::mayBeContainer);
+    }
+    return !(expression instanceof Literal);
+  }
+
+  /** A condition with the calls of {@code toUnixTimestamp} as some keys have them, for pruning. */
+  public Expression asInKeys(Expression condition, List<Expression> keys) {
+    Expression result = condition;
+    for (Expression key : keys) {
+      if (key instanceof FunctionCall call && SECONDS.contains(call.name())) {
+        result = replaced(result, checkedSeconds(call), call);
+      }
+      result = asInKeys(result, key.children());
+    }
+    return result;
+  }
+
+  private static Expression replaced(Expression in, Expression part, Expression by) {
+    if (in.equals(part)) {
+      return by;
+    }
+    return in.bare() instanceof FunctionCall call
+        ? with(call, call.arguments().stream().map(one -> replaced(one, part, by)).toList())
+        : in;
+  }
+
+  private static FunctionCall with(FunctionCall call, int index, Expression argument) {
+    List<Expression> arguments = new ArrayList<>(call.arguments());
+    arguments.set(index, argument);
+    return with(call, arguments);
+  }
+
+  private static FunctionCall with(FunctionCall call, List<Expression> arguments) {
+    return arguments.equals(call.arguments())
+        ? call
+        : new FunctionCall(call.name(), call.parameters(), arguments, call.operator());
+  }
+}
