@@ -61,7 +61,8 @@ class OperatorsTest {
     }
     if (expression instanceof FunctionCall call
         && call.name().matches("and|or")
-        && (isOfQuery(call.arguments().get(1)) || comparesWithQuery(call.arguments().get(1)))) {
+        && (isOfQuery(call.arguments().get(1))
+            || comparesWithQuery(call.arguments().get(1).bare()))) {
       return reading(call.arguments().get(0));
     }
     if (expression instanceof FunctionCall call) {
