@@ -147,7 +147,12 @@ class RoutesPropertyTest {
           }
         }
       } catch (EngineException e) {
-        if (!REFUSALS.matcher(e.getMessage()).find()) {
+        // Shards take a policy's set only as a list, and small thresholds shorten the longest list.
+        boolean tooLong =
+            seed % 2 != 0
+                && route.getKey().equals("policy on shards")
+                && e.code() == ErrorCode.SET_SIZE_LIMIT_EXCEEDED;
+        if (!tooLong && !REFUSALS.matcher(e.getMessage()).find()) {
           wrong.add(where + e.getMessage() + "\n");
         }
       }

@@ -17,7 +17,10 @@ package io.coppice.base.check;
 public enum Threshold {
   // Sets and conditions
 
-  /** A larger set of IN stays a hash set, however large the table is. */
+  /**
+   * A larger set of IN stays a hash set, however large the table is. Shards refuse it in a row
+   * policy.
+   */
   SET_LIST_MEMBERS(4096, 0, 8),
 
   /** A set of this size becomes a list of constants, however small the table is. */

@@ -255,7 +255,7 @@ final class SortedMerge implements AutoCloseable {
       return false;
     }
     long rows = cutSlices();
-    while (rows > 2 * Threshold.MERGE_WINDOW_ROWS.size() && sliceRows > 1) {
+    while (rows > 2L * Threshold.MERGE_WINDOW_ROWS.size() && sliceRows > 1) {
       sliceRows = (int) Math.max(1, sliceRows * (long) Threshold.MERGE_WINDOW_ROWS.size() / rows);
       rows = cutSlices();
     }

@@ -3,6 +3,7 @@ package io.coppice.query.function;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
@@ -88,29 +89,31 @@ class SharedStatesTest {
         "INSERT INTO t SELECT number, h %% 3, toInt8(h), if(h %% 3 = 2, nan, toInt8(h) / 4), toInt8(h), if(h %% 7 < 3 OR h %% 3 = 1, NULL, h %% 11) FROM (SELECT number, intHash64(number + %d) AS h FROM numbers(900))"
             .formatted(random.nextInt(1000)));
     for (int round = 0; round < Seeds.count(12); round++) {
-      String column = List.of("i", "f", "d", "z").get(round % 4);
-      List<String> calls = new ArrayList<>();
-      for (String call : CALLS) {
-        String plain = call.replace("$", column);
-        if (random.nextInt(4) > 0) {
-          calls.add(plain.replace("#", ""));
+      try (SmallThresholds small = SmallThresholds.drawIfOdd(Seeds.seed() + round / 4)) {
+        String column = List.of("i", "f", "d", "z").get(round % 4);
+        List<String> calls = new ArrayList<>();
+        for (String call : CALLS) {
+          String plain = call.replace("$", column);
+          if (random.nextInt(4) > 0) {
+            calls.add(plain.replace("#", ""));
+          }
+          if (!call.startsWith("hex") && random.nextInt(4) > 0) {
+            calls.add(plain.replace("#", "If").replaceFirst("\\)$", ", c)").replace("(, ", "("));
+          }
         }
-        if (!call.startsWith("hex") && random.nextInt(4) > 0) {
-          calls.add(plain.replace("#", "If").replaceFirst("\\)$", ", c)").replace("(, ", "("));
+        Collections.shuffle(calls, random);
+        String rest = " FROM t " + CLAUSES.get(random.nextInt(CLAUSES.size()));
+        List<String[]> together =
+            sql("SELECT " + String.join(", ", calls) + rest)
+                .lines()
+                .map(line -> line.split("\t", -1))
+                .toList();
+        for (int i = 0; i < calls.size(); i++) {
+          int place = i;
+          assertThat(together.stream().map(row -> row.length == 1 ? row[0] : row[place]))
+              .as("%s among %s%s", calls.get(i), calls, rest)
+              .containsExactlyElementsOf(sql("SELECT " + calls.get(i) + rest).lines().toList());
         }
-      }
-      Collections.shuffle(calls, random);
-      String rest = " FROM t " + CLAUSES.get(random.nextInt(CLAUSES.size()));
-      List<String[]> together =
-          sql("SELECT " + String.join(", ", calls) + rest)
-              .lines()
-              .map(line -> line.split("\t", -1))
-              .toList();
-      for (int i = 0; i < calls.size(); i++) {
-        int place = i;
-        assertThat(together.stream().map(row -> row.length == 1 ? row[0] : row[place]))
-            .as("%s among %s%s", calls.get(i), calls, rest)
-            .containsExactlyElementsOf(sql("SELECT " + calls.get(i) + rest).lines().toList());
       }
     }
   }

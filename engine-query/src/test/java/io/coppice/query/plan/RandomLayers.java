@@ -122,11 +122,13 @@ final class RandomLayers {
     for (int left = 1 + random.nextInt(depth); left > 0; left--) {
       layer = around(layer);
     }
+    // An outer layer often drops the flags of inner ones.
+    layer = random.nextInt(5) == 0 ? flagged(layer) : layer;
     return (random.nextBoolean() ? filtered(layer) : layer).sql;
   }
 
   private Layer around(Layer inner) {
-    return switch (random.nextInt(20)) {
+    return switch (random.nextInt(19)) {
       case 0, 1, 2 -> projected(inner);
       case 3, 4 -> filtered(inner);
       case 5, 6 -> guarded(inner);
@@ -137,8 +139,8 @@ final class RandomLayers {
       case 11 -> combined(inner);
       case 12 -> joined(inner);
       case 13 -> unnested(inner);
-      case 14, 15 -> flagged(inner);
-      case 16, 17 -> numbered(inner);
+      case 14 -> flagged(inner);
+      case 15, 16 -> numbered(inner);
       default -> stored(inner);
     };
   }
@@ -280,7 +282,8 @@ final class RandomLayers {
                 "id FROM keys WHERE tag = '" + number + "'",
                 "n FROM t WHERE n IS NULL OR n != " + number,
                 "k FROM odd WHERE k IN (SELECT id + " + number + " FROM keys)",
-                "number * 3 + " + number + " FROM numbers(300)");
+                "number * 3 + " + number + " FROM numbers(300)",
+                "number * 2 + " + number + " FROM numbers(4100)");
     return pick(" IN", " IN", " IN", " NOT IN") + " (SELECT " + members + ")";
   }
 
@@ -299,7 +302,7 @@ final class RandomLayers {
   private Layer flagged(Layer inner) {
     Column column = any(inner, one -> one.kind != Kind.FLOAT);
     Layer layer = inner;
-    for (int left = 1 + random.nextInt(3); left > 0; left--) {
+    for (int left = 2 + random.nextInt(2); left > 0; left--) {
       List<Item> items = all(layer);
       items.add(flag(column));
       layer = select(items, from(layer) + pick("", "", "", " WHERE " + membership(column)));
