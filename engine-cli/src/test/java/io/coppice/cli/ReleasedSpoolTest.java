@@ -98,6 +98,7 @@ class ReleasedSpoolTest {
         "SELECT groupArray(k) FROM (SELECT k FROM merge(default, '^(t|viewed|kept|chained)$') ORDER"
             + " BY k)";
     assertThat(old.sql(stored)).as("one view has stored the rows").isEqualTo("[2,21]");
+    fresh.sql("SYSTEM START DISTRIBUTED SENDS");
     for (String step : List.of("SELECT 1", "ALTER TABLE t DROP CONSTRAINT small")) {
       old.sql(step);
       for (String table : tables) {
@@ -123,6 +124,7 @@ class ReleasedSpoolTest {
     old.stop();
     old.start(yaml());
     refuse(old, fresh, "viewed", "(3)");
+    old.sql("SYSTEM START DISTRIBUTED SENDS");
     old.sql("SYSTEM FLUSH DISTRIBUTED to_viewed");
     fresh.sql("ALTER TABLE t DROP CONSTRAINT small");
     old.sql("SYSTEM FLUSH DISTRIBUTED to_viewed");

@@ -161,13 +161,19 @@ class DistributedInsertPeerTest {
         assertThatThrownBy(() -> run(front, "SYSTEM FLUSH DISTRIBUTED d"))
             .hasMessageContaining("broken/");
       }
-      run(front, "SYSTEM FLUSH DISTRIBUTED d");
+      run(front, "SYSTEM START DISTRIBUTED SENDS", "SYSTEM FLUSH DISTRIBUTED d");
       for (Statements one : shards) {
         one.run("DROP TABLE ratios");
         one.run("ALTER TABLE r MODIFY COLUMN v String");
       }
       run(front, "SYSTEM FLUSH DISTRIBUTED d");
       String stored = "SELECT countIf(v = 'text'), countIf(v = '10') <= 1 FROM r";
+      assertThat(modern.text(stored).strip()).isEqualTo("1\t1");
+      assertThat(classic.text(stored)).as("a table without a UUID").isEqualTo("0\t1");
+      run(
+          front,
+          "ALTER TABLE d MODIFY SETTING retry_broken_files = 1",
+          "SYSTEM FLUSH DISTRIBUTED d");
       assertThat(List.of(classic.text(stored), modern.text(stored).strip())).containsOnly("1\t1");
       assertThat(ours.sql("SELECT v FROM r ORDER BY v")).isEqualTo("10\ntext\n");
       assertThat(new Session(front).query(String.class, "SELECT v FROM brokenRows(d)"))

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnector;
+import io.coppice.distributed.link.ShardTable;
 import io.coppice.engine.Engine;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.nativeformat.NativeReader;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -129,11 +131,20 @@ public final class SimShardNetwork {
 
     @Override
     public String definitions(TableName table) {
+      return ask(local -> local.definitions(table));
+    }
+
+    @Override
+    public Optional<ShardTable> describe(TableName table) {
+      return ask(local -> local.describe(table));
+    }
+
+    private <T> T ask(Function<ShardConnection, T> question) {
       travel();
       return onShard(
           engine -> {
             try (ShardConnection local = engine.distribution().connect(to)) {
-              return local.definitions(table);
+              return question.apply(local);
             }
           });
     }

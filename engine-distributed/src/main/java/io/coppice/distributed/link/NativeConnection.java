@@ -15,9 +15,12 @@ import io.coppice.protocol.WireSettings;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** One INSERT over the native protocol. */
@@ -65,14 +68,44 @@ final class NativeConnection implements ShardConnection {
 
   @Override
   public String definitions(TableName table) {
-    return answer(
-        """
-        SELECT toString(sum(cityHash64(create_table_query))) FROM system.tables
+    return answer("SELECT toString(sum(cityHash64(create_table_query))) " + related(table));
+  }
+
+  /** FROM and WHERE for a table and all that its rows may reach. */
+  private static String related(TableName table) {
+    return """
+        FROM system.tables
         WHERE engine = 'MaterializedView' OR %s OR name LIKE '.inner%%' OR position((
           SELECT arrayStringConcat(groupArray(create_table_query)) FROM system.tables
           WHERE engine IN ('MaterializedView', 'Distributed', 'Buffer')), name) > 0
         """
-            .formatted(is(table)));
+        .formatted(is(table));
+  }
+
+  @Override
+  public Optional<ShardTable> describe(TableName table) {
+    List<List<String>> rows;
+    try {
+      rows =
+          rows(
+              "SELECT name, create_table_query, toString(uuid), if(%s, 'asked', '') %s"
+                  .formatted(is(table), related(table)));
+    } catch (EngineException e) {
+      if (e.code().kind() != ErrorCode.Kind.USAGE) {
+        throw e;
+      }
+      return Optional.of(ShardTable.UNKNOWN); // 18.16 has no UUIDs
+    }
+    List<ShardTable.Defined> all =
+        rows.stream().map(row -> new ShardTable.Defined(row.get(0), row.get(1))).toList();
+    return rows.stream()
+        .filter(row -> row.get(3).equals("asked"))
+        .findFirst()
+        .map(
+            row ->
+                row.get(1).isEmpty()
+                    ? ShardTable.UNKNOWN
+                    : ShardTable.of(row.get(2), all.get(rows.indexOf(row)), all));
   }
 
   /**
@@ -96,21 +129,29 @@ final class NativeConnection implements ShardConnection {
   }
 
   private String answer(String query) {
-    StringBuilder text = new StringBuilder();
+    return rows(query).stream().map(row -> row.get(0)).collect(Collectors.joining());
+  }
+
+  private List<List<String>> rows(String query) {
+    List<List<String>> rows = new ArrayList<>();
     try (RemoteResult result = client.query(QueryPacket.of(query))) {
       for (Optional<VectorSchemaRoot> next = result.next();
           next.isPresent();
           next = result.next()) {
         try (VectorSchemaRoot block = next.get()) {
-          if (block.getRowCount() > 0) {
-            text.append(block.getVector(0).getObject(0));
-          }
+          IntStream.range(0, block.getRowCount())
+              .forEach(
+                  row ->
+                      rows.add(
+                          block.getFieldVectors().stream()
+                              .map(column -> String.valueOf(column.getObject(row)))
+                              .toList()));
         }
       }
     } catch (IOException e) {
       throw failure(e);
     }
-    return text.toString();
+    return rows;
   }
 
   @Override

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -50,6 +51,11 @@ public interface ShardConnection extends AutoCloseable {
    */
   default String definitions(TableName table) {
     return "";
+  }
+
+  /** Describes a table in place of an INSERT; empty if the replica has none of that name. */
+  default Optional<ShardTable> describe(TableName table) {
+    return Optional.of(ShardTable.UNKNOWN);
   }
 
   /**

@@ -46,11 +46,15 @@ final class Batch {
 
   /** Adds a file if its header fits. */
   boolean add(SpoolFile file) {
-    boolean fits = key.equals(Key.of(file.header()));
+    boolean fits = hasHeaderOf(file);
     if (fits) {
       append(file);
     }
     return fits;
+  }
+
+  boolean hasHeaderOf(SpoolFile file) {
+    return key.equals(Key.of(file.header()));
   }
 
   private void append(SpoolFile file) {

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster.Replica;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnector;
+import io.coppice.distributed.link.ShardTable;
 import io.coppice.distributed.spool.SpoolFile;
 import io.coppice.distributed.spool.SpoolReader;
 import io.coppice.language.parse.Parser;
@@ -109,6 +110,35 @@ public final class Delivery {
       Cancellation.current().check();
     }
     return Optional.empty();
+  }
+
+  /**
+   * The table on each replica that answers and has it.
+   *
+   * @param complete whether those are all replicas
+   */
+  record Described(List<ShardTable> tables, boolean complete) {}
+
+  Described describe(TableName table) {
+    List<Replica> replicas = route.candidates();
+    List<Optional<ShardTable>> answers =
+        replicas.stream()
+            .flatMap(replica -> ask(replica, connection -> connection.describe(table)).stream())
+            .toList();
+    List<ShardTable> tables = answers.stream().flatMap(Optional::stream).toList();
+    return new Described(tables, tables.size() == replicas.size());
+  }
+
+  /** The identity of a file's table on the first replica that answers; empty if none does. */
+  Optional<String> identityOfTable(SpoolFile file) {
+    Optional<TableName> table = tableOf(file);
+    return table.isEmpty()
+        ? Optional.of("")
+        : route.candidates().stream()
+            .flatMap(
+                replica -> ask(replica, connection -> connection.describe(table.get())).stream())
+            .findFirst()
+            .map(found -> found.map(ShardTable::identity).orElse(""));
   }
 
   /** False if the replica does not answer. */

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.arrow.memory.OutOfMemoryException;
 
-/** What an error of a send means for its files. Any error not listed here is retried. Stateless. */
+/** What an error of a send means for its files. Stateless. */
 public final class SendErrors {
   /** The rows themselves are refused, so a retry would fail again. */
   private static final Set<ErrorCode> REFUSED_ROWS =
@@ -43,6 +43,27 @@ public final class SendErrors {
           ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
           ErrorCode.TOO_LARGE_STRING_SIZE,
           ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH);
+
+  private static final Set<ErrorCode> REFUSED_HEADER =
+      EnumSet.of(
+          ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+          ErrorCode.THERE_IS_NO_COLUMN,
+          ErrorCode.INCOMPATIBLE_COLUMNS,
+          ErrorCode.ILLEGAL_COLUMN,
+          ErrorCode.TYPE_MISMATCH,
+          ErrorCode.UNKNOWN_SETTING,
+          ErrorCode.SETTING_CONSTRAINT_VIOLATION);
+
+  /** The destination takes no file at all. */
+  private static final Set<ErrorCode> OF_DESTINATION =
+      EnumSet.of(
+          ErrorCode.UNKNOWN_TABLE,
+          ErrorCode.UNKNOWN_DATABASE,
+          ErrorCode.AUTHENTICATION_FAILED,
+          ErrorCode.ACCESS_DENIED,
+          ErrorCode.READONLY,
+          ErrorCode.INVALID_SHARD_ID,
+          ErrorCode.CLUSTER_DOESNT_EXIST);
 
   /** An expression names the row for which it has no value, whatever the code of its error. */
   private static final Pattern NAMES_ROW = Pattern.compile(" in row \\d+ of \\d+: ");
@@ -77,6 +98,8 @@ public final class SendErrors {
 
   static boolean refusesRows(EngineException error) {
     return REFUSED_ROWS.contains(error.code())
+        || (error.code() == ErrorCode.TOO_MANY_PARTS
+            && error.getMessage().contains("max_partitions_per_insert_block"))
         || (error.code().kind() == ErrorCode.Kind.USAGE
             && error.code().retry() == ErrorCode.Retry.NEVER
             && NAMES_ROW.matcher(error.getMessage()).find());
@@ -86,7 +109,7 @@ public final class SendErrors {
    * Whether the shard has refused the rows and has stored none, so that no retry adds any twice.
    */
   public static boolean leavesNoRows(EngineException error) {
-    return refusesRows(error)
+    return (refusesRows(error) || refusesHeader(error))
         && error.code() != ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH
         && !LEAVES_ROWS.matcher(error.getMessage()).find();
   }
@@ -100,11 +123,17 @@ public final class SendErrors {
         : error;
   }
 
-  /** Whether the shard's table no longer has the columns of a file. */
-  static boolean lacksColumn(EngineException error) {
-    return error.code() == ErrorCode.NO_SUCH_COLUMN_IN_TABLE
-        || error.code() == ErrorCode.THERE_IS_NO_COLUMN
-        || error.code() == ErrorCode.INCOMPATIBLE_COLUMNS;
+  /** Whether the shard refuses the columns or the settings of a file. */
+  static boolean refusesHeader(EngineException error) {
+    return REFUSED_HEADER.contains(error.code());
+  }
+
+  /** Whether an error may be about one file, though the shard does not say so. */
+  static boolean maySpareOthers(EngineException error) {
+    return error.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
+        || (error.code().kind() == ErrorCode.Kind.USAGE
+            && error.code().retry() == ErrorCode.Retry.NEVER
+            && !OF_DESTINATION.contains(error.code()));
   }
 
   /** The text of a file's reason. */

@@ -51,6 +51,9 @@ final class Sender {
   @GuardedBy("this")
   private boolean closed;
 
+  @GuardedBy("this")
+  private boolean hurrying;
+
   /** Set from a failure until the next success. */
   @GuardedBy("this")
   private OptionalLong retryNanos = OptionalLong.empty();
@@ -84,7 +87,7 @@ final class Sender {
     this.changed = changed;
     delivery = new Delivery(services.connector(), route, services.allocator());
     drain = new SpoolDrain(directory, delivery, settings, services.allocator(), this::note);
-    refused = new RefusedFiles(directory, delivery, services);
+    refused = new RefusedFiles(directory, delivery, settings, services);
     duty = new Duty(services.scheduler(), services.time(), SpoolServices.BACKGROUND, this::run);
   }
 
@@ -109,7 +112,7 @@ final class Sender {
   private void sendRefused() {
     boolean looks;
     synchronized (this) {
-      if (!directory.hasRefusedFiles() || !settings.get().retrying()) {
+      if (!directory.hasRefusedFiles() || !settings.get().retrying() || hurrying) {
         lookNanos = OptionalLong.empty();
         return;
       } else if (busy || claims > 0 || stopped || closed) {
@@ -128,7 +131,7 @@ final class Sender {
     }
     try (Cancellation.Binding bound = cancellation.bind()) {
       if (looks) {
-        refused.choose();
+        refused.choose(Map.of());
       }
       if (refused.anyDue()) {
         refused.sendNext(Map.of());
@@ -263,6 +266,7 @@ final class Sender {
   void flush(Map<String, String> overrides) throws IOException {
     claim();
     try {
+      drain.flushing(true);
       directory.scan();
       flushRefused(overrides);
       long brokenBefore = directory.broken().files();
@@ -280,16 +284,22 @@ final class Sender {
             status().lastError().orElseThrow().getMessage());
       }
     } finally {
+      drain.flushing(false);
       release();
     }
   }
 
+  /** While sends are stopped, somebody may be inserting the broken rows by hand. */
+  private synchronized boolean retries() {
+    return settings.get().retrying() && !stopped && !hurrying;
+  }
+
   /** A flush does not fail for the files that were broken before it. */
   private void flushRefused(Map<String, String> overrides) {
-    if (directory.hasRefusedFiles() && settings.get().retrying()) {
+    if (directory.hasRefusedFiles() && retries()) {
       try {
-        refused.choose();
-        while (refused.anyDue()) {
+        refused.choose(overrides);
+        while (refused.anyDue() && retries()) {
           requireOpen();
           refused.sendNext(overrides);
         }
@@ -338,6 +348,7 @@ final class Sender {
   /** Makes the background try at once, also if it was stopped or backing off. */
   void hurry() {
     synchronized (this) {
+      hurrying = true;
       stopped = false;
       retryNanos = OptionalLong.empty();
     }

@@ -41,6 +41,10 @@ public final class SpoolDrain {
   private static final long MAX_ROWS = 1_048_449;
   private static final long MAX_BYTES = 256 << 20;
   private static final int SUCCESSES_TO_GROW = 8;
+
+  /** About six minutes with the default waits. */
+  private static final int MAX_FAILURES = 20;
+
   private static final System.Logger LOG = System.getLogger(SpoolDrain.class.getName());
 
   private final SpoolDirectory directory;
@@ -65,6 +69,14 @@ public final class SpoolDrain {
 
   private int fileLimit = MAX_FILES;
   private int successes;
+
+  /** The failures in a row that {@link SendErrors#maySpareOthers}. */
+  private int failures;
+
+  /** Whether a file has been set aside for such failures since the last delivery. */
+  private boolean probed;
+
+  private boolean flushing;
 
   /** So many files must be delivered before the next large batch. */
   private long filesBeforeLarge;
@@ -128,6 +140,11 @@ public final class SpoolDrain {
       }
       recovered = true;
     }
+  }
+
+  /** Says whether a statement waits for the queue to become empty. */
+  void flushing(boolean now) {
+    flushing = now;
   }
 
   /** Tells the drain that the directory has been emptied. */
@@ -196,7 +213,7 @@ public final class SpoolDrain {
       if (!SendErrors.isDamage(e)) {
         throw e;
       }
-      setAside(number, e, false);
+      setAside(number, e, Optional.empty());
     }
     return Optional.empty();
   }
@@ -213,6 +230,8 @@ public final class SpoolDrain {
       failed(reader, batch, numbers, e);
       return;
     }
+    failures = 0;
+    probed = false;
     acknowledged = numbers;
     repeated = List.of();
     singles = Math.max(0, singles - 1);
@@ -253,11 +272,21 @@ public final class SpoolDrain {
   private void failed(SpoolReader reader, Batch batch, List<Long> numbers, EngineException error)
       throws IOException {
     fileLimit = Math.min(fileLimit, MAX_FILES);
+    failures = SendErrors.maySpareOthers(error) ? failures + 1 : 0;
+    boolean refused =
+        SendErrors.refusesRows(error)
+            || (SendErrors.refusesHeader(error) && (flushing || holdsUpOthers(reader, batch)));
+    // If the next file fails too, the cause is not in the files, and they keep their order.
+    boolean stuck =
+        failures >= MAX_FAILURES
+            && !probed
+            && !SendErrors.refusesHeader(error)
+            && directory.last() > numbers.get(0);
     if (batch.large()) {
       boolean needsIds =
           error.code() == ErrorCode.TOO_MANY_ROWS_OR_BYTES
               || error.code() == ErrorCode.BAD_ARGUMENTS;
-      if (!needsIds && !SendErrors.splitsBatch(error)) {
+      if (!needsIds && !refused && !stuck && !SendErrors.splitsBatch(error)) {
         throw error;
       }
       filesBeforeLarge = needsIds ? Long.MAX_VALUE : numbers.size();
@@ -274,21 +303,38 @@ public final class SpoolDrain {
         dissolve(0); // for the shard's deduplication window: half as many will do
         return;
       }
-      if (!settings.get().splitting() || !SendErrors.splitsBatch(error)) {
+      if (!stuck && !(settings.get().splitting() && (refused || SendErrors.splitsBatch(error)))) {
         throw error;
       }
       dissolve(numbers.size());
       return;
     }
     Optional<EngineException> verdict =
-        SendErrors.refusesRows(error) ? Optional.of(error) : damage(reader, batch, error);
+        refused || stuck ? Optional.of(error) : damage(reader, batch, error);
     if (verdict.isEmpty()) {
       singles = Math.min(singles, 1); // the shard is in trouble: spare it many small parts later
       throw error;
     }
-    setAside(numbers.get(0), verdict.get(), SendErrors.refusesRows(error));
+    setAside(
+        numbers.get(0),
+        verdict.get(),
+        refused && SendErrors.leavesNoRows(error)
+            ? Optional.of(delivery.identityOfTable(batch.files().get(0)).orElseThrow(() -> error))
+            : Optional.empty());
+    probed |= stuck && !refused;
+    failures = 0;
     repeated = List.of();
     singles = Math.max(0, singles - 1);
+  }
+
+  /**
+   * Whether the newest file has other columns or settings than a batch. If not, the whole queue
+   * waits for the shard's ALTER, and keeps its order.
+   */
+  private boolean holdsUpOthers(SpoolReader reader, Batch batch) throws IOException {
+    return verified(reader, directory.last())
+        .filter(newest -> !batch.hasHeaderOf(newest))
+        .isPresent();
   }
 
   /** Decodes a file that the shard could not read, to tell damage here from damage on the way. */
@@ -327,12 +373,13 @@ public final class SpoolDrain {
   }
 
   /**
-   * @param refused whether the file is whole, and the error is about its rows
+   * @param refuser the identity of the shard's table, if the file may be sent again
    */
-  private void setAside(long number, EngineException cause, boolean refused) throws IOException {
+  private void setAside(long number, EngineException cause, Optional<String> refuser)
+      throws IOException {
     EngineException error = SendErrors.typed(cause);
     directory.moveToBroken(
-        number, SendErrors.reason(error), refused && SendErrors.leavesNoRows(error));
+        number, SendErrors.reason(error), refuser.isPresent(), refuser.orElse(""));
     LOG.log(
         System.Logger.Level.ERROR,
         "{0} was moved to broken/: {1}",

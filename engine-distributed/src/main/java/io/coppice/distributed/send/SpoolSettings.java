@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param mostDelay {@code max_delay_to_insert}
  * @param flushOnDetach {@code flush_on_detach}
  * @param retrying {@code retry_broken_files}
+ * @param forcingRetries whether that is set to 1, and not just left at its default
  */
 public record SpoolSettings(
     boolean syncFiles,
@@ -36,7 +37,8 @@ public record SpoolSettings(
     long bytesToThrow,
     Duration mostDelay,
     boolean flushOnDetach,
-    boolean retrying) {
+    boolean retrying,
+    boolean forcingRetries) {
   /** The default of {@code bytes_to_throw_insert}. */
   public static final long DEFAULT_BYTES_TO_THROW = 10L << 30;
 
@@ -82,7 +84,8 @@ public record SpoolSettings(
         bytesToThrow,
         mostDelay,
         flushOnDetach,
-        true);
+        true,
+        false);
   }
 
   /**
@@ -130,7 +133,8 @@ public record SpoolSettings(
         toThrow,
         Duration.ofSeconds(Math.min(delaySeconds, MAX_MILLIS / 1000)),
         flag(values, "flush_on_detach", true),
-        flag(values, "retry_broken_files", true));
+        flag(values, "retry_broken_files", true),
+        flag(values, "retry_broken_files", false));
   }
 
   /** Whether a Distributed table has a setting of this name. */

@@ -12,11 +12,14 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -50,6 +53,8 @@ public final class SpoolDirectory {
   private static final String SUFFIX = ".bin";
   private static final String NUMBER = "0|[1-9][0-9]{0,17}";
   private static final Pattern FILE = Pattern.compile("(" + NUMBER + ")\\.bin");
+  private static final Pattern TABLE_NOTE =
+      Pattern.compile("(" + NUMBER + ")\\.table1-([0-9a-f-]+)");
   private static final Pattern LINE = Pattern.compile(NUMBER);
   private static final int MAX_TEXT_BYTES = 16 << 20;
   private static final System.Logger LOG = System.getLogger(SpoolDirectory.class.getName());
@@ -70,6 +75,9 @@ public final class SpoolDirectory {
   /** The files in {@code broken/} that are tried again. */
   @GuardedBy("this")
   private final TreeSet<Long> refused = new TreeSet<>();
+
+  /** The table that has refused each file, from the empty files {@code broken/N.table1-UUID}. */
+  private final Map<Long, String> refusers = new ConcurrentHashMap<>();
 
   /** A file, by its number. */
   public record Entry(long number, long sizeBytes) {}
@@ -106,6 +114,13 @@ public final class SpoolDirectory {
       highest = Math.max(highest, entry.number());
     }
     List<Entry> aside = brokenFiles();
+    for (Disk.Entry note :
+        disk.exists(BROKEN) && isDirectory(BROKEN) ? disk.list(BROKEN) : List.<Disk.Entry>of()) {
+      Matcher name = TABLE_NOTE.matcher(note.name());
+      if (name.matches()) {
+        refusers.put(Long.valueOf(name.group(1)), name.group(2));
+      }
+    }
     List<Long> marked = new ArrayList<>();
     for (Entry entry : aside) {
       if (text(reasonPath(entry.number()))
@@ -279,6 +294,15 @@ public final class SpoolDirectory {
    * @param again whether the file is among the {@link #refusedFiles} from now on
    */
   public void moveToBroken(long number, String reason, boolean again) throws IOException {
+    moveToBroken(number, reason, again, "");
+  }
+
+  /**
+   * As {@link #moveToBroken(long, String, boolean)}, with the UUID of the table that has refused
+   * the file, if known.
+   */
+  public void moveToBroken(long number, String reason, boolean again, String table)
+      throws IOException {
     disk.createDirectories(BROKEN);
     sync("");
     long free = number;
@@ -286,7 +310,11 @@ public final class SpoolDirectory {
       free++;
     }
     long sizeBytes = disk.sizeBytes(fileName(number));
-    deleteIfExists(retryPath(free));
+    forgetRetry(free);
+    if (!table.isEmpty()) {
+      refusers.put(free, table);
+      write(refuserPath(free), new byte[0]);
+    }
     try {
       write(reasonPath(free), reasonText(reason, again));
     } catch (IOException e) {
@@ -316,6 +344,28 @@ public final class SpoolDirectory {
     return text(reasonPath(number)).map(String::strip).map(text -> text.replace(RETRY_LINE, ""));
   }
 
+  /** The UUID of the table that has refused a broken file; empty if that is not known. */
+  public String refuser(long number) {
+    return refusers.getOrDefault(number, "");
+  }
+
+  /** Replaces the reason of a file that may still be sent again. */
+  public void explain(long number, String reason) throws IOException {
+    AtomicFile.write(disk, reasonPath(number), reasonText(reason, true));
+  }
+
+  private String refuserPath(long number) {
+    return BROKEN + "/" + number + ".table1-" + refuser(number);
+  }
+
+  private void forgetRetry(long number) throws IOException {
+    deleteIfExists(retryPath(number));
+    if (refusers.containsKey(number)) {
+      deleteIfExists(refuserPath(number));
+      refusers.remove(number);
+    }
+  }
+
   private static byte[] reasonText(String reason, boolean again) {
     return (reason.replace(RETRY_LINE, "") + (again ? RETRY_LINE : "") + "\n")
         .getBytes(StandardCharsets.UTF_8);
@@ -339,7 +389,7 @@ public final class SpoolDirectory {
     synchronized (this) {
       refused.remove(number);
     }
-    deleteIfExists(retryPath(number));
+    forgetRetry(number);
     write(reasonPath(number), reasonText(reason, false));
     sync(BROKEN);
   }
@@ -357,7 +407,7 @@ public final class SpoolDirectory {
     if (there) {
       sync(BROKEN); // first, because a file without its reason would not be tried again
       deleteIfExists(reasonPath(number));
-      deleteIfExists(retryPath(number));
+      forgetRetry(number);
     }
   }
 
@@ -370,7 +420,7 @@ public final class SpoolDirectory {
     disk.rename(brokenPath(number), fileName(free));
     sync("");
     deleteIfExists(reasonPath(number));
-    deleteIfExists(retryPath(number));
+    forgetRetry(number);
     sync(BROKEN);
     return free;
   }

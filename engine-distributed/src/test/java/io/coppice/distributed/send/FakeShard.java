@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.link.ShardTable;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,6 +74,11 @@ final class FakeShard {
     @Override
     public String definitions(TableName table) {
       return definitions;
+    }
+
+    @Override
+    public Optional<ShardTable> describe(TableName table) {
+      return Optional.of(new ShardTable("1", false));
     }
 
     @Override

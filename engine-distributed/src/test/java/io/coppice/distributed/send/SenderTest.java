@@ -198,7 +198,59 @@ class SenderTest {
     front.scheduler.run(Duration.ofDays(2));
     front.flush();
     assertThat(a.attempts).isEmpty();
-    assertThat(files(QUEUE + "broken")).containsExactlyInAnyOrder("1.bin", "1.reason");
+    assertThat(files(QUEUE + "broken"))
+        .contains("1.bin", "1.reason")
+        .isSubsetOf("1.bin", "1.reason", "1.table1-1");
+  }
+
+  @Test
+  void aFileThatKeepsFailingForAnUnknownCauseLetsTheOthersPass() throws IOException {
+    spool(3);
+    a.judge = rows -> Optional.of(ErrorCode.NOT_IMPLEMENTED).filter(any -> rows.contains(1L));
+
+    front.scheduler.run(Duration.ofHours(1));
+
+    assertThat(a.rows).containsExactly(2L, 3L);
+    assertThat(files(QUEUE + "broken")).containsExactly("1.bin", "1.reason");
+  }
+
+  @Test
+  void aCauseThatFailsEveryFileSetsOnlyOneAside() throws IOException {
+    spool(4);
+    a.judge = rows -> Optional.of(ErrorCode.NOT_IMPLEMENTED);
+    front.scheduler.run(Duration.ofHours(2));
+    a.judge = rows -> Optional.empty();
+
+    front.scheduler.run(Duration.ofMinutes(1));
+
+    assertThat(a.rows).isEqualTo(keys(2, 4));
+    assertThat(front.queue().broken().files()).isOne();
+  }
+
+  @Test
+  void filesWithARefusedHeaderWaitUntilTheyHoldUpAnother() throws IOException {
+    spool(2);
+    a.judge = rows -> Optional.of(ErrorCode.UNKNOWN_SETTING).filter(any -> !rows.contains(3L));
+    front.scheduler.run(Duration.ofHours(1));
+    assertThat(front.queue().pending().files()).isEqualTo(2);
+
+    front.insert("insert_quorum = 2", new long[] {3});
+    front.scheduler.run(Duration.ofMinutes(1));
+
+    assertThat(a.rows).containsExactly(3L);
+    assertThat(front.queue().broken().files()).isEqualTo(2);
+  }
+
+  @Test
+  void aRefusedFileWhoseRetryFailsHoldsUpNoOtherRefusedFile() throws IOException {
+    spool(2);
+    a.judge = rows -> Optional.of(ErrorCode.VIOLATED_CONSTRAINT);
+    front.runDue();
+    a.judge = rows -> Optional.of(ErrorCode.TIMEOUT_EXCEEDED).filter(any -> rows.contains(1L));
+
+    front.scheduler.run(Duration.ofMinutes(2));
+
+    assertThat(a.rows).containsExactly(2L);
   }
 
   @Test

@@ -470,8 +470,9 @@ otherStatement
   | SYSTEM ID DICTIONARY onCluster? STRING                                     # reloadNamed
   | SYSTEM UNFREEZE WITH NAME STRING                                           # systemUnfreeze
   | SYSTEM ID ID STRING                                                        # waitDdl
-  | SYSTEM identifier+ ('.' identifier)? onCluster tableName?                  # systemCommand
-  | SYSTEM identifier+ ('.' identifier)?                                       # systemCommand
+  | SYSTEM identifier+ ('.' identifier)? onCluster tableName?
+    (SETTINGS setting (',' setting)*)?                                         # systemCommand
+  | SYSTEM identifier+ ('.' identifier)? (SETTINGS setting (',' setting)*)?    # systemCommand
   | KILL (MUTATION | ID) onCluster? WHERE expression (SYNC | ASYNC | TEST)?
     (FORMAT formatName)?                                                       # kill
   | BACKUP backupElement (',' backupElement)* onCluster? TO backupPlace        # backup

@@ -901,7 +901,11 @@ final class StatementBuilder {
       return new SystemCommand(command, Optional.of(TableName.of(entry)));
     }
     ClickHouseParser.SystemCommandContext system = (ClickHouseParser.SystemCommandContext) node;
-    return on(system.onCluster(), system(system));
+    SystemCommand command = system(system);
+    return on(
+        system.onCluster(),
+        new SystemCommand(
+            command.command(), command.table(), expressions.settings(system.setting())));
   }
 
   private static Statement syncReplica(ClickHouseParser.SyncReplicaContext node) {

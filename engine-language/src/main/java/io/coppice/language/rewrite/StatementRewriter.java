@@ -117,7 +117,7 @@ public abstract class StatementRewriter {
     } else if (statement instanceof CopyProducers s) {
       return new CopyProducers(s.from().map(this::table), s.path(), table(s.table()));
     } else if (statement instanceof SystemCommand s) {
-      return new SystemCommand(s.command(), s.table().map(this::table));
+      return new SystemCommand(s.command(), s.table().map(this::table), s.settings());
     }
     return statement;
   }

@@ -1,8 +1,10 @@
 package io.coppice.language.statement;
 
 import io.coppice.base.check.Internal;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.text.Identifiers;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -12,7 +14,8 @@ import java.util.stream.Stream;
  * @param command its words in capitals, as {@code STOP MERGES}
  * @param table that it is about, if it names one
  */
-public record SystemCommand(String command, Optional<TableName> table) implements Statement {
+public record SystemCommand(
+    String command, Optional<TableName> table, Map<String, Literal> settings) implements Statement {
   /** The command whose {@link #table} is the name of a local backup. */
   public static final String UNFREEZE = "UNFREEZE";
 
@@ -123,11 +126,17 @@ public record SystemCommand(String command, Optional<TableName> table) implement
   }
 
   public SystemCommand {
+    settings = StatementText.ordered(settings);
     command = command.toUpperCase(Locale.ROOT);
     // ClickHouse has both words for emptying a cache, and prints this one.
     if (command.startsWith("DROP ") && command.endsWith(" CACHE")) {
       command = "CLEAR " + command.substring("DROP ".length());
     }
+  }
+
+  /** A command without settings. */
+  public SystemCommand(String command, Optional<TableName> table) {
+    this(command, table, Map.of());
   }
 
   /** The kind of this command; empty if its words are unknown. */
@@ -150,6 +159,10 @@ public record SystemCommand(String command, Optional<TableName> table) implement
           + " WITH NAME "
           + Identifiers.quoteString(table.get().table());
     }
-    return "SYSTEM " + command + onCluster + table.map(t -> " " + t.text()).orElse("");
+    return "SYSTEM "
+        + command
+        + onCluster
+        + table.map(t -> " " + t.text()).orElse("")
+        + StatementText.settings(" SETTINGS ", settings);
   }
 }

@@ -20,6 +20,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,6 +95,16 @@ class UnsentRowsTest {
     refuses(ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES, "SYSTEM FLUSH DISTRIBUTED d");
   }
 
+  /** Runs statements, with a flush that also sends the refused files before the last one. */
+  private String retried(String... statements) throws IOException {
+    sql(Arrays.copyOf(statements, statements.length - 1));
+    return sql(
+        "SYSTEM START DISTRIBUTED SENDS d",
+        "SYSTEM FLUSH DISTRIBUTED d",
+        "SYSTEM STOP DISTRIBUTED SENDS d",
+        statements[statements.length - 1]);
+  }
+
   private String store() {
     return Layout.store(engine.storage(TableName.of("d")).uuid());
   }
@@ -129,15 +140,9 @@ class UnsentRowsTest {
     sql("CREATE MATERIALIZED VIEW v ORDER BY q AS SELECT intDiv(6, k) AS q FROM t");
     breakFile("(20, 'b')");
     breakFile("(0, 'z')");
-    assertThat(sql("SYSTEM FLUSH DISTRIBUTED d", BROKEN)).isEqualTo("2");
-    assertThat(
-            sql(
-                "ALTER TABLE t DROP CONSTRAINT small",
-                "SYSTEM FLUSH DISTRIBUTED d",
-                "SELECT k FROM t"))
-        .isEqualTo("20");
-    assertThat(sql("DROP VIEW v", "SYSTEM FLUSH DISTRIBUTED d", "SELECT k FROM t ORDER BY k"))
-        .isEqualTo("0\n20");
+    assertThat(retried(BROKEN)).isEqualTo("2");
+    assertThat(retried("ALTER TABLE t DROP CONSTRAINT small", "SELECT k FROM t")).isEqualTo("20");
+    assertThat(retried("DROP VIEW v", "SELECT k FROM t ORDER BY k")).isEqualTo("0\n20");
     assertThat(sql(BROKEN)).isEqualTo("0");
   }
 
@@ -176,8 +181,7 @@ class UnsentRowsTest {
     spool("(1, '(')");
     breakFile("(2, 'b')");
     assertThat(sql("SELECT k FROM t")).isEqualTo("2");
-    assertThat(sql("DROP VIEW v", "SYSTEM FLUSH DISTRIBUTED d", "SELECT k FROM t ORDER BY k"))
-        .isEqualTo("1\n2");
+    assertThat(retried("DROP VIEW v", "SELECT k FROM t ORDER BY k")).isEqualTo("1\n2");
   }
 
   @ParameterizedTest
@@ -193,13 +197,8 @@ class UnsentRowsTest {
         "CREATE TABLE d AS entry ENGINE = Distributed(c, default, entry)",
         "SYSTEM STOP DISTRIBUTED SENDS d");
     breakFile("(20, 'b')");
-    assertThat(sql("SYSTEM FLUSH DISTRIBUTED d", BROKEN)).isEqualTo("1");
-    assertThat(
-            sql(
-                "ALTER TABLE t DROP CONSTRAINT small",
-                "SYSTEM FLUSH DISTRIBUTED d",
-                "SELECT k FROM t"))
-        .isEqualTo("20");
+    assertThat(retried(BROKEN)).isEqualTo("1");
+    assertThat(retried("ALTER TABLE t DROP CONSTRAINT small", "SELECT k FROM t")).isEqualTo("20");
   }
 
   @Test
@@ -272,11 +271,7 @@ class UnsentRowsTest {
     open(true);
     assertThat(sql("DROP TABLE d", "UNDROP TABLE d", "SELECT sum(k) FROM brokenRows(d)"))
         .isEqualTo("50");
-    assertThat(
-            sql(
-                "ALTER TABLE t DROP CONSTRAINT small",
-                "SYSTEM FLUSH DISTRIBUTED d",
-                "SELECT sum(k) FROM t"))
+    assertThat(retried("ALTER TABLE t DROP CONSTRAINT small", "SELECT sum(k) FROM t"))
         .isEqualTo("50");
     sql("DROP TABLE d");
     for (Disk disk : List.of(data, first, second)) {
@@ -329,5 +324,86 @@ class UnsentRowsTest {
     assertThat(stored).isNotEqualTo("0");
     assertThat(sql("SYSTEM FLUSH DISTRIBUTED d", count)).isEqualTo(stored);
     assertThat(sql("SELECT sum(k) FROM brokenRows(d)")).isEqualTo("23");
+  }
+
+  @Test
+  void aFileWithTooManyPartitionsHoldsUpNeitherTheQueueNorOtherRefusedFiles() throws IOException {
+    sql(
+        "CREATE OR REPLACE TABLE t (k Int64, s String, CONSTRAINT good CHECK s = '') PARTITION BY k ORDER BY k");
+    create("default");
+    sql("INSERT INTO d SETTINGS prefer_localhost_replica = 0 SELECT number, '' FROM numbers(101)");
+    spool("(200, 'x')");
+    breakFile("(300, '')");
+
+    assertThat(retried("ALTER TABLE t DROP CONSTRAINT good", "SELECT k FROM t ORDER BY k"))
+        .isEqualTo("200\n300");
+    assertThat(
+            sql(
+                "SYSTEM START DISTRIBUTED SENDS d",
+                "SYSTEM FLUSH DISTRIBUTED d SETTINGS max_partitions_per_insert_block = 0",
+                "SELECT count() FROM t"))
+        .isEqualTo("103");
+  }
+
+  @Test
+  void aColumnThatTheShardHasDroppedFirstCanBeDroppedHereToo() throws IOException {
+    create("default");
+    sql("ALTER TABLE t DROP COLUMN s");
+    spool("(1, 'a')");
+    spool("(2, 'b')");
+    sql("ALTER TABLE d DROP COLUMN s");
+    spool("(3)");
+
+    assertThat(retried("SELECT k FROM t")).isEqualTo("3");
+    assertThat(sql("SELECT k FROM brokenRows(d)")).isEqualTo("1\n2");
+  }
+
+  @Test
+  void aFileIsNotSentToATableThatHasReplacedItsOwn() throws IOException {
+    create("default");
+    breakFile("(20, 'a')");
+    sql(
+        "DROP TABLE t",
+        "CREATE TABLE t (k Int64, s String) ORDER BY k",
+        "INSERT INTO t VALUES (20, 'a')");
+    engine.close();
+    open(true);
+
+    assertThat(retried("SELECT count() FROM t")).isEqualTo("1");
+    assertThat(sql("SELECT _error FROM brokenRows(d)")).endsWith("has been replaced");
+  }
+
+  @Test
+  void aFlushDuringARepairDoesNotSendTheRefusedFile() throws IOException {
+    create("default");
+    breakFile("(20, 'a')");
+
+    sql(
+        "ALTER TABLE t DROP CONSTRAINT small",
+        "INSERT INTO d SELECT * FROM brokenRows(d)",
+        "SYSTEM FLUSH DISTRIBUTED d",
+        "SYSTEM DROP BROKEN ROWS d");
+
+    assertThat(retried("SELECT count() FROM t")).isEqualTo("1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE OR REPLACE TABLE t (k Int64, s String, CONSTRAINT small CHECK k < 10) ENGINE = ReplacingMergeTree ORDER BY s; CREATE VIEW latest AS SELECT k FROM t FINAL",
+        "CREATE TABLE r (k Int64, s String) ENGINE = ReplacingMergeTree ORDER BY s; CREATE MATERIALIZED VIEW v TO r AS SELECT * FROM t; CREATE VIEW latest AS SELECT k FROM r FINAL"
+      })
+  void aRefusedRowUndoesItsCorrectionOnlyIfTheSettingSaysSo(String tables) throws IOException {
+    sql(tables.split("; "));
+    create("default");
+    breakFile("(500, 'a')");
+    spool("(5, 'a')");
+    sql("SYSTEM FLUSH DISTRIBUTED d");
+
+    assertThat(retried("ALTER TABLE t DROP CONSTRAINT small", "SELECT k FROM latest"))
+        .isEqualTo("5");
+    assertThat(
+            retried("ALTER TABLE d MODIFY SETTING retry_broken_files = 1", "SELECT k FROM latest"))
+        .isEqualTo("500");
   }
 }

@@ -9,6 +9,7 @@ import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnection.Request;
 import io.coppice.distributed.link.ShardConnector;
+import io.coppice.distributed.link.ShardTable;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.statement.TableName;
 import io.coppice.simulation.SimShardNetwork.Fault;
@@ -18,6 +19,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -259,6 +261,11 @@ class SpoolSimulationTest {
     @Override
     public String definitions(TableName table) {
       return sound.definitions(table);
+    }
+
+    @Override
+    public Optional<ShardTable> describe(TableName table) {
+      return sound.describe(table);
     }
 
     @Override

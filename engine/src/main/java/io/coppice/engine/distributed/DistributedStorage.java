@@ -316,6 +316,11 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     try {
       sendWaiting();
     } catch (EngineException e) {
+      if (e.code() == ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES
+          && spools.stream().allMatch(spool -> spool.pending().files() == 0)) {
+        return; // the caller decides whether broken files may stay
+      }
+
       // Two replicas that are catching up refuse each other's files. After a refusal of the
       // statement, a Replicated database sets this table aside and goes on.
       throw (e.code() == ErrorCode.TABLE_IS_READ_ONLY && RunningEntry.isOfDatabase()

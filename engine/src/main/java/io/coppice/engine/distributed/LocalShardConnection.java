@@ -7,6 +7,7 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.link.ShardTable;
 import io.coppice.distributed.send.SendErrors;
 import io.coppice.engine.Distribution;
 import io.coppice.engine.InsertRoute;
@@ -69,6 +70,22 @@ public final class LocalShardConnection implements ShardConnection {
             .mapToLong(one -> one.text().hashCode())
             .sum()
         + "";
+  }
+
+  @Override
+  public Optional<ShardTable> describe(TableName table) {
+    return tables
+        .findAnywhere(table.in(database))
+        .map(
+            found ->
+                ShardTable.of(
+                    found.uuid().toString(),
+                    defined(found),
+                    tables.open().stream().map(LocalShardConnection::defined).toList()));
+  }
+
+  private static ShardTable.Defined defined(ManagedStorage table) {
+    return new ShardTable.Defined(table.name().table(), table.create().text());
   }
 
   private static boolean passesRowsOn(CreateTable table) {
