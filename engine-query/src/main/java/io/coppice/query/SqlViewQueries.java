@@ -12,7 +12,7 @@ import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.engine.catalog.Catalog;
-import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
@@ -45,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -67,14 +68,14 @@ public final class SqlViewQueries implements ViewQueries {
    * Runs some work with a view's rights, within the limits of their holder.
    *
    * @param defaultTime the time limit, unless the holder has one
-   * @param borrowed the snapshot to read; without one the query takes its own
+   * @param snapshot not yet taken; this closes it
    */
   private static <T> T with(
       Engine engine,
       Permissions rights,
       Optional<Duration> defaultTime,
       Optional<NewRows> rows,
-      Optional<EngineSnapshot> borrowed,
+      StatementSnapshot snapshot,
       Work<T> work)
       throws IOException {
     Map<String, Literal> settings =
@@ -87,9 +88,7 @@ public final class SqlViewQueries implements ViewQueries {
     try (Cancellation.Binding bound = cancellation.bind();
         UserLimits.RunningStatement running =
             engine.access().limits().begin(definer, settings, false, false, engine.allocator());
-        StatementSnapshot snapshot =
-            new StatementSnapshot(
-                engine, rows.map(NewRows::committed).orElse(Set.of()), borrowed)) {
+        snapshot) {
       return work.run(
           new Context(
               engine,
@@ -130,7 +129,7 @@ public final class SqlViewQueries implements ViewQueries {
         Permissions.ALL,
         Optional.empty(),
         rows,
-        Optional.empty(),
+        new StatementSnapshot(engine),
         context -> {
           ExpectedTables.of(context, Query.of(query));
           List<OutputColumn> columns;
@@ -162,6 +161,23 @@ public final class SqlViewQueries implements ViewQueries {
       Receiver to)
       throws IOException {
     run(engine, rights(engine, view), query, rows, target, to);
+  }
+
+  /**
+   * Defaults and mutations have no snapshot. For them a DIRECT dictionary has all committed rows.
+   */
+  private static Set<UUID> withHidden(Engine engine, Reading reading) {
+    return reading.snapshot().isEmpty()
+            && reading
+                .owner()
+                .flatMap(engine.snapshots().catalog()::find)
+                .filter(
+                    owner ->
+                        owner.storage() instanceof DictionaryStorage one
+                            && one.dictionary().direct())
+                .isPresent()
+        ? engine.storages().stream().map(Storage::uuid).collect(Collectors.toSet())
+        : Set.of();
   }
 
   @Override
@@ -209,7 +225,7 @@ public final class SqlViewQueries implements ViewQueries {
         rights,
         ReaderViews.timeLimit(engine, rights, query, rows.source()),
         Optional.of(rows),
-        Optional.empty(),
+        new StatementSnapshot(engine, rows.committed(), Optional.empty()),
         context -> {
           ExpectedTables.of(context, Query.of(query));
           ViewQuery view = ViewQuery.of(context, query);
@@ -235,7 +251,7 @@ public final class SqlViewQueries implements ViewQueries {
         rights,
         Optional.empty(),
         Optional.empty(),
-        reading.snapshot(),
+        new StatementSnapshot(engine, withHidden(engine, reading), reading.snapshot()),
         outer -> {
           Context context =
               reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());

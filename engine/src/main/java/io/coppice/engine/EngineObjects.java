@@ -182,6 +182,7 @@ public final class EngineObjects {
   /** What names mean in a database. */
   public StoredObjects in(String database) {
     return scope(
+        Optional.of(database),
         (name, join) -> {
           Storage table = lookups.find(name(name, database), join);
           return new Found(() -> lookups.shape(table), () -> lookups.rows(table));
@@ -201,8 +202,14 @@ public final class EngineObjects {
     }
   }
 
-  private StoredObjects scope(BiFunction<String, Boolean, Found> finder) {
+  private StoredObjects scope(
+      Optional<String> liveDatabase, BiFunction<String, Boolean, StoredObjects.Lookup> finder) {
     return new StoredObjects() {
+      @Override
+      public Optional<String> liveDatabase() {
+        return liveDatabase;
+      }
+
       @Override
       public Lookup lookup(String name, boolean join) {
         return finder.apply(name, join);
@@ -224,7 +231,12 @@ public final class EngineObjects {
 
   /** The scope of the calls of a dictionary or a Join table that all read the same rows. */
   public StoredObjects fixed(TableVersion table, LookupRows rows) {
-    return scope((name, join) -> new Found(() -> lookups.shape(table), () -> rows));
+    return scope(Optional.empty(), (name, join) -> lookup(table, () -> rows));
+  }
+
+  /** A version of a dictionary or a Join table, whose rows are loaded when a call needs them. */
+  public StoredObjects.Lookup lookup(TableVersion table, Supplier<LookupRows> rows) {
+    return new Found(() -> lookups.shape(table), rows);
   }
 
   /** As the other {@code bound}, with a scope that {@link #fixed} has given. */

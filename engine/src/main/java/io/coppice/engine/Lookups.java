@@ -153,7 +153,7 @@ public final class Lookups {
           tables
               .snapshots()
               .open(
-                  Set.of(),
+                  Set.of(join.uuid()), // defaults and mutations go by the committed rows
                   moment ->
                       moment
                           .catalog()
@@ -193,14 +193,13 @@ public final class Lookups {
 
   /**
    * The rows for a statement. A Join table and a DIRECT dictionary are read in its snapshot, and so
-   * is a dictionary that has lost its name since.
+   * is a dictionary that has been dropped since.
    */
   public LookupRows rows(TableVersion table, EngineSnapshot snapshot) {
     if (table.present().isPresent()) {
       return ofJoin(table, snapshot);
     }
-    if (!isDirect(table.storage())
-        && tables.findAnywhere(table.name()).equals(Optional.of(table.storage()))) {
+    if (!isDirect(table.storage()) && isOpen(table)) {
       return rows(table.storage());
     }
     lock();
@@ -211,11 +210,18 @@ public final class Lookups {
     }
   }
 
+  private boolean isOpen(TableVersion table) {
+    return tables.findAnywhere(table.name()).equals(Optional.of(table.storage()))
+        || tables.open().contains(table.storage());
+  }
+
   private LookupRows ofJoin(TableVersion join, EngineSnapshot snapshot) {
     HeldTable table = snapshot.parts(join);
     Object version =
         List.of(
-            table.definition().columns(), table.storedParts().stream().map(Part::name).toList());
+            table.definition().columns(),
+            table.dataVersion(),
+            table.storedParts().stream().map(Part::name).toList());
     Supplier<Optional<LookupRows>> known =
         () ->
             Optional.ofNullable(held.get(join.storage()))

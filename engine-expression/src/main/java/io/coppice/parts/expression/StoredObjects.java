@@ -16,6 +16,16 @@ public interface StoredObjects extends Literal.StringLiteral.Scope {
    */
   Lookup lookup(String name, boolean join);
 
+  /** As {@link #lookup}, for a call that is bound to another scope and is computed in this one. */
+  default Lookup lookupBound(StoredObjects bound, String name, boolean join) {
+    return bound.lookup(name, join);
+  }
+
+  /** The database in which names are looked up anew each time; empty if their meaning is fixed. */
+  default Optional<String> liveDatabase() {
+    return Optional.empty();
+  }
+
   /** The definition of an SQL function, if there is one of this name. */
   Optional<Expression.Lambda> function(String name);
 

@@ -24,6 +24,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.Regex;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.context.Context;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.system.AccessPaths;
@@ -119,12 +120,23 @@ public final class ExpectedTables extends QueryRewriter {
     } else if (table.storage() instanceof DistributedTable shards) {
       AccessPaths.onShards(shards.cluster(), shards.remoteTable()).forEach(this::add);
     }
+    for (ColumnDefinition column : table.columns()) {
+      column.expression().ifPresent(this::lookups);
+    }
     if (!context.access().readsAll()) {
       context
           .access()
           .rowFilter(context.accessPath(table.name()))
           .ifPresent(policy -> expression(policy, top));
     }
+  }
+
+  /** Adds the dictionaries and Join tables to which a stored expression is bound. */
+  private void lookups(Expression stored) {
+    if (stored instanceof Literal.StringLiteral name && name.scope().isPresent()) {
+      add(EngineObjects.name(name.value(), database));
+    }
+    stored.children().forEach(this::lookups);
   }
 
   /** The analysis reports the error, if it comes to that place. */

@@ -78,19 +78,28 @@ public record Context(
     Permissions access,
     Optional<String> onBehalfOf) {
   public Context {
-    surroundings = surroundings.with(settings).among(objects(engine, database, access));
+    surroundings =
+        surroundings.with(settings).among(objects(engine, database, access, scope.snapshot()));
   }
 
-  private static StoredObjects objects(Engine engine, String database, Permissions access) {
+  private static StoredObjects objects(
+      Engine engine, String database, Permissions access, StatementSnapshot snapshot) {
     StoredObjects all = engine.objects().in(database);
-    if (access.user().isEmpty()) {
-      return all;
-    }
     return new StoredObjects() {
       @Override
       public Lookup lookup(String name, boolean join) {
-        requireLookup(access, EngineObjects.name(name, database), join);
+        if (access.user().isPresent()) {
+          requireLookup(access, EngineObjects.name(name, database), join);
+        }
         return all.lookup(name, join);
+      }
+
+      @Override
+      public Lookup lookupBound(StoredObjects bound, String name, boolean join) {
+        return bound
+            .liveDatabase()
+            .flatMap(in -> snapshot.lookup(EngineObjects.name(name, in), join))
+            .orElseGet(() -> bound.lookup(name, join));
       }
 
       @Override

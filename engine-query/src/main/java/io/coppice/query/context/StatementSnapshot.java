@@ -1,11 +1,14 @@
 package io.coppice.query.context;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.Lookups;
 import io.coppice.engine.Storage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.LookupRows;
+import io.coppice.parts.expression.StoredObjects;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -74,6 +77,14 @@ public final class StatementSnapshot implements AutoCloseable {
       loaded.putIfAbsent(table.storage(), engine.objects().lookups().rows(table, get()));
     }
     return loaded.get(table.storage());
+  }
+
+  /** What a stored expression, such as an ALIAS, looks up; empty while no snapshot is taken. */
+  Optional<StoredObjects.Lookup> lookup(TableName name, boolean join) {
+    return borrowed
+        .or(() -> taken)
+        .map(snapshot -> Lookups.find(snapshot.catalog(), name, join))
+        .map(table -> engine.objects().lookup(table, () -> rows(table)));
   }
 
   /**

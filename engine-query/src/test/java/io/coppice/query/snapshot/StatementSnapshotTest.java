@@ -170,6 +170,126 @@ class StatementSnapshotTest {
   }
 
   @Test
+  void anAliasLooksUpInTheSnapshot() throws Exception {
+    open(Kind.PLAIN);
+    for (String engine : List.of("MergeTree ORDER BY k", "Memory")) {
+      world.run(
+          "CREATE OR REPLACE TABLE a (k UInt32, j Float64 ALIAS joinGet('joined', 'v', k), d Float64 ALIAS dictGet('direct', 'v', k)) ENGINE = "
+              + engine,
+          "INSERT INTO a VALUES (2)");
+      String query = "SELECT j, d FROM a WHERE k > (SELECT beside())";
+      String kept = "SELECT count() FROM a WHERE j + d = 2";
+      assertThat(during(query, OTHER_ROW)).isEqualTo("0\t0");
+      assertThat(world.run(kept, kept, kept)).isEqualTo("1");
+      assertThat(during(query, "TRUNCATE TABLE joined", "TRUNCATE TABLE log")).isEqualTo("1\t1");
+      assertThat(world.run(kept)).isEqualTo("0");
+    }
+  }
+
+  @Test
+  void whatFollowsALateViewSeesTheRowsOfItsInsert() throws IOException {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE TABLE x (k UInt32, j Float64 DEFAULT joinGet('joined', 'v', k), d Float64 DEFAULT dictGet('direct', 'v', k)) ENGINE = MergeTree ORDER BY k",
+        "CREATE MATERIALIZED VIEW late TO x AS SELECT k FROM t WHERE k IN (SELECT k FROM plain)",
+        "CREATE MATERIALIZED VIEW y ENGINE = Memory AS SELECT j, d, k IN (SELECT k FROM log) AS found FROM x");
+    assertThat(world.run(OTHER_ROW, "SELECT * FROM y")).isEqualTo("1\t1\t1");
+  }
+
+  @Test
+  void aJoinTableShowsAPendingClearColumn() throws IOException {
+    open(Kind.PLAIN);
+    world.run(
+        "SELECT v FROM joined",
+        "SYSTEM STOP MERGES joined",
+        "ALTER TABLE joined CLEAR COLUMN v SETTINGS alter_sync = 0");
+    assertThat(world.run("SELECT v FROM joined")).isEqualTo("0");
+  }
+
+  @Test
+  void anOldSnapshotDoesNotReloadARenamedDictionary() throws Exception {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE DICTIONARY d (k UInt64, v Float64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'log')) LAYOUT(HASHED()) LIFETIME(0)");
+    during(
+        "SELECT (SELECT count() + beside() FROM log), (SELECT count() FROM d)",
+        "RENAME DICTIONARY d TO e",
+        OTHER_ROW,
+        "SYSTEM RELOAD DICTIONARY e");
+    assertThat(world.run("SELECT count() FROM e")).isEqualTo("2");
+  }
+
+  @Test
+  void aTableThatIsAttachedAgainReusesNoNameOfAHeldPart() throws Exception {
+    open(Kind.PLAIN);
+    during(
+        "SELECT count() + (SELECT beside()) FROM t",
+        "DETACH TABLE t",
+        "ATTACH TABLE t",
+        "TRUNCATE TABLE t",
+        "DETACH TABLE t",
+        "ATTACH TABLE t",
+        OTHER_ROW);
+    assertThat(world.run("SELECT _part FROM t")).isNotEqualTo("1_1_1_0");
+  }
+
+  @Test
+  void aConsistentReadSkipsAPartThatWasDroppedBeforeItsQuorum() throws Exception {
+    open(Kind.PLAIN);
+    for (String name : List.of("a", "b")) {
+      world.run(
+          "CREATE TABLE %s (k UInt32) ENGINE = ReplicatedMergeTree('/q', '%s') ORDER BY k"
+              .formatted(name, name));
+    }
+    world.run("SYSTEM STOP FETCHES b");
+    assertThatThrownBy(
+            () ->
+                world.run(
+                    "INSERT INTO a SETTINGS insert_quorum = 2, insert_quorum_timeout = 1 VALUES (5)"))
+        .hasMessageContaining("quorum");
+    assertThat(
+            during(
+                "SELECT (SELECT count() + beside() FROM u), (SELECT sum(k) FROM a) SETTINGS select_sequential_consistency = 1",
+                "TRUNCATE TABLE a"))
+        .isEqualTo("0\t0");
+  }
+
+  private Object requireWaiting(String statement) {
+    return assertThatThrownBy(() -> world.run("SET max_execution_time = 1", statement))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.TIMEOUT_EXCEEDED));
+  }
+
+  @Test
+  void aTableIsNotReplacedByACopyThatLacksHiddenRows() throws Exception {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE TABLE shards AS u ENGINE = Distributed(c, default, u)",
+        "CREATE MATERIALIZED VIEW to_shards TO shards AS SELECT * FROM t",
+        "CREATE MATERIALIZED VIEW late ENGINE = Memory AS SELECT k + beside() AS k FROM t WHERE t.k IN (SELECT k FROM plain)");
+    world.during(
+        () -> world.run(OTHER_ROW),
+        () ->
+            requireWaiting(
+                "CREATE OR REPLACE TABLE u " + world.definition() + " AS SELECT * FROM u"));
+    assertThat(world.run("SELECT k FROM u")).isEqualTo("2");
+  }
+
+  @Test
+  @SuppressWarnings("try") // the publication only has to be there
+  void theRetryOfAProducerIsNotAcknowledgedWhileItsRowsAreHidden() throws IOException {
+    open(Kind.PLAIN);
+    String insert =
+        "INSERT INTO u (k) SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (1)";
+    try (var unfinished =
+        world.engine.table(TableName.of("u")).storage().context().publications().begin()) {
+      world.run(insert);
+      SnapshotWorld.await(world.start(() -> requireWaiting(insert)));
+    }
+    assertThat(world.run(insert, "SELECT count() FROM u")).isEqualTo("1");
+  }
+
+  @Test
   void aSnapshotOutlivesStatements() throws IOException {
     open(Kind.PLAIN);
     TableName name = TableName.of("default", "t");

@@ -10,6 +10,7 @@ import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.AbandonedReplicas;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.view.ManagedStorage;
@@ -25,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -51,6 +53,9 @@ public final class OpenTables {
 
   /** The broken tables whose object store has failed. Read without the lock. */
   private final Map<UUID, Waiting> waiting = new ConcurrentHashMap<>();
+
+  /** The detached tables that are still in use. Changed without the lock. */
+  private final Set<ManagedStorage> stillRead = ConcurrentHashMap.newKeySet();
 
   private record Waiting(int failures, long dueNanos) {}
 
@@ -212,9 +217,19 @@ public final class OpenTables {
 
   ManagedStorage opened(TableEntry entry) throws IOException {
     detaching.requireNone(table -> table.uuid().equals(entry.uuid()));
-    return registry
-        .factory(entry.create())
-        .open(entry, disk.within(Layout.store(entry.uuid())), context);
+    ManagedStorage table =
+        registry
+            .factory(entry.create())
+            .open(entry, disk.within(Layout.store(entry.uuid())), context);
+    for (ManagedStorage earlier : stillRead) {
+      if (earlier.uuid().equals(entry.uuid())
+          && earlier instanceof MergeTreeStorage before
+          && table instanceof MergeTreeStorage now) {
+        // A reader would take a new part for the one whose name it has.
+        now.state().skipBlocksUpTo(before.state().nextBlocks(0) - 1);
+      }
+    }
+    return table;
   }
 
   /** Registers an open table. */
@@ -232,7 +247,8 @@ public final class OpenTables {
 
   /** Closes a table whose files stay. */
   void detach(ManagedStorage table, String why) {
-    table.retire(why, () -> {});
+    stillRead.add(table);
+    table.retire(why, () -> stillRead.remove(table));
     detaching.add(table);
     lock.afterwards(
         () -> {

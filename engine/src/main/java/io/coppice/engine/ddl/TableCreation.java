@@ -142,7 +142,17 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
     waiting.sendTo(old.name()::equals);
     return waiting.during(
         old.name()::equals,
-        () -> registry.running().without(old, () -> staged(complete, allowing, rows, check, true)));
+        () ->
+            registry
+                .running()
+                .without(
+                    old,
+                    () -> {
+                      // An insert into a local shard ends before the insert that feeds it shows its
+                      // rows.
+                      registry.newTables().context().publications().await(old.uuid());
+                      return staged(complete, allowing, rows, check, true);
+                    }));
   }
 
   /**

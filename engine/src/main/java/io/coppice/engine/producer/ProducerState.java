@@ -180,11 +180,18 @@ public final class ProducerState {
         code, "producer '%s' of %s: %s", sequence.producer(), tree.table().name().text(), what);
   }
 
-  /** A retry is answered only when the rows that it repeats have their quorum. */
+  /** A retry is answered only when the rows that it repeats are visible and have their quorum. */
   public void awaitRepeated(InsertSettings settings) {
     for (ProducerTree node : tree.storing()) {
       if (valid(node).filter(position -> position.next() > sequence.first()).isPresent()) {
         node.positions().orElseThrow().awaitQuorum(keys.key(node), settings);
+        node.table()
+            .table()
+            .orElseThrow()
+            .storage()
+            .context()
+            .publications()
+            .await(node.table().uuid());
       }
     }
   }

@@ -77,6 +77,10 @@ public final class EngineSnapshot implements AutoCloseable {
     try {
       if (table.present().isPresent()) {
         parts(table);
+        if (consistent && !tooOld) {
+          // A later DROP ends a pending quorum, and its part would then pass for confirmed.
+          replicated(table).ifPresent(this::readQuorums);
+        }
       } else if (table.storage() instanceof MemoryStorage) {
         held(table);
       }
@@ -138,18 +142,22 @@ public final class EngineSnapshot implements AutoCloseable {
 
   /**
    * Tells which parts {@code select_sequential_consistency} reads; empty unless the table is a
-   * replica. The first call of the supplier asks ZooKeeper.
+   * replica. The supplier asks ZooKeeper, unless the table was expected.
    */
   public Optional<Supplier<Predicate<PartName>>> confirmed(TableVersion table) {
     return replicated(table)
         .map(
             replica ->
                 () -> {
-                  if (!confirmed.containsKey(replica)) {
-                    confirmed.putIfAbsent(replica, quorums.confirmed(replica, version));
-                  }
+                  readQuorums(replica);
                   return confirmed.get(replica);
                 });
+  }
+
+  private void readQuorums(Table replica) {
+    if (!confirmed.containsKey(replica)) {
+      confirmed.putIfAbsent(replica, quorums.confirmed(replica, version));
+    }
   }
 
   /**

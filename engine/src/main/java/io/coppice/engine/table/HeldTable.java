@@ -50,6 +50,11 @@ public final class HeldTable implements AutoCloseable {
     return schema.definition();
   }
 
+  /** A number that grows with each ALTER that changes how the parts read. */
+  public long dataVersion() {
+    return schema.dataVersion();
+  }
+
   /** The parts and patch parts as they are stored. */
   public List<Part> storedParts() {
     return parts;

@@ -443,6 +443,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
   private void deliver(Branch branch, Block block) throws IOException {
     FeedingInsert insert = begin(branch.view, path, settings, options);
     branch.begun = Optional.of(new Delivery(this, branch, block.number(), insert));
+    insert.views().ifPresent(next -> next.committedTables = committedTables);
     insert.ofColumns(List.of()); // its rows are never known by their hash
     if (source.repeat() == FeedingInsert.Repeat.DROPPED) {
       insert.identify(token(branch, block));

@@ -83,10 +83,12 @@ public final class LookupFunctions {
     this.join = name.startsWith("join");
     requireCount(2, Integer.MAX_VALUE);
     Expression first = arguments.get(0).bare();
+    Optional<StoredObjects> bound =
+        first instanceof Literal.StringLiteral string
+            ? string.scope().map(StoredObjects.class::cast)
+            : Optional.empty();
     StoredObjects objects =
-        (first instanceof Literal.StringLiteral string
-                ? string.scope().map(StoredObjects.class::cast)
-                : Optional.<StoredObjects>empty())
+        bound
             .or(() -> around)
             .orElseThrow(
                 () ->
@@ -95,9 +97,11 @@ public final class LookupFunctions {
                         "function %s needs an open engine with %s",
                         name,
                         first.text()));
+    String table = first instanceof Expression.Identifier named ? named.name() : text(first);
     this.lookup =
-        objects.lookup(
-            first instanceof Expression.Identifier named ? named.name() : text(first), join);
+        bound.isPresent() && around.isPresent()
+            ? around.get().lookupBound(objects, table, join)
+            : objects.lookup(table, join);
     this.shape = lookup.shape();
   }
 
