@@ -83,11 +83,21 @@ final class FunctionRules {
     return Map.of(KEY.name(), new Literal.StringLiteral(rules));
   }
 
-  private static boolean plans(Context author, Query.Body query, String rules) {
-    Map<String, Literal> settings = new LinkedHashMap<>(author.settings());
+  /** The context for a stored expression, whose calls were corrected when it was made, or never. */
+  static Context ofStored(Context context) {
+    return under(context, CorrectedCalls.FORMER);
+  }
+
+  private static Context under(Context context, String rules) {
+    Map<String, Literal> settings = new LinkedHashMap<>(context.settings());
     settings.putAll(setting(rules));
+    return context.under(settings);
+  }
+
+  private static boolean plans(Context author, Query.Body query, String rules) {
+
     try {
-      StoredQueries.plan(author.under(settings).checkingView(), query);
+      StoredQueries.plan(under(author, rules).checkingView(), query);
       return true;
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);

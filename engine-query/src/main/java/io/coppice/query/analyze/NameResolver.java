@@ -71,7 +71,7 @@ public final class NameResolver {
   private final Map<String, Aliased> replaced = new HashMap<>();
 
   private boolean inReplacement;
-  private boolean keepsFormerCalls;
+
   private final Map<Identifier, Expression> constants = new HashMap<>();
   private final Map<String, Window> windows = new HashMap<>();
   private final Deque<String> within = new ArrayDeque<>();
@@ -107,15 +107,9 @@ public final class NameResolver {
     return this;
   }
 
-  /** For a stored expression, whose {@link CorrectedCalls} were written out when it was made. */
-  NameResolver ofStored() {
-    keepsFormerCalls = true;
-    return this;
-  }
-
   /** A call in a lambda waits for the lambda's function, which knows the parameters' types. */
   private Expression corrected(Expression resolved) {
-    return resolved instanceof FunctionCall call && bound.isEmpty() && !keepsFormerCalls
+    return resolved instanceof FunctionCall call && bound.isEmpty()
         ? FunctionRules.apply(call, source, subqueries)
         : resolved;
   }

@@ -171,13 +171,12 @@ final class ReadGuard {
       List<ColumnDefinition> columns,
       Relation relation,
       Analysis analysis) {
-    Context neutral = context.ofPolicy(TableName.of(path.get(0), path.get(1)));
+    Context neutral =
+        FunctionRules.ofStored(context.ofPolicy(TableName.of(path.get(0), path.get(1))));
     try {
       NameResolver names =
           new NameResolver(
-                  relation,
-                  analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))))
-              .ofStored();
+              relation, analysis.own(new Subqueries(neutral, QueryPlanner.ofSubqueries(neutral))));
       names.collect(condition);
       Expression policy = names.resolve(condition);
       if (!Conditions.compile(neutral, policy, relation.types())
