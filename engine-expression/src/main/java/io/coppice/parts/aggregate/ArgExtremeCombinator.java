@@ -68,8 +68,9 @@ final class ArgExtremeCombinator extends Combinator {
     return chosen;
   }
 
+  /** NULL and NaN lose, at any depth. */
   private int compare(Values x, int a, Values y, int b) {
-    return sign * Comparisons.compare(x, a, y, b, key);
+    return sign * Comparisons.compare(x, a, y, b, key, -sign);
   }
 
   /** Above 0 if a key is better than that of a group. */

@@ -177,8 +177,8 @@ final class KeyedFolds extends Aggregator {
       double y = Double.longBitsToDouble(b);
       return switch (fold) {
         case SUM -> Double.doubleToRawLongBits(x + y);
-        case LEAST -> y < x ? b : a;
-        case GREATEST -> y > x ? b : a;
+        case LEAST -> y < x || Double.isNaN(x) ? b : a;
+        case GREATEST -> y > x || Double.isNaN(x) ? b : a;
       };
     }
     int compared = signed[value] ? Long.compare(b, a) : Long.compareUnsigned(b, a);

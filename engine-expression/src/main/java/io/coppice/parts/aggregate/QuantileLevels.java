@@ -126,7 +126,9 @@ record QuantileLevels(
       OrderedValues values, RankSelection selection, long size, double rank) {
     long whole = (long) rank;
     double low = values.number(selection.at(whole - 1));
-    return whole == size ? low : low + (rank - whole) * (values.number(selection.at(whole)) - low);
+    return rank == (double) whole || Double.isInfinite(low)
+        ? low
+        : low + (rank - whole) * (values.number(selection.at(whole)) - low);
   }
 
   private static double between(
@@ -134,7 +136,8 @@ record QuantileLevels(
     double index = Math.max(0, Math.min(size - 1.0, level * (size - 1)));
     long left = (long) index;
     long right = left + 1;
-    if (right == size) {
+    if (index == (double) left) { // the neighbour may be missing, or infinite
+
       return values.number(selection.at(left));
     }
     return values.number(selection.at(left)) * (right - index)

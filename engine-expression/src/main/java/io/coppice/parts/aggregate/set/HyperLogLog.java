@@ -140,7 +140,7 @@ final class HyperLogLog {
     double raw = 0.7213 / (1 + 1.079 / buckets) * buckets * buckets / sum;
     double hashes = 1L << 32;
     double estimate = raw;
-    if (raw > hashes / 30) {
+    if (hashBits == 32 && raw > hashes / 30 && raw < hashes) { // many values share a hash
       estimate = -hashes * Math.log(1 - raw / hashes);
     } else if (counts[0] > 0) {
       double linear = buckets * (Math.log(buckets) - Math.log(counts[0]));

@@ -16,7 +16,7 @@ public final class NumberVectors {
 
   private NumberVectors() {}
 
-  /** The bits of values of up to eight bytes, those of negative zero as those of zero. */
+  /** The bits of values of up to eight bytes. */
   public static void bits(BatchColumn column, DataType type, int rows, long[] to) {
     Values values = column.values(type);
     if (values instanceof Values.Strings strings) {
@@ -26,10 +26,6 @@ public final class NumberVectors {
       return;
     }
     RawBytes.bits(values, type).buffer().read(0, to, rows);
-    long negativeZero = 1L << type.widthBytes() * 8 - 1;
-    for (int row = 0; type.isFloat() && row < rows; row++) {
-      to[row] = to[row] == negativeZero ? 0 : to[row];
-    }
   }
 
   /** Reads floats or integers as doubles. Integers pass through {@code spare}. */
