@@ -71,3 +71,22 @@ SELECT k FROM t WHERE k >= 19.99 AND k <= 19.99;
 -- 2
 -- 1
 -- 19.99
+-- case in_other_enum: IN does not take one name for another
+SELECT CAST('a' AS Enum('a' = 1, 'b' = 2)) IN (SELECT CAST('b' AS Enum('b' = 1, 'a' = 2)));
+SELECT CAST('a' AS Enum('a' = 1, 'b' = 2)) IN (SELECT CAST('a' AS Enum('a' = 1)));
+-- expect:
+-- error 70
+-- 1
+
+-- case in_nested_constant: the depth tells one member from a list of them
+CREATE TABLE t (a Array(UInt8), p Tuple(UInt8, UInt8), k UInt8) ORDER BY (a, p, k) SETTINGS index_granularity = 1;
+INSERT INTO t VALUES ([1], (1, 2), 3), ([2], (3, 4), 5);
+SELECT k FROM t WHERE (p, k) IN ((1, 2), 3);
+SELECT k FROM t WHERE (p, p) IN ((3, 4), (3, 4));
+SELECT k FROM t WHERE a IN [[2], [7]];
+SELECT k FROM t WHERE a NOT IN [[2], [7]];
+-- expect:
+-- 3
+-- 5
+-- 5
+-- 3

@@ -678,7 +678,7 @@ public final class ComparisonFunctions {
       for (int i = 0; i < tuple.elements().size(); i++) {
         members.addAll(equal.keys(values.elements.get(i), 0, tuple.elements().get(i).type(), type));
       }
-    } else if (bare instanceof ArrayType array && !type.isArray()) {
+    } else if (bare instanceof ArrayType array && arrayDepth(array) > arrayDepth(type)) {
       Values.Lists values = (Values.Lists) set;
       for (int i = values.offsets[0]; i < values.offsets[1]; i++) {
         members.addAll(
@@ -694,8 +694,20 @@ public final class ComparisonFunctions {
 
   /** Whether a constant tuple is one member rather than the list of them. */
   private static boolean matches(TupleType set, TupleType type) {
-    return set.elements().size() == type.elements().size()
-        && set.children().stream().noneMatch(DataType::isTuple)
-        && type.children().stream().noneMatch(DataType::isTuple);
+    return set.elements().size() == type.elements().size() && tupleDepth(set) == tupleDepth(type);
+  }
+
+  private static int tupleDepth(DataType type) {
+    return type.isTuple()
+        ? 1
+            + type.bare().children().stream()
+                .mapToInt(ComparisonFunctions::tupleDepth)
+                .max()
+                .orElse(0)
+        : 0;
+  }
+
+  private static int arrayDepth(DataType type) {
+    return type.storage() instanceof ArrayType array ? 1 + arrayDepth(array.element()) : 0;
   }
 }

@@ -212,6 +212,9 @@ public final class SetMembers {
     if (one instanceof Values.Strings text && from.isStringOrFixedString()) {
       return equalToText(text, from, to);
     }
+    if (from instanceof EnumType given && to instanceof EnumType wanted) {
+      requireSameNumber(((Values.Longs) one).get(0), given, wanted);
+    }
     if (to.isEnum() && (from.isNumber() || from.isEnum())) {
       return equalNumber(one, from.isEnum() ? PlainType.INT16 : from, PlainType.INT16);
     }
@@ -224,6 +227,20 @@ public final class SetMembers {
       return converted;
     }
     return converted.filter(value -> same(value, to, one, from));
+  }
+
+  /** Enums are matched by their numbers, so a name must not have two. */
+  private static void requireSameNumber(long number, EnumType from, EnumType to) {
+    for (EnumType.Entry own : from.entries()) {
+      if (own.value() == number
+          && to.entries().stream()
+              .anyMatch(other -> other.name().equals(own.name()) && other.value() != number)) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_CONVERT_TYPE,
+            "the two sides of IN give the element '%s' different numbers; convert one to String",
+            own.name());
+      }
+    }
   }
 
   private boolean isBefore1970(Values time, DataType type) {

@@ -124,4 +124,13 @@ public record FillAxis(
     }
     return next;
   }
+
+  /** The other value if the column would store this one as that, and else this one. */
+  Number snapped(Number value, Number other) {
+    return value instanceof Double real
+            && other != null
+            && rounded(real, type) == other.doubleValue()
+        ? other
+        : value;
+  }
 }

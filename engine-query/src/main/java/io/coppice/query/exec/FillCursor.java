@@ -54,6 +54,9 @@ final class FillCursor {
 
   /** Goes on to fill the gap before a row. */
   void aim(Number[] key) {
+    if (!finite(at[0]) && key[0] != null) { // no step leads on from an infinity
+      at[0] = key[0];
+    }
     goal = key;
     gaps++;
     reached = false;
@@ -133,7 +136,7 @@ final class FillCursor {
     int column = moving();
     if (column < 0
         || !finite(at[column])
-        || !finite(goal[column])
+        || (!finite(goal[column]) && bounds[column] == null)
         || !notBehindGoal(column, at[column])
         || !inside(column, at[column])) {
       return false;
@@ -150,7 +153,8 @@ final class FillCursor {
         return true;
       }
     }
-    Number next = axes.get(column).next(at[column]);
+    FillAxis axis = axes.get(column);
+    Number next = axis.snapped(axis.snapped(axis.next(at[column]), goal[column]), bounds[column]);
     if (!notBehindGoal(column, next) || !inside(column, next)) {
       return false;
     }

@@ -195,6 +195,9 @@ public final class FillRows extends BlockRows {
     Number[] key = new Number[spec.axes().size()];
     for (int i = 0; i < key.length; i++) {
       key[i] = FillAxis.read(inputAxes.get(i), row, spec.axes().get(i).type());
+      if (key[i] instanceof Double real) { // NaN is sorted beside NULL, and -0.0 as 0
+        key[i] = real.isNaN() ? null : Double.valueOf(real + 0.0);
+      }
     }
     return key;
   }

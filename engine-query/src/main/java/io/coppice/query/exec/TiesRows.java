@@ -1,8 +1,9 @@
 package io.coppice.query.exec;
 
-import io.coppice.expression.keys.RowEquality;
+import io.coppice.expression.compare.Comparisons;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
@@ -75,7 +76,8 @@ public final class TiesRows extends PickRows {
   private boolean equalsLast(List<Values> values, int row) {
     boolean equal = last != null;
     for (int i = 0; equal && i < keys.length; i++) {
-      equal = RowEquality.equal(last.get(i), 0, values.get(i), values.get(i).at(row));
+      DataType type = from.columns().get(keys[i]).type();
+      equal = Comparisons.compare(last.get(i), 0, values.get(i), row, type) == 0;
     }
     return equal;
   }
