@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -62,6 +63,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
  */
 public final class FinalRead implements BatchStream {
   private static final int BLOCK_ROWS = 1 << 14;
+  private static final Set<String> COMPARISONS =
+      Set.of("equals", "notEquals", "less", "greater", "lessOrEquals", "greaterOrEquals");
 
   private final PartStreams parts;
   private final BufferAllocator allocator;
@@ -283,7 +286,28 @@ public final class FinalRead implements BatchStream {
    * looked at before they are merged.
    */
   public static boolean byKey(TableDefinition table, Expression condition) {
-    return Effects.isRepeatable(condition) && ofKeyColumns(table, condition);
+    // A rollup rounds times, so it joins rows that share only their path.
+    return Effects.isRepeatable(condition)
+        && ofKeyColumns(table, condition)
+        && (table.kind() != MergingKind.GRAPHITE
+            || typesIn(table, condition).allMatch(type -> type.bare().isStringOrFixedString()));
+  }
+
+  private static Stream<DataType> typesIn(TableDefinition table, Expression expression) {
+    return TableDependencies.of(table).named(List.of(expression)).stream()
+        .flatMap(name -> table.column(name).stream())
+        .map(ColumnDefinition::type);
+  }
+
+  /** Whether an expression may tell 0 from -0, or two NaNs apart, which are one key. */
+  private static boolean seesFloatBits(TableDefinition table, Expression expression) {
+    if (expression instanceof Expression.Identifier) {
+      return typesIn(table, expression).anyMatch(type -> type.contains(DataType::isFloat));
+    }
+    boolean compares = expression instanceof FunctionCall call && COMPARISONS.contains(call.name());
+    return expression.children().stream()
+        .filter(child -> !(compares && child.bare() instanceof Expression.Identifier))
+        .anyMatch(child -> seesFloatBits(table, child));
   }
 
   private static boolean ofKeyColumns(TableDefinition table, Expression condition) {
@@ -295,7 +319,7 @@ public final class FinalRead implements BatchStream {
         keys.add(column.name());
       }
     }
-    return !asked.isEmpty() && keys.containsAll(asked);
+    return !asked.isEmpty() && keys.containsAll(asked) && !seesFloatBits(table, condition);
   }
 
   /** The batches of a part as chunks, trimmed to the range. */

@@ -37,6 +37,11 @@ final class SummedColumns {
     this.allocator = allocator;
     table.engineArguments().forEach(a -> a.collectNames(named));
     keys.addAll(TableDependencies.of(table).keyColumns());
+    // FINAL may read virtual columns, which must not decide whether a row stays.
+    columns.stream()
+        .map(ColumnDefinition::name)
+        .filter(name -> name.startsWith("_") && table.column(name).isEmpty())
+        .forEach(keys::add);
   }
 
   static List<FoldedColumn> of(

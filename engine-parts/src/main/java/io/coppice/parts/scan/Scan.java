@@ -18,6 +18,7 @@ import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
@@ -281,7 +282,7 @@ public final class Scan {
   /**
    * Leaves out granules in which no row can fulfil an expression, as the primary key alone tells;
    * other rows for which it is not true come all the same. So no row is left out without all that
-   * have the same key.
+   * have the same key. A GraphiteMergeTree ignores it, because a rollup joins different keys.
    */
   public Scan nearKey(Expression condition) {
     return with(w -> w.keyFilter = both(w.keyFilter, condition));
@@ -897,7 +898,7 @@ public final class Scan {
                   child)
               : Pruning.NONE;
       Optional<Expression> ofKey = wishes.keyFilter.map(now::fixed).flatMap(forIndexes);
-      if (ofKey.isPresent()) {
+      if (ofKey.isPresent() && wishes.table.orElseThrow().kind() != MergingKind.GRAPHITE) {
         choice = choice.and(planner.keyPruning(ofKey.get(), wishes.marks, child));
       }
       Pruning chosen = wishes.granules.map(Pruning::fixed).orElse(choice);

@@ -59,6 +59,15 @@ class ConfiguredTablesTest {
       assertThat(text(session, points + " FINAL")).isEqualTo(expected);
       run(session, "OPTIMIZE TABLE points FINAL");
       assertThat(text(session, points)).isEqualTo(expected);
+      // A condition sees the rounded time, also where a part has the exact one.
+      run(session, "SYSTEM STOP MERGES points");
+      run(
+          session,
+          "INSERT INTO points SETTINGS optimize_on_insert = 0 VALUES ('fan', 1, 1577836820, 1)");
+      assertThat(text(session, points + " FINAL WHERE Path = 'fan' AND Time = 1577836800"))
+          .isEqualTo("[('fan',5,1577836800)]");
+      assertThat(text(session, points + " FINAL WHERE Path = 'fan' AND Time > 1577836800"))
+          .isEqualTo("[]");
     }
   }
 
