@@ -195,7 +195,12 @@ final class ProjectionCompiler {
     TypedExpression compiled = compiler.compile(Projection.normal(expression));
     inputs.addAll(compiled.columns());
     values.add(new Projection.Value(name, Projection.normal(expression), compiled));
-    DataType type = parent.column(name).map(ColumnDefinition::type).orElse(compiled.declaredType());
+    DataType type =
+        parent
+            .column(name)
+            .filter(any -> expression instanceof Identifier)
+            .map(ColumnDefinition::type)
+            .orElse(compiled.declaredType());
     columns.add(ColumnDefinition.of(name, type));
   }
 

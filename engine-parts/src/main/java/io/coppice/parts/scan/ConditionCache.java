@@ -8,6 +8,7 @@ import io.coppice.expression.call.AddedFunctions;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -25,8 +26,30 @@ public final class ConditionCache {
 
   private static final int MAX_CHARS = 1 << 16;
 
-  /** The text has all besides the part that the answer depends on. */
-  private record Key(Object part, String condition) {}
+  /** About the heap that a syntax tree takes for each character of its text. */
+  private static final int BYTES_PER_CHAR = 12;
+
+  /**
+   * Everything besides the part that the answer depends on. A compiled expression would keep its
+   * statement in memory.
+   *
+   * @param functions the generation of the added functions
+   * @param hash of the expression, which is too large to hash for each part
+   */
+  private record Condition(
+      Expression expression,
+      List<DataType> types,
+      ZoneId zone,
+      long functions,
+      int sizeBytes,
+      int hash) {
+    @Override
+    public int hashCode() {
+      return hash;
+    }
+  }
+
+  private record Key(Object part, Condition condition) {}
 
   private final Cache<Key, EmptyGranules> entries;
 
@@ -37,7 +60,7 @@ public final class ConditionCache {
             .maximumWeight(limitBytes)
             .weigher(
                 (Key key, EmptyGranules granules) ->
-                    256 + 2 * key.condition().length() + granules.count / 4)
+                    256 + key.condition().sizeBytes() + granules.count / 4)
             .executor(Runnable::run)
             .build();
   }
@@ -47,24 +70,33 @@ public final class ConditionCache {
     entries.invalidateAll();
   }
 
-  /** The entries of a condition; empty if its answer may change or is not told by its text. */
+  /** The entries of a condition; empty if its answer may change. */
   Optional<Entries> of(Expression condition, List<ColumnPlan> columns, ZoneId zone) {
-    // Constants are folded under their text, so today() must not be among them.
     if (!Effects.isDeterministic(condition) || !isSelfContained(condition)) {
       return Optional.empty();
     }
-    StringBuilder text =
-        new StringBuilder(zone.getId()).append('\n').append(AddedFunctions.generation());
-    columns.forEach(column -> text.append('\n').append(column.type().text()));
-    text.append('\n').append(condition.text());
-    return text.length() > MAX_CHARS
-        ? Optional.empty()
-        : Optional.of(new Entries(text.toString(), columns));
+    int chars = condition.text().length();
+    if (chars > MAX_CHARS) {
+      return Optional.empty();
+    }
+    List<DataType> types = columns.stream().map(ColumnPlan::type).toList();
+    Condition key =
+        new Condition(
+            condition,
+            types,
+            zone,
+            AddedFunctions.generation(),
+            BYTES_PER_CHAR * chars,
+            condition.hashCode());
+    return Optional.of(new Entries(key, columns));
   }
 
-  /** Whether an expression has no subquery or set, whose rows its text does not show. */
+  /** Whether an expression is bound to no subquery, set or dictionary. */
   private static boolean isSelfContained(Expression expression) {
     Expression bare = expression.bare();
+    if (bare instanceof Literal.StringLiteral string) {
+      return string.scope().isEmpty();
+    }
     boolean known =
         bare instanceof Expression.FunctionCall
             || bare instanceof Literal
@@ -75,10 +107,10 @@ public final class ConditionCache {
 
   /** One condition's entries. */
   final class Entries {
-    private final String condition;
+    private final Condition condition;
     private final List<ColumnPlan> columns;
 
-    private Entries(String condition, List<ColumnPlan> columns) {
+    private Entries(Condition condition, List<ColumnPlan> columns) {
       this.condition = condition;
       this.columns = columns;
     }

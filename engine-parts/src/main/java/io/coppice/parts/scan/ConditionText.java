@@ -105,7 +105,7 @@ final class ConditionText {
   private record Side(int key, String text, Expression over, boolean chained) {}
 
   private final KeySpace space;
-  private final List<String> texts;
+  private final List<Expression> forms;
   private final PredicateBinder binder;
   private final FilterCompiler compiler;
   private final FilterCompiler overKeys;
@@ -122,7 +122,7 @@ final class ConditionText {
     this.binder = binder;
     this.compiler = binder.compiler();
     this.overKeys = space.compiler();
-    this.texts = space.expressions().stream().map(KeyCondition::written).toList();
+    this.forms = space.expressions().stream().map(KeyCondition::written).toList();
     Term root = term(filter, false);
     this.text = root.unknown() ? TRUE : root.text();
   }
@@ -148,7 +148,7 @@ final class ConditionText {
     }
     Set<Integer> used = new TreeSet<>();
     atoms.forEach(atom -> used.addAll(keysOf(atom)));
-    return used.stream().map(key -> KeyCondition.plain(space.expressions().get(key))).toList();
+    return used.stream().map(key -> KeyCondition.nameOf(space.expressions().get(key))).toList();
   }
 
   private List<Integer> keysOf(Term atom) {
@@ -280,8 +280,8 @@ final class ConditionText {
   /** A key, or a function of one whose order may be the key's. */
   private Optional<Side> side(Expression given) {
     Expression expression = given.bare();
-    String wanted = KeyCondition.plain(expression);
-    int key = texts.indexOf(wanted);
+    Expression wanted = KeyCondition.plain(expression);
+    int key = forms.indexOf(wanted);
     if (key >= 0) {
       return Optional.of(new Side(key, printed(key), Identifier.of(KeySpace.name(key)), false));
     }
@@ -323,7 +323,7 @@ final class ConditionText {
   }
 
   private String printed(int key) {
-    return KeyCondition.plain(space.expressions().get(key));
+    return KeyCondition.nameOf(space.expressions().get(key));
   }
 
   private Term compared(Comparison op, Expression given, Expression constant) {
@@ -399,7 +399,7 @@ final class ConditionText {
     }
     List<Expression> sides =
         PredicateBinder.isTuple(in.subject()) ? in.subject().children() : List.of(in.subject());
-    Set<String> distinct = new HashSet<>();
+    Set<Expression> distinct = new HashSet<>();
     elements.orElse(List.of()).stream()
         .filter(element -> !(element.bare() instanceof Literal.NullLiteral))
         .forEach(element -> distinct.add(KeyCondition.plain(element)));

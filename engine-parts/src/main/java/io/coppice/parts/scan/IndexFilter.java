@@ -58,7 +58,7 @@ final class IndexFilter {
   }
 
   private final KeySpace space;
-  private final List<String> texts;
+  private final List<Expression> forms;
   private final PredicateBinder binder;
   private final FilterCompiler compiler;
   private final TableDefinition table;
@@ -70,7 +70,7 @@ final class IndexFilter {
    */
   IndexFilter(Predicate filter, KeySpace space, PredicateBinder binder, TableDefinition table) {
     this.space = space;
-    this.texts = space.expressions().stream().map(KeyCondition::plain).toList();
+    this.forms = space.expressions().stream().map(KeyCondition::plain).toList();
     this.binder = binder;
     this.compiler = binder.compiler();
     this.table = table;
@@ -96,7 +96,7 @@ final class IndexFilter {
   }
 
   private Optional<Integer> index(Expression expression) {
-    return Optional.of(texts.indexOf(KeyCondition.plain(expression))).filter(at -> at >= 0);
+    return Optional.of(forms.indexOf(KeyCondition.plain(expression))).filter(at -> at >= 0);
   }
 
   private BlockCondition<Bound> ofSubject(OnSubject test) {

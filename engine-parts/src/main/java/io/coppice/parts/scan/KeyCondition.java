@@ -9,6 +9,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.TypedExpression;
@@ -70,7 +71,7 @@ final class KeyCondition {
   private static final int FAILED = 3;
 
   private final KeySpace space;
-  private final List<String> texts;
+  private final List<Expression> forms;
   private final Set<String> keyColumns = new HashSet<>();
   private final PredicateBinder binder;
   private final FilterCompiler compiler;
@@ -140,15 +141,23 @@ final class KeyCondition {
     this.binder = binder;
     this.compiler = binder.compiler();
     this.overKeys = space.compiler();
-    this.texts = space.expressions().stream().map(KeyCondition::written).toList();
+    this.forms = space.expressions().stream().map(KeyCondition::written).toList();
     space.expressions().forEach(key -> key.collectNames(keyColumns));
     this.root = BlockCondition.of(filter, this::leaf);
     this.unknown = root.useless();
   }
 
-  /** The text of an expression however it was written: {@code a + 1} is {@code plus(a, 1)}. */
-  static String plain(Expression given) {
-    return withoutOperators(given).text();
+  /** The structure by which keys are matched: {@code (a + 1)} equals {@code plus(a, 1)}. */
+  static Expression plain(Expression given) {
+    Expression expression = ExpressionRewriter.withChildren(given.bare(), KeyCondition::plain);
+    return expression instanceof FunctionCall call && call.operator()
+        ? new FunctionCall(call.name(), call.parameters(), call.arguments(), false)
+        : expression;
+  }
+
+  /** The name of a key in a plan or a batch. */
+  static String nameOf(Expression key) {
+    return withoutOperators(key).text();
   }
 
   private static Expression withoutOperators(Expression given) {
@@ -163,10 +172,10 @@ final class KeyCondition {
   }
 
   /**
-   * The text of a key as a filter has it. Partition keys have moduloLegacy for %: of another type,
-   * and with the same values as long as that is wide enough for every remainder.
+   * The structure of a key as a filter has it. Partition keys have moduloLegacy for %: of another
+   * type, and with the same values as long as that is wide enough for every remainder.
    */
-  static String written(Expression key) {
+  static Expression written(Expression key) {
     boolean remainder =
         key.bare() instanceof FunctionCall call
             && call.name().equals("moduloLegacy")
@@ -392,10 +401,10 @@ final class KeyCondition {
   /** The expression with the space's expressions replaced by their names. */
   private Expression rewrite(Expression given) {
     Expression expression = given.bare();
-    int key = texts.indexOf(plain(expression));
+    int key = forms.indexOf(plain(expression));
     if (key >= 0) {
       Expression name = Identifier.of(KeySpace.name(key));
-      boolean legacy = !texts.get(key).equals(plain(space.expressions().get(key)));
+      boolean legacy = !forms.get(key).equals(plain(space.expressions().get(key)));
       return legacy
           ? compiler.compile(expression).map(e -> cast(name, e.type())).orElse(expression)
           : name;
@@ -407,9 +416,9 @@ final class KeyCondition {
 
   /** The key that has the values of an expression. */
   private Optional<Integer> key(Expression expression) {
-    String text = plain(expression);
-    return Optional.of(texts.indexOf(text))
-        .filter(key -> key >= 0 && plain(space.expressions().get(key)).equals(text));
+    Expression form = plain(expression);
+    return Optional.of(forms.indexOf(form))
+        .filter(key -> key >= 0 && plain(space.expressions().get(key)).equals(form));
   }
 
   /** A comparison of a column, where key {@code index} is a function of that column alone. */

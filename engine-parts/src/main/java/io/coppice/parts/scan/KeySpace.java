@@ -13,7 +13,7 @@ import java.util.Map;
  * Expressions whose values a part tells in rows: a primary index, the bounds of minmax files or
  * indexes, a partition's value.
  *
- * @param expressions as the table has them; a filter is searched for their texts
+ * @param expressions as the table has them; a filter is searched for their structure
  * @param types of the expressions
  * @param operators of the types
  * @param descending per expression, whether rows go down

@@ -1,6 +1,7 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.bytes.ByteReader;
+import io.coppice.base.check.Internal;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
@@ -59,7 +60,13 @@ public record PartSummaries(List<FieldVector> vectors, int parts) {
 
   /** The name of the column of an element of the partition key; equal for equal expressions. */
   public static String element(Expression expression) {
-    return KeyCondition.plain(expression);
+    return KeyCondition.nameOf(expression);
+  }
+
+  /** Whether an expression has the structure of an element of the partition key. */
+  @Internal
+  public static boolean matches(Expression element, Expression expression) {
+    return KeyCondition.plain(element).equals(KeyCondition.plain(expression));
   }
 
   /** The columns that parts of a table may have here, by name. */

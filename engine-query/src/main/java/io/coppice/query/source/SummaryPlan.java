@@ -72,15 +72,14 @@ public final class SummaryPlan {
     }
     TableDefinition definition = table.definition();
     Map<String, DataType> types = PartSummaries.types(definition);
-    Set<String> known = new LinkedHashSet<>(types.keySet());
-    definition.storedColumns().forEach(column -> known.remove(column.name()));
+    Set<String> virtual = new LinkedHashSet<>(types.keySet());
+    definition.columns().forEach(column -> virtual.remove(column.name()));
     List<Expression> elements =
         definition.partitionKey().stream()
             .filter(key -> context.computesAsStored(key, table.types()))
             .filter(key -> types.containsKey(PartSummaries.element(key)))
             .toList();
-    elements.forEach(key -> known.add(PartSummaries.element(key)));
-    Rewriting rewriting = new Rewriting(elements, known);
+    Rewriting rewriting = new Rewriting(elements, virtual);
     ExpressionCompiler before = context.compiler(table.types());
     ExpressionCompiler after = context.compiler(types);
     List<Expression> newKeys = new ArrayList<>();
@@ -135,15 +134,18 @@ public final class SummaryPlan {
   }
 
   /** Makes expressions over rows ones over parts. */
-  private record Rewriting(List<Expression> elements, Set<String> known) {
+  private record Rewriting(List<Expression> elements, Set<String> virtual) {
     Optional<Expression> of(Expression expression) {
       if (expression instanceof Literal) {
         return Optional.of(expression);
       }
-      String name = PartSummaries.element(expression);
-      boolean element = elements.stream().anyMatch(key -> PartSummaries.element(key).equals(name));
-      if (element || expression instanceof Identifier && known.contains(name)) {
-        return Optional.of(Identifier.of(name));
+      for (Expression key : elements) {
+        if (PartSummaries.matches(key, expression)) {
+          return Optional.of(Identifier.of(PartSummaries.element(key)));
+        }
+      }
+      if (expression instanceof Identifier column && virtual.contains(column.name())) {
+        return Optional.of(column);
       }
       if (!(expression instanceof FunctionCall call)
           || call.arguments().isEmpty()
