@@ -22,7 +22,10 @@ import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.Trees;
+import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.math.MathContext;
+import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -132,8 +135,11 @@ final class FillAnalyzer {
     if (!(time || type.isNumber()) || type == PlainType.BOOL || type == PlainType.BFLOAT16) {
       throw invalid("only numbers, dates and times are filled, and no " + type.text());
     }
-    Number from = fill.from().map(bound -> bound(bound, type, time)).orElse(null);
-    Number to = fill.to().map(bound -> bound(bound, type, time)).orElse(null);
+    Number from =
+        fill.from().map(bound -> bound(bound, type, time, RoundingMode.DOWN)).orElse(null);
+    // TO is exclusive, so the last value before it must stay before it.
+    RoundingMode onward = direction > 0 ? RoundingMode.CEILING : RoundingMode.FLOOR;
+    Number to = fill.to().map(bound -> bound(bound, type, time, onward)).orElse(null);
     if (fill.from().isPresent() && fill.staleness().isPresent()) {
       throw invalid("FROM and STALENESS exclude each other");
     }
@@ -159,7 +165,7 @@ final class FillAnalyzer {
     return context.compiler(Map.of()).typeOf(constant).bare();
   }
 
-  private Number bound(Expression constant, DataType type, boolean time) {
+  private Number bound(Expression constant, DataType type, boolean time, RoundingMode rounding) {
     DataType given = typeOf(constant);
     boolean fits =
         time
@@ -170,8 +176,31 @@ final class FillAnalyzer {
     if (!fits) {
       throw invalid("a bound of type " + given.text() + " does not fit the type " + type.text());
     }
-    // The bound of an integer may lie outside its type.
-    return value(constant, type.isIntegerOrBool() ? given : type);
+    return type.isFloat() || time && given.isIntegerOrBool()
+        ? value(constant, type)
+        : units(constant, type).setScale(0, rounding).toBigInteger();
+  }
+
+  /** A constant in the units that a type stores. It may lie outside the type. */
+  private BigDecimal units(Expression constant, DataType type) {
+    DataType given = typeOf(constant);
+    Number value = value(constant, given);
+    if (value == null || !Double.isFinite(value.doubleValue())) {
+      throw invalid(constant.text() + " is no finite number");
+    }
+    BigDecimal exact =
+        value instanceof BigInteger whole
+            ? new BigDecimal(whole, scale(given))
+            : BigDecimal.valueOf(value.doubleValue())
+                .round(given == PlainType.FLOAT64 ? MathContext.DECIMAL64 : MathContext.DECIMAL32);
+    return exact.movePointRight(scale(type));
+  }
+
+  private static int scale(DataType type) {
+    if (type instanceof DataType.DecimalType decimal) {
+      return decimal.scale();
+    }
+    return type instanceof DataType.DateTime64Type precise ? precise.scale() : 0;
   }
 
   private Number value(Expression constant, DataType type) {
@@ -207,8 +236,14 @@ final class FillAnalyzer {
                   && unit.compareTo(DataType.IntervalType.Unit.HOUR) <= 0;
       return even ? evenSteps(size, unit, type) : byInterval(size, type);
     }
-    return new FillAxis.Stride(
-        value(size, whole ? given : type.isFloat() ? PlainType.FLOAT64 : type));
+    if (type.isFloat()) {
+      return new FillAxis.Stride(value(size, PlainType.FLOAT64));
+    }
+    BigDecimal units = units(size, type);
+    if (units.stripTrailingZeros().scale() > 0) {
+      throw invalid("the step " + size.text() + " has more decimal places than " + type.text());
+    }
+    return new FillAxis.Stride(units.toBigInteger());
   }
 
   /** Steps of a unit that has the same length at any time. */
@@ -221,10 +256,10 @@ final class FillAnalyzer {
           case WEEK -> 7;
           default -> 1;
         };
-    int scale = type instanceof DataType.DateTime64Type precise ? precise.scale() : 0;
+
     BigInteger count = (BigInteger) value(interval, PlainType.INT64);
     return new FillAxis.Stride(
-        count.multiply(BigInteger.valueOf(units)).multiply(BigInteger.TEN.pow(scale)));
+        count.multiply(BigInteger.valueOf(units)).multiply(BigInteger.TEN.pow(scale(type))));
   }
 
   private UnaryOperator<Number> byInterval(Expression interval, DataType type) {
