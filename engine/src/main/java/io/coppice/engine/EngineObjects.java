@@ -277,9 +277,10 @@ public final class EngineObjects {
     if (!LOOKUP.matcher(text).find() && functions.keySet().stream().noneMatch(text::contains)) {
       return statement;
     }
+    // Inner calls are replaced first, so the lambdas around them need a pass of their own.
     Statement expanded =
         Parser.replacingCalls(
-            statement,
+            Parser.replacingCalls(statement, call -> written.withoutCapture(call).orElse(call)),
             call ->
                 written
                     .expanded(call)

@@ -360,8 +360,8 @@ public final class ExpressionCompiler {
     Optional<Expression> body =
         surroundings
             .objects()
-            .filter(any -> entry == null)
-            .flatMap(objects -> new SqlFunctions(objects).expanded(call));
+            .map(SqlFunctions::new)
+            .flatMap(all -> entry == null ? all.expanded(call) : all.withoutCapture(call));
     if (body.isPresent()) {
       return compile(body.get());
     }

@@ -6,7 +6,9 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
@@ -59,9 +61,78 @@ public final class SqlFunctions {
 
   /**
    * The body of the function with the arguments for its parameters; empty if it is no SQL function.
+   * Any other call is given as {@link #withoutCapture} changes it, if that does.
    */
   public Optional<Expression> expanded(FunctionCall call) {
-    return objects.function(call.name()).map(definition -> expanded(call, definition, 0));
+    return objects
+        .function(call.name())
+        .map(definition -> expanded(call, definition, 0))
+        .or(() -> withoutCapture(call));
+  }
+
+  /**
+   * A call with other parameters for its lambda, if they would capture a name in the body of an SQL
+   * function.
+   */
+  public Optional<Expression> withoutCapture(FunctionCall call) {
+    if (call.arguments().isEmpty()
+        || !(call.arguments().get(0).bare() instanceof Expression.Lambda lambda)) {
+      return Optional.empty();
+    }
+    Set<String> free = new HashSet<>();
+    collectFreeNames(lambda, free, new HashSet<>());
+    if (lambda.parameters().stream().noneMatch(free::contains)) {
+      return Optional.empty();
+    }
+    List<Expression> arguments = new ArrayList<>(call.arguments());
+    arguments.set(0, renamed(lambda, free));
+    return Optional.of(
+        new FunctionCall(call.name(), call.parameters(), arguments, call.operator()));
+  }
+
+  /** A lambda whose parameters are none of some names, also in its subqueries. */
+  private Expression renamed(Expression.Lambda lambda, Set<String> taken) {
+    String text = lambda.text();
+    Map<String, String> names = new HashMap<>();
+    for (String parameter : lambda.parameters()) {
+      String free = parameter;
+      while (taken.contains(free) || text.contains(free) || names.containsValue(free)) {
+        free += "_";
+      }
+      names.put(parameter, free);
+    }
+    Expression body =
+        new QueryRewriter() {
+          @Override
+          public Expression expression(Expression part, NameScope scope) {
+            if (part instanceof Expression.Identifier name
+                && names.containsKey(name.parts().get(0))
+                && !scope.binds(name)) {
+              List<String> parts = new ArrayList<>(name.parts());
+              parts.set(0, names.get(parts.get(0)));
+              return new Expression.Identifier(parts);
+            }
+            return super.expression(part, scope);
+          }
+        }.expression(lambda.body(), NameScope.of(tables));
+    return new Expression.Lambda(lambda.parameters().stream().map(names::get).toList(), body);
+  }
+
+  /** Collects the names that the SQL functions in an expression use beside their parameters. */
+  private void collectFreeNames(Expression part, Set<String> names, Set<String> seenFunctions) {
+    if (part instanceof FunctionCall call && seenFunctions.add(call.name())) {
+      objects
+          .function(call.name())
+          .ifPresent(
+              definition -> {
+                ExpressionRewriter.freeNames(definition)
+                    .forEach(name -> names.add(name.parts().get(0)));
+                collectFreeNames(definition, names, seenFunctions);
+              });
+    }
+    for (Expression child : part.children()) {
+      collectFreeNames(child, names, seenFunctions);
+    }
   }
 
   private Expression expanded(FunctionCall call, Expression.Lambda definition, int depth) {
@@ -221,6 +292,7 @@ public final class SqlFunctions {
     Set<String> taken = new HashSet<>();
     values.values().forEach(value -> value.collectNames(taken));
     lambda.collectNames(taken);
+    collectFreeNames(lambda, taken, new HashSet<>());
     List.copyOf(taken).forEach(name -> taken.add(name.split("\\.", 2)[0]));
     Map<String, Expression> inner = new HashMap<>(values);
     List<String> parameters = new ArrayList<>();

@@ -24,7 +24,7 @@ final class Correlations {
   private final QueryPlanner planner;
   private final Analysis analysis;
   private final Relation scope;
-  private final Map<Subquery, CorrelatedSubquery> all = new LinkedHashMap<>();
+  private final Map<Expression, CorrelatedSubquery> all = new LinkedHashMap<>();
 
   Correlations(Context context, QueryPlanner planner, Analysis analysis, Relation scope) {
     this.context = context;
@@ -34,12 +34,13 @@ final class Correlations {
   }
 
   /** The column of a subquery that has been added. */
-  Optional<Expression> known(Subquery subquery) {
-    return Optional.ofNullable(all.get(subquery)).map(CorrelatedSubquery::column);
+  Optional<Expression> known(Subquery subquery, List<String> hidden) {
+    return Optional.ofNullable(all.get(Subqueries.key(subquery, hidden)))
+        .map(CorrelatedSubquery::column);
   }
 
   /** Adds a subquery, and returns its column. */
-  Expression add(Subquery subquery, NameResolver outer) throws IOException {
+  Expression add(Subquery subquery, List<String> hidden, NameResolver outer) throws IOException {
     if (!(subquery.body() instanceof Select select)) {
       throw OuterNames.refused("with UNION, INTERSECT or EXCEPT");
     }
@@ -68,12 +69,17 @@ final class Correlations {
                       return standIn;
                     });
     QueryPlanner inner =
-        planner.with(select.with()).inside(outer.refusing("in FROM or two levels down"));
+        planner
+            .hiding(hidden)
+            .with(select.with())
+            .inside(outer.refusing("in FROM or two levels down"));
     CorrelatedSubquery.Body body =
         new SelectAnalyzer(context, inner, select, analysis)
             .correlated(collecting, subquery.exists());
-    all.put(subquery, new CorrelatedSubquery(context, name, body, values, scope.types()));
-    return all.get(subquery).column();
+    all.put(
+        Subqueries.key(subquery, hidden),
+        new CorrelatedSubquery(context, name, body, values, scope.types()));
+    return all.get(Subqueries.key(subquery, hidden)).column();
   }
 
   boolean isEmpty() {

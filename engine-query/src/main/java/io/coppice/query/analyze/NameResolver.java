@@ -16,6 +16,8 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Window;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
@@ -43,11 +45,14 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -78,6 +83,12 @@ public final class NameResolver {
 
   /** Parameters of the lambdas around what is resolved, and the names they get. */
   private final Map<String, String> bound = new HashMap<>();
+
+  /** The aliases that hold only in the lambda that gives them. */
+  private final Set<String> localAliases = new HashSet<>();
+
+  /** The parameters of the APPLY around a subquery. */
+  private final Map<Expression, List<String>> appliedParameters = new IdentityHashMap<>(1);
 
   private OuterNames outer = OuterNames.NONE;
   private Optional<Correlations> correlations = Optional.empty();
@@ -138,7 +149,7 @@ public final class NameResolver {
   Optional<Expression> own(Identifier identifier) {
     Set<String> used = new HashSet<>(Set.of(identifier.name()));
     aliases.getOrDefault(identifier.name(), identifier).collectNames(used);
-    if (used.stream().anyMatch(name -> bound.containsKey(name.split("\\.", 2)[0]))) {
+    if (used.stream().anyMatch(name -> isOfLambda(name.split("\\.", 2)[0]))) {
       throw OuterNames.refused("with the parameter of a lambda");
     }
     if (knows(identifier)) {
@@ -162,9 +173,53 @@ public final class NameResolver {
     };
   }
 
-  private Expression subquery(Subquery subquery) {
+  private boolean isOfLambda(String name) {
+    return bound.containsKey(name) || !bound.isEmpty() && localAliases.contains(name);
+  }
+
+  /** Whether a column or an alias of this SELECT hides the value that a WITH gives a name. */
+  private boolean hidesValue(String name) {
+    Expression value = subqueries.values().get(name);
+    return value != null && !value.equals(aliases.get(name)) && knows(Identifier.of(name));
+  }
+
+  /** Resolves a subquery, given those of its names that a lambda or this SELECT hides. */
+  private Expression scoped(Subquery subquery, Function<List<String>, Expression> resolver) {
+    Set<String> around = Set.copyOf(bound.keySet());
+    appliedParameters
+        .getOrDefault(subquery, List.of())
+        .forEach(name -> bound.putIfAbsent(name, name));
+    try {
+      List<String> hidden =
+          bound.isEmpty() && subqueries.values().isEmpty()
+              ? List.of()
+              : firstParts(subquery).stream()
+                  .filter(name -> isOfLambda(name) || hidesValue(name))
+                  .toList();
+      return subqueries.hiding(hidden, () -> resolver.apply(hidden));
+    } finally {
+      bound.keySet().retainAll(around);
+    }
+  }
+
+  /** The first parts of all names in a subquery, sorted. */
+  private static Set<String> firstParts(Subquery subquery) {
+    Set<String> names = new TreeSet<>();
+    new QueryRewriter() {
+      @Override
+      public Expression expression(Expression part, NameScope scope) {
+        if (part instanceof Identifier name) {
+          names.add(name.parts().get(0));
+        }
+        return super.expression(part, scope);
+      }
+    }.expression(subquery, NameScope.of(any -> Optional.empty()));
+    return names;
+  }
+
+  private Expression subquery(Subquery subquery, List<String> hidden) {
     subqueries.dependOnStatement();
-    Optional<Expression> known = correlations.flatMap(all -> all.known(subquery));
+    Optional<Expression> known = correlations.flatMap(all -> all.known(subquery, hidden));
     if (known.isPresent()) {
       return known.get();
     }
@@ -178,7 +233,7 @@ public final class NameResolver {
     try {
       return correlations
           .orElseThrow(() -> OuterNames.refused("in this clause"))
-          .add(subquery, this);
+          .add(subquery, hidden, this);
     } catch (IOException e) {
       throw Subqueries.failed(e);
     }
@@ -203,13 +258,46 @@ public final class NameResolver {
 
   /** The aliases that are given anywhere in an expression. */
   public void collect(Expression expression) {
+    collect(expression, Set.of());
+  }
+
+  /**
+   * @param parameters those of the lambdas around the expression
+   */
+  private void collect(Expression expression, Set<String> parameters) {
+    if (expression instanceof Lambda lambda) {
+      Set<String> inner = new HashSet<>(parameters);
+      inner.addAll(lambda.parameters());
+      collect(lambda.body(), inner);
+      return;
+    }
     if (expression instanceof Aliased aliased) {
-      alias(aliased.alias(), aliased.inner());
+      if (isLocal(aliased, parameters)) {
+        localAliases.add(aliased.alias());
+      } else {
+        alias(aliased.alias(), aliased.inner());
+      }
     }
     if (expression instanceof Columns columns) {
       columns.replaced().forEach(one -> replaced.putIfAbsent(one.alias(), one));
     }
-    expression.children().forEach(this::collect);
+    expression.children().forEach(child -> collect(child, parameters));
+  }
+
+  /** An alias stays in its lambda if it needs a parameter, or would hide a column outside. */
+  private boolean isLocal(Aliased aliased, Set<String> parameters) {
+    return !parameters.isEmpty()
+        && (source.types().containsKey(aliased.alias())
+            || ExpressionRewriter.freeNames(aliased).stream()
+                .map(name -> name.parts().get(0))
+                .anyMatch(name -> parameters.contains(name) || localAliases.contains(name)));
+  }
+
+  private void noteSubqueries(Expression part, List<String> parameters) {
+    if (part instanceof Subquery) {
+      appliedParameters.put(part, parameters);
+    }
+    part.children().forEach(child -> noteSubqueries(child, parameters));
   }
 
   /** The columns that an item of the list stands for, each named; the item itself if it is one. */
@@ -256,11 +344,12 @@ public final class NameResolver {
   }
 
   /** A column with the functions of APPLY around it. It keeps its alias, which hides nothing. */
-  private static Expression applied(List<Expression> functions, Aliased column) {
+  private Expression applied(List<Expression> functions, Aliased column) {
     Expression value = column;
     for (Expression function : functions) {
       Expression argument = value;
       if (function instanceof Lambda lambda) {
+        noteSubqueries(lambda.body(), lambda.parameters());
         value =
             ExpressionRewriter.replaceNames(
                 lambda.body(),
@@ -378,7 +467,7 @@ public final class NameResolver {
       return ofSession.orElseGet(() -> corrected(withNeededConstants(call(call))));
     }
     if (expression instanceof Subquery subquery) {
-      return subquery(subquery);
+      return scoped(subquery, hidden -> subquery(subquery, hidden));
     }
     if (expression instanceof Lambda lambda) {
       return lambda(lambda);
@@ -574,7 +663,10 @@ public final class NameResolver {
     if (right.bare() instanceof Subquery subquery && !subquery.exists()) {
       subqueries.dependOnStatement();
       try {
-        return Optional.of(subqueries.set(subquery, subqueries.subject(left, source.types())));
+        return Optional.of(
+            scoped(
+                subquery,
+                hidden -> subqueries.set(subquery, subqueries.subject(left, source.types()))));
       } catch (OuterNames.Correlated e) {
         throw OuterNames.refused("behind IN");
       }
@@ -586,9 +678,13 @@ public final class NameResolver {
         && !source.types().containsKey(identifier.name())) {
       subqueries.dependOnStatement();
       List<String> parts = identifier.parts();
-      return subqueries.set(
-          parts.size() == 1 ? TableName.of(parts.get(0)) : TableName.of(parts.get(0), parts.get(1)),
-          subqueries.subject(left, source.types()));
+      TableName table =
+          parts.size() == 1 ? TableName.of(parts.get(0)) : TableName.of(parts.get(0), parts.get(1));
+      // A name of an outer query hides a table too.
+      if (subqueries.knows(table)
+          && outer.resolve(identifier).filter(value -> !value.equals(identifier)).isEmpty()) {
+        return subqueries.set(table, subqueries.subject(left, source.types()));
+      }
     }
     return Optional.empty();
   }

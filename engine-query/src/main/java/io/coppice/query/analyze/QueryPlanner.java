@@ -7,8 +7,8 @@ import io.coppice.engine.DistributedTable;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -43,7 +43,6 @@ import io.coppice.query.system.SystemTables;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,10 +65,7 @@ public final class QueryPlanner {
   private final Map<String, Supplier<Rows>> steps;
 
   private final OuterNames outer;
-  private final Map<String, Expression> values;
-
-  /** The names among {@code values} that the innermost WITH gives. */
-  private final Set<String> own;
+  private final WithValues values;
 
   /** Whether it plans a subquery. The settings of the outermost query are in the context. */
   private final boolean nested;
@@ -79,10 +75,9 @@ public final class QueryPlanner {
       WithQueries queries,
       Map<String, Supplier<Rows>> steps,
       OuterNames outer,
-      Map<String, Expression> values,
-      Set<String> own,
+      WithValues values,
       boolean nested) {
-    this.own = own;
+
     this.steps = steps;
     this.outer = outer;
     this.nested = nested;
@@ -94,50 +89,54 @@ public final class QueryPlanner {
   /** A planner of subqueries: it applies their SETTINGS clauses. */
   public static QueryPlanner ofSubqueries(Context context) {
     return new QueryPlanner(
-        context, WithQueries.NONE, Map.of(), OuterNames.NONE, Map.of(), Set.of(), true);
+        context, WithQueries.NONE, Map.of(), OuterNames.NONE, WithValues.NONE, true);
   }
 
   /** A planner of whole statements, whose settings are in the context. */
   public static QueryPlanner of(Context context) {
     return new QueryPlanner(
-        context, WithQueries.NONE, Map.of(), OuterNames.NONE, Map.of(), Set.of(), false);
+        context, WithQueries.NONE, Map.of(), OuterNames.NONE, WithValues.NONE, false);
   }
 
   /** A planner that knows what WITH names as well. */
   QueryPlanner with(List<Select.With> elements) {
-    Map<String, Expression> moreValues = new LinkedHashMap<>(values);
-    Set<String> named = new HashSet<>();
-    for (Select.With element : elements) {
-      if (element instanceof Select.With.Value value) {
-        moreValues.put(value.name(), value.expression());
-        named.add(value.name());
-      }
-    }
-    return new QueryPlanner(context, queries.with(elements), steps, outer, moreValues, named, true);
+    return new QueryPlanner(
+        context, queries.with(elements), steps, outer, values.with(elements), true);
+  }
+
+  /** A planner for which some names do not mean the values of WITH. */
+  QueryPlanner hiding(List<String> names) {
+    return new QueryPlanner(context, queries, steps, outer, values.hiding(names), nested);
+  }
+
+  WithValues values() {
+    return values;
   }
 
   /** The expressions that WITH names. A column of the source hides one of an outer query. */
   Map<String, Expression> values(Relation source) {
-    Map<String, Expression> visible = new LinkedHashMap<>(values);
-    visible.keySet().removeIf(name -> !own.contains(name) && source.types().containsKey(name));
+    Map<String, Expression> visible = values.visible();
+    visible
+        .keySet()
+        .removeIf(name -> !values.own().contains(name) && source.types().containsKey(name));
     return visible;
   }
 
   /** A planner of the subqueries in the expressions of a SELECT. */
   QueryPlanner inside(OuterNames names) {
-    return new QueryPlanner(context, queries, steps, names, values, own, true);
+    return new QueryPlanner(context, queries, steps, names, values, true);
   }
 
   /** A planner with the same names in another context. */
   QueryPlanner in(Context other) {
-    return new QueryPlanner(other, queries, steps, outer, values, own, nested);
+    return new QueryPlanner(other, queries, steps, outer, values, nested);
   }
 
   /** A planner for which the name of a table means some rows. */
   QueryPlanner withRows(String name, Supplier<Rows> rows) {
     Map<String, Supplier<Rows>> more = new HashMap<>(steps);
     more.put(name, rows);
-    return new QueryPlanner(context, queries.hiding(name), more, outer, values, own, true);
+    return new QueryPlanner(context, queries.hiding(name), more, outer, values, true);
   }
 
   /** Whether it plans a step of a recursive query, whose rows only this server has. */
@@ -269,7 +268,7 @@ public final class QueryPlanner {
       return new SelectAnalyzer(context, with(select.with()), select, analysis).analyze();
     }
     Context inner = context.nested(select.settings());
-    QueryPlanner apart = new QueryPlanner(inner, queries, steps, outer, values, own, false);
+    QueryPlanner apart = new QueryPlanner(inner, queries, steps, outer, values, false);
     PlanNode plan = limited(apart.analyze(select, analysis), select.settings());
     return new SettingsSource(context, inner, plan, analysis).whole();
   }
@@ -277,7 +276,7 @@ public final class QueryPlanner {
   /** A subquery that can be planned anywhere: what it uses of WITH stands before it. */
   Query.Body selfContained(Query.Body body) {
     List<Select.With> all = new ArrayList<>();
-    values.forEach((name, value) -> all.add(new Select.With.Value(value, name)));
+    values.visible().forEach((name, value) -> all.add(new Select.With.Value(value, name)));
     return queries.around(body, all);
   }
 
@@ -330,7 +329,7 @@ public final class QueryPlanner {
       Optional<WithQueries.Found> query = queries.find(named.name());
       if (query.isPresent()) {
         PlanNode plan =
-            new QueryPlanner(context, query.get().visible(), steps, outer, values, own, true)
+            new QueryPlanner(context, query.get().visible(), steps, outer, values.unhidden(), true)
                 .named(query.get().query(), analysis);
         plan = RepeatedNames.apart(plan);
         analysis.reads(named.name().table(), plan);
@@ -347,7 +346,7 @@ public final class QueryPlanner {
   private Relation lookUp(Select.Source from, Analysis analysis) throws IOException {
     if (from instanceof Select.Source.Table named) {
       TableName name = named.name();
-      if (name.database().isEmpty() && steps.containsKey(name.table())) {
+      if (isStep(name)) {
         Optional<String> alias = named.alias().or(() -> Optional.of(name.table()));
         return analysis.own(new RowsSource(context, steps.get(name.table()).get(), alias));
       }
@@ -479,22 +478,27 @@ public final class QueryPlanner {
 
   /** A call of a table function, in whose arguments what WITH names is written out. */
   private FunctionCall withValues(FunctionCall call) {
-    return new FunctionCall(
-        call.name(),
-        call.parameters(),
-        call.arguments().stream().map(this::writtenOut).toList(),
-        call.operator());
+    boolean ofView = !TableFunctionRules.hasRule(call.name());
+    return (FunctionCall)
+        ExpressionRewriter.withChildren(
+            call,
+            argument ->
+                ofView
+                        && argument.bare() instanceof FunctionCall pair
+                        && pair.name().equals("equals")
+                        && pair.arguments().size() == 2
+                    ? FunctionCall.of(
+                        "equals",
+                        pair.arguments().get(0),
+                        values.writtenOut(pair.arguments().get(1)))
+                    : values.writtenOut(argument));
   }
 
-  private Expression writtenOut(Expression argument) {
-    if (argument.bare() instanceof Identifier name && values.containsKey(name.name())) {
-      Map<String, Expression> others = new LinkedHashMap<>(values);
-      Expression value = others.remove(name.name());
-      return new QueryPlanner(context, queries, steps, outer, others, own, true).writtenOut(value);
-    }
-    return !values.isEmpty() && argument.bare() instanceof FunctionCall call
-        ? withValues(call)
-        : argument;
+  /** Whether a name means the last step of a recursive query. Outside that, a table comes first. */
+  private boolean isStep(TableName name) {
+    return name.database().isEmpty()
+        && steps.containsKey(name.table())
+        && (queries.hides(name.table()) || !of(context).knows(name));
   }
 
   private Rows counted(Rows rows) {

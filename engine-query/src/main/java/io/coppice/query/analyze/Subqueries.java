@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -69,6 +70,7 @@ public final class Subqueries implements AutoCloseable {
   private final ElementCount elements;
   private final ObjectCalls objects;
   private final Reserved reserved;
+  private List<String> hidden = List.of();
   private long heldBytes;
   private Optional<Analysis> owner = Optional.empty();
   private boolean dependsOnStatement;
@@ -136,6 +138,35 @@ public final class Subqueries implements AutoCloseable {
     planner = planner.inside(names);
   }
 
+  /** The expressions that WITH names around its queries. */
+  Map<String, Expression> values() {
+    return planner.values().all();
+  }
+
+  boolean knows(TableName name) {
+    return planner.knows(name);
+  }
+
+  /** Runs a subquery in which some names have a nearer meaning than elsewhere in the statement. */
+  Expression hiding(List<String> names, Supplier<Expression> run) {
+    List<String> before = hidden;
+    hidden = names;
+    try {
+      return run.get();
+    } finally {
+      hidden = before;
+    }
+  }
+
+  /** The key of a subquery's result. Its text means something else where names are hidden. */
+  static Expression key(Expression subquery, List<String> hidden) {
+    return hidden.isEmpty() ? subquery : new Expression.Lambda(hidden, subquery);
+  }
+
+  private QueryPlanner planner() {
+    return hidden.isEmpty() ? planner : planner.hiding(hidden);
+  }
+
   /** Whether an error may list the columns of any table. */
   boolean showsColumns() {
     return context.access().showsColumns(List.of());
@@ -161,8 +192,8 @@ public final class Subqueries implements AutoCloseable {
   /** Equal scalar subqueries of a statement have one value, unless they use names from outside. */
   private Expression sharedScalar(Subquery subquery) throws IOException {
     Query.Body body = (Query.Body) subquery.body();
-    if (owner.isEmpty() || planner.isRecursive()) {
-      return scalar(planner, body, subquery);
+    if (owner.isEmpty() || planner.isRecursive() || !planner().values().hidden().isEmpty()) {
+      return scalar(planner(), body, subquery);
     }
     Map<Expression, Expression> known = owner.get().shared().scalars(context);
     Expression key = new Subquery(planner.selfContained(body), false);
@@ -332,7 +363,7 @@ public final class Subqueries implements AutoCloseable {
         () -> {
           Query.Body body = (Query.Body) subquery.body();
           requireRunnableInCheck(body);
-          try (Rows rows = MeasuredRows.of(rows(planner, body), context.read().meter())) {
+          try (Rows rows = MeasuredRows.of(rows(planner(), body), context.read().meter())) {
             return Literal.IntegerLiteral.of(rows.next() ? 1 : 0);
           }
         });
@@ -345,7 +376,7 @@ public final class Subqueries implements AutoCloseable {
    */
   Expression set(Subquery subquery, SetSubject subject) {
     if (left != Left.NOTHING) {
-      return new Subquery(planner.selfContained((Query.Body) subquery.body()), false);
+      return new Subquery(planner().selfContained((Query.Body) subquery.body()), false);
     }
     Expression key =
         FunctionCall.of("set", subquery, new Literal.StringLiteral(subject.toString()));
@@ -353,7 +384,7 @@ public final class Subqueries implements AutoCloseable {
         key,
         meter -> meter.set(key),
         () -> {
-          try (Rows rows = rows(planner, (Query.Body) subquery.body())) {
+          try (Rows rows = rows(planner(), (Query.Body) subquery.body())) {
             return set(rows, subject);
           }
         });
@@ -460,14 +491,14 @@ public final class Subqueries implements AutoCloseable {
    * @param child gives the subquery's meter below another
    */
   private Expression once(Expression key, UnaryOperator<Meter> child, Run run) {
-    Expression known = done.get(key);
+    Expression known = done.get(key(key, hidden));
     if (known == null) {
       try (Meter.Span span = child.apply(context.read().meter()).enter()) {
         known = run.run();
       } catch (IOException e) {
         throw failed(e);
       }
-      done.put(key, known);
+      done.put(key(key, hidden), known);
     }
     return known;
   }

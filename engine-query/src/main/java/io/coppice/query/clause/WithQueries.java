@@ -47,6 +47,11 @@ public final class WithQueries {
     return new WithQueries(this, Map.of(name, Optional.empty()));
   }
 
+  /** Whether {@link #hiding} has been applied to a name, and no later WITH gives it. */
+  public boolean hides(String name) {
+    return own.containsKey(name) ? own.get(name).isEmpty() : outer != null && outer.hides(name);
+  }
+
   public Optional<Found> find(TableName name) {
     if (outer == null || name.database().isPresent()) {
       return Optional.empty();
