@@ -286,11 +286,29 @@ public final class FinalRead implements BatchStream {
    * looked at before they are merged.
    */
   public static boolean byKey(TableDefinition table, Expression condition) {
-    // A rollup rounds times, so it joins rows that share only their path.
+    return table.kind() != MergingKind.GRAPHITE && byKey(table, condition, Map.of());
+  }
+
+  /** As {@link #byKey(TableDefinition, Expression)}, and also for the path of a Graphite rollup. */
+  @Internal
+  public static boolean byKey(
+      TableDefinition table, Expression condition, Map<String, GraphiteRollup> rollups) {
     return Effects.isRepeatable(condition)
         && ofKeyColumns(table, condition)
         && (table.kind() != MergingKind.GRAPHITE
-            || typesIn(table, condition).allMatch(type -> type.bare().isStringOrFixedString()));
+            || ofLeadingPath(table, condition, GraphiteRollup.of(table, rollups).path()));
+  }
+
+  /**
+   * A rollup joins neighbouring rows that share only their path. Unless the key begins with the
+   * path, a condition on it would make other rows neighbours.
+   */
+  private static boolean ofLeadingPath(TableDefinition table, Expression condition, String path) {
+    Set<String> asked = new HashSet<>();
+    condition.collectNames(asked);
+    return asked.equals(Set.of(path))
+        && table.sortingKey().get(0).bare() instanceof Expression.Identifier first
+        && first.name().equals(path);
   }
 
   private static Stream<DataType> typesIn(TableDefinition table, Expression expression) {

@@ -352,7 +352,8 @@ public final class FinalSource implements Source {
     List<Expression> late = new ArrayList<>(filter.map(WrittenFilter::conjuncts).orElse(List.of()));
     // The merge drops the keys whose rows are deleted or cancel each other.
     List<Expression> taken =
-        new Guards(types()).take(late, one -> FinalRead.byKey(definition, one), true);
+        new Guards(types())
+            .take(late, one -> FinalRead.byKey(definition, one, options.rollups()), true);
     return early ? taken : late;
   }
 

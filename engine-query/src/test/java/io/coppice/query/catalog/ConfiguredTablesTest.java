@@ -68,6 +68,27 @@ class ConfiguredTablesTest {
           .isEqualTo("[('fan',5,1577836800)]");
       assertThat(text(session, points + " FINAL WHERE Path = 'fan' AND Time > 1577836800"))
           .isEqualTo("[]");
+      // A condition does not change which rows are rolled up together.
+      for (String key : List.of("Path, Host, Time", "Host, Path, Time")) {
+        run(
+            session,
+            "CREATE OR REPLACE TABLE hosts (Host String, Path String, Value Float64, Time UInt32,"
+                + " Timestamp UInt32) ENGINE = GraphiteMergeTree('hourly') ORDER BY ("
+                + key
+                + ")");
+        run(
+            session,
+            "INSERT INTO hosts SETTINGS optimize_on_insert = 0"
+                + " VALUES ('a', 'cpu', 1, 10, 1), ('a', 'fan', 8, 10, 1), ('b', 'cpu', 3, 20, 1)");
+        for (String condition : List.of("Host = 'a'", "Host = 'b'", "Path = 'cpu'")) {
+          assertThat(
+                  text(session, "SELECT toString(sum(Value)) FROM hosts FINAL WHERE " + condition))
+              .isEqualTo(
+                  text(
+                      session,
+                      "SELECT toString(sumIf(Value, " + condition + ")) FROM hosts FINAL"));
+        }
+      }
     }
   }
 

@@ -91,7 +91,7 @@ record ScanSpec(
   }
 
   private boolean isEarly(Expression condition) {
-    return !finalRows || FinalRead.byKey(definition(), condition);
+    return !finalRows || FinalRead.byKey(definition(), condition, rollups);
   }
 
   /** The table whose merge a merging split computes. Without FINAL it keeps every row. */
