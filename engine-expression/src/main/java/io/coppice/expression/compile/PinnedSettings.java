@@ -38,7 +38,9 @@ public final class PinnedSettings {
         SettingsRegistry.queryKeys(one -> one.has(SettingKey.Trait.CHANGES_VALUES))) {
       Optional<String> value =
           key == QueryKeys.SESSION_TIMEZONE
-              ? Optional.of(written.zone()).filter(zone -> !isUtc(zone)).map(ZoneId::getId)
+              ? Optional.of(written.zone())
+                  .map(PinnedSettings::nameOf)
+                  .filter(name -> !name.equals("UTC"))
               : key.names().stream()
                   .filter(written.settings()::containsKey)
                   .findFirst()
@@ -54,6 +56,11 @@ public final class PinnedSettings {
   /** Whether a zone is UTC under any of its names. */
   public static boolean isUtc(ZoneId zone) {
     return zone.getRules().equals(ZoneOffset.UTC.getRules());
+  }
+
+  /** The name that functions show for a zone. */
+  public static String nameOf(ZoneId zone) {
+    return zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
   }
 
   public static boolean isCall(FunctionCall call) {

@@ -38,9 +38,20 @@ public final class SettingEffects {
       SettingsRegistry.queryKeys(
           key -> key.has(SettingKey.Trait.CHANGES_VALUES) && key != QueryKeys.SESSION_TIMEZONE);
 
+  /** The functions whose result may contain the name of the session's zone. */
+  private static final Set<String> SHOW_ZONE_NAME =
+      Set.of(
+          "timezoneOf",
+          "toTypeName",
+          "formatDateTimeInJodaSyntax",
+          "fromUnixTimestampInJodaSyntax");
+
   private final Map<String, DataType> columns;
   private final Surroundings written;
   private final boolean zoneDiffers;
+
+  /** Whether the zones differ in nothing but their names. */
+  private final boolean zoneRenamed;
 
   /** The settings that differ, besides the zone. */
   private final Set<SettingKey<?>> differing;
@@ -50,6 +61,10 @@ public final class SettingEffects {
     this.columns = columns;
     this.written = written;
     this.zoneDiffers = !written.zone().getRules().equals(evaluated.zone().getRules());
+    this.zoneRenamed =
+        !zoneDiffers
+            && !PinnedSettings.nameOf(written.zone())
+                .equals(PinnedSettings.nameOf(evaluated.zone()));
     this.differing =
         VALUE_KEYS.stream()
             .filter(key -> !key.agrees(written.settings(), evaluated.settings()))
@@ -58,7 +73,18 @@ public final class SettingEffects {
 
   /** Whether any expression can have other values. */
   public boolean any() {
-    return zoneDiffers || !differing.isEmpty();
+    return zoneDiffers || zoneRenamed || !differing.isEmpty();
+  }
+
+  private boolean mayAffect(Expression expression) {
+    return zoneDiffers || !differing.isEmpty() || (zoneRenamed && showsZoneName(expression));
+  }
+
+  /** Whether an expression may tell two names of one zone apart. */
+  public static boolean showsZoneName(Expression expression) {
+    return (expression instanceof FunctionCall call
+            && SHOW_ZONE_NAME.contains(ExpressionCompiler.canonicalName(call.name())))
+        || expression.children().stream().anyMatch(SettingEffects::showsZoneName);
   }
 
   /** Whether an expression has the same values as it stands. */
@@ -68,7 +94,7 @@ public final class SettingEffects {
 
   /** An expression with the same values. The operands of AND, OR and NOT stay apart. */
   public Expression pinned(Expression expression) {
-    return any()
+    return mayAffect(expression)
         ? eachOperand(
             written.fixed(expression),
             operand -> portable(operand).orElseGet(() -> PinnedSettings.of(operand, written)))
@@ -88,7 +114,7 @@ public final class SettingEffects {
 
   /** An expression with the same values in ClickHouse's SQL, if there is one. */
   public Optional<Expression> portable(Expression expression) {
-    if (!any()) {
+    if (!mayAffect(expression)) {
       return Optional.of(expression);
     }
     Expression fixed = written.fixed(expression);
@@ -121,6 +147,9 @@ public final class SettingEffects {
   private Optional<Expression> portableCall(
       FunctionCall call, TypedExpression result, Map<Expression, TypedExpression> typed) {
     String name = ExpressionCompiler.canonicalName(call.name());
+    if (zoneRenamed && SHOW_ZONE_NAME.contains(name)) {
+      return Optional.empty();
+    }
     List<Expression> arguments = new ArrayList<>();
     List<DataType> types = new ArrayList<>();
     for (Expression argument : call.arguments()) {
@@ -177,8 +206,7 @@ public final class SettingEffects {
   }
 
   private Literal.StringLiteral zoneName() {
-    return new Literal.StringLiteral(
-        PinnedSettings.isUtc(written.zone()) ? "UTC" : written.zone().getId());
+    return new Literal.StringLiteral(PinnedSettings.nameOf(written.zone()));
   }
 
   private static FunctionCall withArguments(FunctionCall call, List<Expression> arguments) {

@@ -93,6 +93,16 @@ public final class FilterCompiler {
     return !truth(replace(condition, part, value)).orElse(true);
   }
 
+  /**
+   * As {@link #replace}, with the value in the part's declared type. A function may give another
+   * result for a value that is not Nullable.
+   */
+  public Expression substitute(Expression given, Expression part, Expression value) {
+    return compile(part)
+        .map(one -> replace(given, part, ExpressionCompiler.stored(value, one.declaredType())))
+        .orElse(given);
+  }
+
   /** Whether an expression is a constant NULL. */
   public boolean isNull(Expression expression) {
     return expression instanceof Literal

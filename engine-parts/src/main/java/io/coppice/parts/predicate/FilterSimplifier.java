@@ -133,11 +133,39 @@ public final class FilterSimplifier {
       return Optional.empty();
     }
     Expression value = call.arguments().get(0).bare();
+    DataType own = compiler.type(value).orElse(null);
+    DataType common = compiler.type(call).orElse(null);
+    if (own == null
+        || common == null
+        || own.isContainer()
+        || own.isSemiStructured()
+        || !comparesAlike(own, common, compare.constant())) {
+      return Optional.empty();
+    }
+    Expression fallback =
+        FilterCompiler.withArguments(
+            call,
+            List.of(
+                FilterCompiler.cast(new Literal.NullLiteral(), new DataType.NullableType(own)),
+                call.arguments().get(1)));
     Predicate present = binder.bind(value, compare.comparison(), compare.constant());
     return compiler
-        .truth(compare.comparison().call(call.arguments().get(1), compare.constant()))
+        .truth(compare.comparison().call(fallback, compare.constant()))
         .map(holds -> holds ? new Predicate.IsNull(value, false) : FALSE)
         .map(absent -> join(false, List.of(absent, present), false));
+  }
+
+  /**
+   * Whether a value compares with a constant as it does in a wider type. An enum does not as a
+   * string, nor does a time in another zone.
+   */
+  private boolean comparesAlike(DataType own, DataType wider, Expression constant) {
+    return own.equals(wider)
+        || (FilterCompiler.isNumber(own)
+            && FilterCompiler.isNumber(wider)
+            && !wider.isDecimal()
+            && (wider.isInteger() || (!own.isDecimal() && own.widthBytes() < wider.widthBytes()))
+            && compiler.type(constant).filter(t -> t.isInteger() || t.isFloat()).isPresent());
   }
 
   /** {@code (a > 10) = 1} is {@code a > 10}. */

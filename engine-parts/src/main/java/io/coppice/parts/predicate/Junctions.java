@@ -134,9 +134,7 @@ final class Junctions {
       for (int i = 0; i < others.size() && may; i++) {
         Expression other = others.get(i).expression();
         Optional<Boolean> holds =
-            converted
-                .value()
-                .flatMap(v -> compiler.truth(FilterCompiler.replace(other, subject, v)));
+            converted.value().flatMap(v -> compiler.truth(compiler.substitute(other, subject, v)));
         if (holds.isEmpty()) {
           decided.remove(others.get(i));
         }

@@ -52,7 +52,7 @@ public record TextPrefix(byte[] bytes, boolean whole, boolean sufficient) {
       }
     }
     // A quantifier may leave the last character out, also from behind flags or an empty quotation.
-    if (end > 1 && pattern.substring(end).matches("(?s)([*?{]|\\(\\?[\\w-]*\\)|\\\\Q).*")) {
+    if (end > 1 && pattern.substring(end).matches("(?s)([*?{]|[+?]*(\\(\\?[\\w-]*\\)|\\\\Q)).*")) {
       end = pattern.offsetByCodePoints(end, -1);
     }
     String prefix = end > 1 ? pattern.substring(1, end) : "";

@@ -409,7 +409,8 @@ final class KeyCondition {
           ? compiler.compile(expression).map(e -> cast(name, e.type())).orElse(expression)
           : name;
     }
-    return expression instanceof FunctionCall call
+    // The names of keys have their types without LowCardinality.
+    return expression instanceof FunctionCall call && !call.name().equals("toTypeName")
         ? FilterCompiler.withArguments(call, call.arguments().stream().map(this::rewrite).toList())
         : expression;
   }
@@ -446,7 +447,7 @@ final class KeyCondition {
     }
     Comparison op = compare.comparison();
     Expression name = Identifier.of(KeySpace.name(index));
-    Expression applied = replace(key, compare.subject(), value);
+    Expression applied = compiler.substitute(key, compare.subject(), value);
     // Integers stay distinct also where they wrap round.
     boolean strict =
         (increasing.isPresent() || type.isInteger())

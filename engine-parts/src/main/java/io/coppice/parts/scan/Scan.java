@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.TypeKeys;
@@ -874,7 +875,12 @@ public final class Scan {
     boolean opened = false;
     try {
       // Keys and indexes are computed in UTC, so a condition of another zone is rewritten for them.
-      boolean utc = now.zone().getRules().equals(ZoneOffset.UTC.getRules());
+      boolean utc =
+          now.zone().getRules().equals(ZoneOffset.UTC.getRules())
+              && (now.zone().equals(ZoneOffset.UTC)
+                  || Stream.concat(filter.stream(), wishes.keyFilter.stream())
+                      .map(this::withoutAliases)
+                      .noneMatch(SettingEffects::showsZoneName));
       // They are also computed under the default settings of conversions.
       boolean usual =
           !TypeKeys.changeValues(now.settings())
