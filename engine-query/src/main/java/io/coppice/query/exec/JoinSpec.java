@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param filled left columns that take the value of a right one where there is no left row
  * @param stored the columns of the right side, with the types that they have in the result
  * @param columns of the result; each has the name of a column of one side
+ * @param onlyEqualities whether the condition, if there is one, just compares further keys
  */
 public record JoinSpec(
     Join.Kind kind,
@@ -25,7 +26,22 @@ public record JoinSpec(
     Optional<TypedExpression> condition,
     Map<String, String> filled,
     List<OutputColumn> stored,
-    List<OutputColumn> columns) {
+    List<OutputColumn> columns,
+    boolean onlyEqualities) {
+
+  /** A join whose condition compares no keys. */
+  public JoinSpec(
+      Join.Kind kind,
+      Join.Strictness strictness,
+      List<Key> keys,
+      Optional<Closest> closest,
+      Optional<TypedExpression> condition,
+      Map<String, String> filled,
+      List<OutputColumn> stored,
+      List<OutputColumn> columns) {
+    this(kind, strictness, keys, closest, condition, filled, stored, columns, condition.isEmpty());
+  }
+
   /**
    * Values of one type that must be equal.
    *
@@ -58,8 +74,7 @@ public record JoinSpec(
     return strictness != Join.Strictness.ALL
         && (kind == side
             || kind == Join.Kind.INNER
-                && (side == Join.Kind.LEFT
-                    || strictness == Join.Strictness.ANY && condition.isEmpty()));
+                && (side == Join.Kind.LEFT || strictness == Join.Strictness.ANY && onlyEqualities));
   }
 
   /** Whether equal left rows have equal partners, on whichever thread they are joined. */

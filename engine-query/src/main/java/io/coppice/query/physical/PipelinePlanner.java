@@ -195,6 +195,9 @@ final class PipelinePlanner {
     for (JoinCondition.Comparison key : condition.keys()) {
       KeyTypes.joined(context, key.left(), compiler.typeOf(key.left()));
     }
+    condition
+        .closest()
+        .ifPresent(by -> KeyTypes.ordered(context, by.left(), compiler.typeOf(by.left())));
     Optional<TypedExpression> rest =
         condition.rest().map(one -> Conditions.compile(context, one, types));
 
@@ -246,7 +249,8 @@ final class PipelinePlanner {
             rest,
             node.filled(),
             List.copyOf(stored.values()),
-            node.columns());
+            node.columns(),
+            JoinCondition.hasOnlyEqualities(node));
 
     JoinTable table = table(spec, node.right(), List.copyOf(stored.keySet()));
     Pipeline to;

@@ -25,7 +25,10 @@ record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
     return types().allMatch(type -> type.isArray() || type.isMap() || type.isTuple())
         ? keyOf(
             normal(sides.left(), compiler.typeOf(sides.left()), Double.NaN),
-            normal(sides.right(), compiler.typeOf(sides.right()), -0.0))
+            normal(
+                sides.right(),
+                compiler.typeOf(sides.right()),
+                sides.comparesAsSorted(compiler) ? Double.NaN : -0.0))
         : Optional.empty();
   }
 

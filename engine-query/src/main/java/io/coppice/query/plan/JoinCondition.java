@@ -17,6 +17,7 @@ import io.coppice.parts.expression.CommonType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.LeafTypes;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +48,29 @@ public record JoinCondition(
 
   /** An expression of the left side and one of the right side, converted to one type. */
   public record Comparison(String function, Expression left, Expression right) {
+    private boolean isEquality() {
+      return MIRRORED.get(function).equals(function);
+    }
+
+    /**
+     * Whether it is {@code <=>} of tuples that can hold NULL. There NaN equals NaN, and zero bytes
+     * count.
+     */
+    boolean comparesAsSorted(ExpressionCompiler compiler) {
+      return function.equals("isNotDistinctFrom")
+          && (holdsNulls(compiler.typeOf(left)) || holdsNulls(compiler.typeOf(right)));
+    }
+
+    private static boolean holdsNulls(DataType type) {
+      return type.bare().isTuple()
+          && type.bare().children().stream()
+              .anyMatch(
+                  one ->
+                      one.withoutLowCardinality().nullable()
+                          || one.isVariantOrDynamic()
+                          || holdsNulls(one));
+    }
+
     /** As a condition. */
     public Expression expression() {
       return FunctionCall.of(function, left, right);
@@ -71,8 +95,11 @@ public record JoinCondition(
     for (Expression condition :
         join.conditions().stream().flatMap(one -> byElement(one, compiler)).toList()) {
       Optional<Comparison> sides = sides(condition, left, all);
-      boolean equality =
-          sides.filter(one -> MIRRORED.get(one.function()).equals(one.function())).isPresent();
+      boolean equality = sides.filter(Comparison::isEquality).isPresent();
+      if (equality && splitsNullableTuple(condition, compiler)) {
+        rest.add(condition);
+        continue;
+      }
       if (equality && hasFloats(condition, compiler)) {
         FloatKeys floats = new FloatKeys(sides.get(), compiler);
         floats
@@ -102,9 +129,38 @@ public record JoinCondition(
       }
     }
     return new JoinCondition(
-        keys,
-        closest.stream().findFirst().map(one -> widened(one, compiler)),
+        keys.stream().flatMap(one -> withoutNullVariants(one, compiler)).toList(),
+        closest.stream()
+            .findFirst()
+            .map(
+                one ->
+                    new Comparison(
+                        one.function(),
+                        ordered(one.left(), compiler),
+                        ordered(one.right(), compiler))),
         new Guards(all).inTurn(rest));
+  }
+
+  /** Whether each condition of a join equates its two sides, even if it cannot be hashed. */
+  public static boolean hasOnlyEqualities(PlanNode.Join join) {
+    Map<String, DataType> left = join.left().types();
+    Map<String, DataType> all = new LinkedHashMap<>(left);
+    all.putAll(join.right().types());
+    return join.conditions().stream()
+        .allMatch(one -> sides(one, left, all).filter(Comparison::isEquality).isPresent());
+  }
+
+  /** A Variant or a Dynamic hashes NULL as a value. A second key keeps it from matching. */
+  private static Stream<Comparison> withoutNullVariants(
+      Comparison key, ExpressionCompiler compiler) {
+    if (!key.function().equals("equals") || !compiler.typeOf(key.left()).isVariantOrDynamic()) {
+      return Stream.of(key);
+    }
+    Expression zeroOrNull =
+        FunctionCall.of(
+            "nullIf", FunctionCall.of("isNull", key.left()), Literal.IntegerLiteral.of(1));
+    return Stream.of(
+        key, new Comparison("equals", zeroOrNull, FunctionCall.of("isNull", key.right())));
   }
 
   /** The equalities that {@link Guards} has kept from being keys, as keys. */
@@ -126,19 +182,39 @@ public record JoinCondition(
         .toList();
   }
 
+  /** Whether a key would be made of the elements of a Nullable tuple, and so lose its NULL. */
+  private static boolean splitsNullableTuple(Expression equality, ExpressionCompiler compiler) {
+    List<DataType> types = equality.children().stream().map(compiler::typeOf).toList();
+    return types.stream()
+            .anyMatch(type -> type.contains(one -> one.nullable() && one.bare().isTuple()))
+        && types.stream()
+            .anyMatch(type -> type.contains(one -> one.isFloat() || one.isFixedString()));
+  }
+
   private static boolean hasFloats(Expression comparison, ExpressionCompiler compiler) {
     return comparison.children().stream()
         .anyMatch(side -> compiler.typeOf(side).contains(DataType::isFloat));
   }
 
-  /** Compares a BFloat16 as a Float32, in which the join recognizes a NaN. */
-  private static Comparison widened(Comparison sides, ExpressionCompiler compiler) {
-    return compiler.typeOf(sides.left()).bare() == PlainType.BFLOAT16
-        ? new Comparison(
-            sides.function(),
-            FunctionCall.of("toFloat32", sides.left()),
-            FunctionCall.of("toFloat32", sides.right()))
-        : sides;
+  /**
+   * A side of the inequality of ASOF. A BFloat16 becomes a Float32, in which the join recognizes a
+   * NaN. A tuple with NULL or NaN fails, because it compares with only some other tuples.
+   */
+  private static Expression ordered(Expression side, ExpressionCompiler compiler) {
+    DataType type = compiler.typeOf(side).bare();
+    if (type.isTuple() && type.contains(one -> one.nullable() || one.isFloat())) {
+      Expression comparable =
+          FunctionCall.of(
+              "ifNull", FunctionCall.of("equals", side, side), FunctionCall.of("isNull", side));
+      Expression check =
+          FunctionCall.of(
+              "throwIf",
+              FunctionCall.of("not", comparable),
+              new Literal.StringLiteral(
+                  "ASOF JOIN cannot order a tuple with NULL or NaN; filter such rows out"));
+      return element(FunctionCall.of("tuple", side, check), 1);
+    }
+    return type == PlainType.BFLOAT16 ? FunctionCall.of("toFloat32", side) : side;
   }
 
   /** An equality of tuples as those of their elements, so that NULL and NaN match nothing. */
@@ -189,6 +265,7 @@ public record JoinCondition(
   private static Optional<Comparison> converted(Comparison sides, ExpressionCompiler compiler) {
     DataType left = compiler.typeOf(sides.left());
     DataType right = compiler.typeOf(sides.right());
+    boolean exact = sides.comparesAsSorted(compiler);
     return CommonType.find(left.bare(), right.bare())
         .map(
             common ->
@@ -196,7 +273,7 @@ public record JoinCondition(
                     sides.function(),
                     cast(
                         cast(
-                            unpadded(sides.left(), left, right),
+                            exact ? sides.left() : unpadded(sides.left(), left, right),
                             left.nullable(),
                             left.bare(),
                             common.left()),
@@ -205,7 +282,7 @@ public record JoinCondition(
                         common.type()),
                     cast(
                         cast(
-                            unpadded(sides.right(), right, left),
+                            exact ? sides.right() : unpadded(sides.right(), right, left),
                             right.nullable(),
                             right.bare(),
                             common.right()),
@@ -216,9 +293,23 @@ public record JoinCondition(
 
   /** A String equals a FixedString whatever zero bytes it ends with. */
   private static Expression unpadded(Expression side, DataType type, DataType other) {
+    if (!type.nullable() && type.isTuple() && other.bare().isTuple()) {
+      List<DataType> own = type.bare().children();
+      List<DataType> others = other.bare().children();
+      Expression[] elements = new Expression[own.size()];
+      Arrays.setAll(elements, i -> unpadded(element(side, i + 1), own.get(i), others.get(i)));
+      boolean unchanged =
+          IntStream.range(0, elements.length)
+              .allMatch(i -> elements[i].equals(element(side, i + 1)));
+      return unchanged ? side : FunctionCall.of("tuple", elements);
+    }
     return type.bare() == PlainType.STRING && other.bare().isFixedString()
         ? FunctionCall.of("trimRight", side, new Literal.StringLiteral("\0"))
         : side;
+  }
+
+  private static Expression element(Expression tuple, int place) {
+    return FunctionCall.of("tupleElement", tuple, Literal.IntegerLiteral.of(place));
   }
 
   private static Expression cast(Expression value, boolean nullable, DataType from, DataType to) {
