@@ -226,3 +226,30 @@ SELECT c FROM v;
 -- 2
 --
 -- 5
+
+-- case numbered_many_groups: a scan that begins again for many groups numbers no row twice
+CREATE TABLE t (k UInt32) ORDER BY tuple();
+INSERT INTO t SELECT number FROM numbers(100000);
+SET max_bytes_before_external_group_by = 200000;
+SELECT count(), max(r) FROM (SELECT rowNumberInAllBlocks() AS r FROM t GROUP BY r);
+SELECT countIf(k = r) FROM (SELECT k, max(rowNumberInAllBlocks()) AS r FROM t GROUP BY k);
+SELECT count(), max(k) FROM (SELECT k FROM t WHERE rowNumberInAllBlocks() < 90000 GROUP BY k);
+SELECT count(), max(k) FROM (SELECT k FROM t PREWHERE rowNumberInAllBlocks() < 90000 GROUP BY k);
+SELECT count(), max(k) FROM (SELECT k FROM t WHERE rowNumberInAllBlocks() < 90000 GROUP BY ROLLUP(k));
+SELECT count(), max(r) FROM (SELECT r FROM (SELECT rowNumberInAllBlocks() AS r FROM t) GROUP BY r);
+SELECT count(), max(r) FROM (SELECT DISTINCT rowNumberInAllBlocks() AS r FROM t);
+SELECT max(r) FROM (SELECT k, max(rowNumberInAllBlocks()) AS r FROM t GROUP BY ROLLUP(k));
+-- expect:
+-- 100000	99999
+-- 100000
+-- 90000	89999
+-- 90000	89999
+-- 90001	89999
+-- 100000	99999
+-- 100000	99999
+-- 99999
+
+-- case random_subtotals: a total is that of its groups
+SELECT sumIf(s, total) = sumIf(s, NOT total) FROM (SELECT grouping(number % 3) = 1 AS total, sum(rand()) AS s, groupArray(number) AS a FROM numbers(100) GROUP BY ROLLUP(number % 3)) WHERE notEmpty(a);
+-- expect:
+-- 1

@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -73,6 +74,23 @@ final class SelectSteps {
     steps.then(input -> SelectAnalyzer.filter(input, lifted, clause));
   }
 
+  /** Each grouping set sees the rows again, and must see the same random values and row numbers. */
+  private PlanNode withArgumentsComputedOnce(PlanNode input) {
+    Set<FunctionCall> calls = new LinkedHashSet<>();
+    clauses.all().forEach(expression -> AggregatePlan.collectAggregates(expression, calls));
+    Set<Expression> arguments = new LinkedHashSet<>();
+    calls.forEach(call -> arguments.addAll(call.arguments()));
+    arguments.removeIf(Effects::isRepeatable);
+    RandomColumns once = new RandomColumns();
+    PlanNode rows = once.add(context, input, arguments);
+    clauses =
+        clauses.map(
+            one ->
+                Expressions.replace(
+                    one, part -> Optional.of(part).filter(calls::contains).map(once::known)));
+    return rows;
+  }
+
   /** Adds the aggregation, with its subtotals and totals. */
   void group(List<Expression> written) {
     share(written, clauses.all());
@@ -107,7 +125,8 @@ final class SelectSteps {
           select.subtotals().get().kind() == Select.Subtotals.Kind.GROUPING_SETS, "GROUPING SETS");
       refuseTotals(clauses.having().isPresent(), "both subtotals and HAVING");
       SubtotalsAnalyzer sets =
-          new SubtotalsAnalyzer(context, input, lifted, select.subtotals().get());
+          new SubtotalsAnalyzer(
+              context, withArgumentsComputedOnce(input), lifted, select.subtotals().get());
       input = sets.plan();
       keys = sets.keys();
       clauses = clauses.map(sets::rewrite);

@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt8Vector;
 
@@ -288,6 +289,13 @@ public final class AggregatePlan {
     return columns.stream().distinct().toList();
   }
 
+  /** The runs of a scan come in any order, and are read again if the groups are many. */
+  private boolean dependsOnRowOrder(Optional<Expression> where) {
+    return Stream.of(keys.stream(), written.stream().flatMap(List::stream), where.stream())
+        .flatMap(all -> all)
+        .anyMatch(Effects::dependsOnRowOrder);
+  }
+
   /** The groups of a source's rows for which a condition holds. */
   public Rows open(Source source, Optional<Expression> where) throws IOException {
     List<GroupRows.Aggregate> shared = sharing();
@@ -295,13 +303,15 @@ public final class AggregatePlan {
     GroupResources resources = context.groupResources();
     boolean counting = where.isPresent() && onlyCounts();
     Optional<RunStates> runs =
-        RunStates.of(
-            sinks ->
-                source
-                    .openRuns(columns(), where, counting, sinks)
-                    .map(opened -> opened.costing(rowNanos())),
-            states,
-            resources);
+        dependsOnRowOrder(where)
+            ? Optional.empty()
+            : RunStates.of(
+                sinks ->
+                    source
+                        .openRuns(columns(), where, counting, sinks)
+                        .map(opened -> opened.costing(rowNanos())),
+                states,
+                resources);
     long counted = runs.map(RunStates::countedUnread).orElse(0L);
     GroupRows.States all =
         runs.isPresent()
