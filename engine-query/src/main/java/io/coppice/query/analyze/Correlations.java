@@ -24,7 +24,10 @@ final class Correlations {
   private final QueryPlanner planner;
   private final Analysis analysis;
   private final Relation scope;
-  private final Map<Expression, CorrelatedSubquery> all = new LinkedHashMap<>();
+  private final Map<SubqueryScope, CorrelatedSubquery> all = new LinkedHashMap<>();
+
+  /** Counts unfinished subqueries too: one may use the alias of another. */
+  private int begun;
 
   Correlations(Context context, QueryPlanner planner, Analysis analysis, Relation scope) {
     this.context = context;
@@ -34,19 +37,18 @@ final class Correlations {
   }
 
   /** The column of a subquery that has been added. */
-  Optional<Expression> known(Subquery subquery, List<String> hidden) {
-    return Optional.ofNullable(all.get(Subqueries.key(subquery, hidden)))
-        .map(CorrelatedSubquery::column);
+  Optional<Expression> known(SubqueryScope place) {
+    return Optional.ofNullable(all.get(place)).map(CorrelatedSubquery::column);
   }
 
   /** Adds a subquery, and returns its column. */
-  Expression add(Subquery subquery, List<String> hidden, NameResolver outer) throws IOException {
+  Expression add(Subquery subquery, SubqueryScope place, NameResolver outer) throws IOException {
     if (!(subquery.body() instanceof Select select)) {
       throw OuterNames.refused("with UNION, INTERSECT or EXCEPT");
     }
     String name =
         Expressions.free(
-            "subquery " + (all.size() + 1),
+            "subquery " + ++begun,
             prefix ->
                 scope.types().keySet().stream()
                     .anyMatch(
@@ -55,9 +57,9 @@ final class Correlations {
                                 || column.startsWith(prefix + ":")));
     Map<Expression, Expression> values = new LinkedHashMap<>();
     OuterNames collecting =
-        identifier ->
+        (identifier, isTable) ->
             outer
-                .own(identifier)
+                .own(identifier, isTable)
                 .map(
                     value -> {
                       if (AggregatePlan.in(value) || WindowAnalyzer.in(value)) {
@@ -70,16 +72,14 @@ final class Correlations {
                     });
     QueryPlanner inner =
         planner
-            .hiding(hidden)
+            .hiding(place.hidden())
             .with(select.with())
             .inside(outer.refusing("in FROM or two levels down"));
     CorrelatedSubquery.Body body =
         new SelectAnalyzer(context, inner, select, analysis)
             .correlated(collecting, subquery.exists());
-    all.put(
-        Subqueries.key(subquery, hidden),
-        new CorrelatedSubquery(context, name, body, values, scope.types()));
-    return all.get(Subqueries.key(subquery, hidden)).column();
+    all.put(place, new CorrelatedSubquery(context, name, body, values, scope.types()));
+    return all.get(place).column();
   }
 
   boolean isEmpty() {

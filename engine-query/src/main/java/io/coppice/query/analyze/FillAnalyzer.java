@@ -240,6 +240,9 @@ final class FillAnalyzer {
       return new FillAxis.Stride(value(size, PlainType.FLOAT64));
     }
     BigDecimal units = units(size, type);
+    if (given.isFloat() && units.stripTrailingZeros().scale() > 0) {
+      units = units.round(new MathContext(12)); // drops the error of a step such as 1.1 - 1
+    }
     if (units.stripTrailingZeros().scale() > 0) {
       throw invalid("the step " + size.text() + " has more decimal places than " + type.text());
     }

@@ -9,6 +9,7 @@ import io.coppice.parts.table.ColumnReferences;
 import io.coppice.query.clause.ElementCount;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -27,6 +28,11 @@ final class LambdaAliases {
     Map<String, Aliased> own = aliases(lambda.body(), new HashMap<>());
     own.keySet().removeIf(lambda.parameters()::contains);
     return writtenOut(lambda.body(), own, hidden, elements);
+  }
+
+  /** The aliases that a lambda gives outside its inner lambdas. */
+  static Set<String> names(Lambda lambda) {
+    return aliases(lambda.body(), new HashMap<>()).keySet();
   }
 
   private static Map<String, Aliased> aliases(Expression part, Map<String, Aliased> to) {

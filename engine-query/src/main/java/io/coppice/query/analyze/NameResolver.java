@@ -27,6 +27,7 @@ import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.Regex;
 import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.parts.expression.VariantTypes;
+import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
@@ -52,7 +53,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -90,6 +91,12 @@ public final class NameResolver {
   /** The parameters of the APPLY around a subquery. */
   private final Map<Expression, List<String>> appliedParameters = new IdentityHashMap<>(1);
 
+  private final Map<Subquery, List<SubqueryScope>> scopes = new HashMap<>();
+  private final Deque<Lambda> lambdas = new ArrayDeque<>();
+
+  /** The aliases that stand for the values of WITH. */
+  private final Set<String> withNames = new HashSet<>();
+
   private OuterNames outer = OuterNames.NONE;
   private Optional<Correlations> correlations = Optional.empty();
 
@@ -103,8 +110,8 @@ public final class NameResolver {
   void inside(OuterNames names) {
     outer = names;
     subqueries.inside(
-        identifier -> {
-          Optional<Expression> value = own(identifier);
+        (identifier, isTable) -> {
+          Optional<Expression> value = own(identifier, isTable);
           if (value.filter(one -> !isConstant(one)).isPresent()) {
             throw new OuterNames.Correlated();
           }
@@ -114,7 +121,7 @@ public final class NameResolver {
 
   /** Leaves unknown names as they are. The engine resolves them when it computes the expression. */
   public NameResolver leavingUnknown() {
-    outer = Optional::of;
+    outer = (name, isTable) -> Optional.of(name);
     return this;
   }
 
@@ -146,16 +153,19 @@ public final class NameResolver {
   }
 
   /** Resolves a name of this SELECT for a subquery. */
-  Optional<Expression> own(Identifier identifier) {
+  Optional<Expression> own(Identifier identifier, boolean isTable) {
+    for (String name : List.of(identifier.name(), identifier.parts().get(0))) {
+      subqueries.scope().noteUse(name, isAlias(name));
+    }
     Set<String> used = new HashSet<>(Set.of(identifier.name()));
     aliases.getOrDefault(identifier.name(), identifier).collectNames(used);
     if (used.stream().anyMatch(name -> isOfLambda(name.split("\\.", 2)[0]))) {
       throw OuterNames.refused("with the parameter of a lambda");
     }
     if (knows(identifier)) {
-      return Optional.of(unbound(identifier));
+      return Optional.of(unbound(identifier)).filter(value -> !isTable || hidesTable(value));
     }
-    Optional<Expression> further = outer.resolve(identifier);
+    Optional<Expression> further = outer.resolve(identifier, isTable);
     if (further.filter(value -> !isConstant(value)).isPresent()) {
       throw OuterNames.refused("two levels down");
     }
@@ -164,8 +174,8 @@ public final class NameResolver {
 
   /** The names of this SELECT for a place that cannot use them. */
   OuterNames refusing(String where) {
-    return identifier -> {
-      Optional<Expression> value = own(identifier);
+    return (identifier, isTable) -> {
+      Optional<Expression> value = own(identifier, isTable);
       if (value.filter(one -> !isConstant(one)).isPresent()) {
         throw OuterNames.refused(where);
       }
@@ -173,18 +183,39 @@ public final class NameResolver {
     };
   }
 
+  /** A column of single values is no set, so its name behind IN means the table. */
+  private boolean hidesTable(Expression value) {
+    return isConstant(value)
+        || ResultTypes.of(value, subqueries.compiler(source.types()))
+            .map(type -> type.bare().isContainer())
+            .orElse(true);
+  }
+
+  private boolean isAlias(String name) {
+    return aliases.containsKey(name) && !within.contains(name) || isReplaced(name);
+  }
+
   private boolean isOfLambda(String name) {
-    return bound.containsKey(name) || !bound.isEmpty() && localAliases.contains(name);
+    return bound.containsKey(name)
+        || !bound.isEmpty()
+            && localAliases.contains(name)
+            && lambdas.stream().anyMatch(one -> LambdaAliases.names(one).contains(name));
   }
 
   /** Whether a column or an alias of this SELECT hides the value that a WITH gives a name. */
   private boolean hidesValue(String name) {
     Expression value = subqueries.values().get(name);
-    return value != null && !value.equals(aliases.get(name)) && knows(Identifier.of(name));
+    if (value == null || !value.equals(aliases.get(name))) {
+      return value != null && knows(Identifier.of(name));
+    }
+    // A subquery must not apply a value such as x + 1 AS x a second time.
+    return within.contains(name)
+        || source.types().containsKey(name)
+            && ExpressionRewriter.freeNames(value).contains(Identifier.of(name));
   }
 
-  /** Resolves a subquery, given those of its names that a lambda or this SELECT hides. */
-  private Expression scoped(Subquery subquery, Function<List<String>, Expression> resolver) {
+  /** Resolves a subquery in the scope of its place. */
+  private Expression scoped(Subquery subquery, Supplier<Expression> resolver) {
     Set<String> around = Set.copyOf(bound.keySet());
     appliedParameters
         .getOrDefault(subquery, List.of())
@@ -196,14 +227,23 @@ public final class NameResolver {
               : firstParts(subquery).stream()
                   .filter(name -> isOfLambda(name) || hidesValue(name))
                   .toList();
-      return subqueries.hiding(hidden, () -> resolver.apply(hidden));
+      List<SubqueryScope> known = scopes.computeIfAbsent(subquery, any -> new ArrayList<>());
+      SubqueryScope scope =
+          known.stream()
+              .filter(one -> one.holdsAt(hidden, this::isAlias))
+              .findFirst()
+              .orElseGet(() -> new SubqueryScope(hidden));
+      if (!known.contains(scope)) {
+        known.add(scope);
+      }
+      return subqueries.in(scope, resolver);
     } finally {
       bound.keySet().retainAll(around);
     }
   }
 
   /** The first parts of all names in a subquery, sorted. */
-  private static Set<String> firstParts(Subquery subquery) {
+  static Set<String> firstParts(Subquery subquery) {
     Set<String> names = new TreeSet<>();
     new QueryRewriter() {
       @Override
@@ -217,9 +257,9 @@ public final class NameResolver {
     return names;
   }
 
-  private Expression subquery(Subquery subquery, List<String> hidden) {
+  private Expression subquery(Subquery subquery) {
     subqueries.dependOnStatement();
-    Optional<Expression> known = correlations.flatMap(all -> all.known(subquery, hidden));
+    Optional<Expression> known = correlations.flatMap(all -> all.known(subqueries.scope()));
     if (known.isPresent()) {
       return known.get();
     }
@@ -233,7 +273,7 @@ public final class NameResolver {
     try {
       return correlations
           .orElseThrow(() -> OuterNames.refused("in this clause"))
-          .add(subquery, hidden, this);
+          .add(subquery, subqueries.scope(), this);
     } catch (IOException e) {
       throw Subqueries.failed(e);
     }
@@ -242,6 +282,18 @@ public final class NameResolver {
   /** A name for an expression; the first expression of a name counts. */
   void alias(String name, Expression expression) {
     aliases.putIfAbsent(name, expression);
+  }
+
+  /** Names a value of WITH, unless an alias has that name. */
+  void withValue(String name, Expression value) {
+    if (aliases.putIfAbsent(name, value) == null) {
+      withNames.add(name);
+    }
+  }
+
+  /** Forgets the other values of WITH, which the columns of a joined table hide. */
+  void retainWithValues(Set<String> visible) {
+    aliases.keySet().removeIf(name -> withNames.contains(name) && !visible.contains(name));
   }
 
   /** Gives a column of the source one value, under whatever name it is read. */
@@ -357,6 +409,7 @@ public final class NameResolver {
                     lambda.parameters().contains(name.parts().get(0))
                         ? LambdaAliases.subcolumn(argument, name)
                         : name);
+        value = AppliedFunctions.named(lambda, argument, value);
       } else if (function instanceof FunctionCall call) {
         value = new FunctionCall(call.name(), call.arguments(), List.of(argument), false);
       } else {
@@ -467,7 +520,7 @@ public final class NameResolver {
       return ofSession.orElseGet(() -> corrected(withNeededConstants(call(call))));
     }
     if (expression instanceof Subquery subquery) {
-      return scoped(subquery, hidden -> subquery(subquery, hidden));
+      return scoped(subquery, () -> subquery(subquery));
     }
     if (expression instanceof Lambda lambda) {
       return lambda(lambda);
@@ -541,11 +594,13 @@ public final class NameResolver {
     for (int i = 0; i < parameters.size(); i++) {
       bound.put(lambda.parameters().get(i), parameters.get(i));
     }
+    lambdas.push(lambda);
     try {
       return new Lambda(
           parameters,
           resolve(LambdaAliases.body(lambda, this::prefersColumn, subqueries.elements())));
     } finally {
+      lambdas.pop();
       bound.clear();
       bound.putAll(outer);
     }
@@ -565,9 +620,25 @@ public final class NameResolver {
     }
   }
 
+  /** An SQL function may use the parameters of a lambda around it if they hide no other name. */
+  private boolean keepsParameters(FunctionCall call, Expression expanded) {
+    return expanded instanceof FunctionCall renamed
+        && renamed.name().equals(call.name())
+        && FunctionCatalog.ordinary(call.name())
+        && call.arguments().get(0).bare() instanceof Lambda lambda
+        && lambda.parameters().stream()
+            .map(Identifier::of)
+            .noneMatch(
+                name ->
+                    knows(name)
+                        || ExpressionRewriter.hides(name.name(), source.types().keySet())
+                        || source.qualifiers().contains(name.parts())
+                        || outer.resolve(name, false).isPresent());
+  }
+
   private Expression call(FunctionCall call) {
     Optional<Expression> body = subqueries.objects().expanded(call);
-    if (body.isPresent()) {
+    if (body.isPresent() && !keepsParameters(call, body.get())) {
       collect(body.get()); // the aliases by which its subqueries read arguments
       return resolve(body.get());
     }
@@ -666,7 +737,7 @@ public final class NameResolver {
         return Optional.of(
             scoped(
                 subquery,
-                hidden -> subqueries.set(subquery, subqueries.subject(left, source.types()))));
+                () -> subqueries.set(subquery, subqueries.subject(left, source.types()))));
       } catch (OuterNames.Correlated e) {
         throw OuterNames.refused("behind IN");
       }
@@ -682,8 +753,8 @@ public final class NameResolver {
           parts.size() == 1 ? TableName.of(parts.get(0)) : TableName.of(parts.get(0), parts.get(1));
       // A name of an outer query hides a table too.
       if (subqueries.knows(table)
-          && outer.resolve(identifier).filter(value -> !value.equals(identifier)).isEmpty()) {
-        return subqueries.set(table, subqueries.subject(left, source.types()));
+          && outer.resolve(identifier, true).filter(value -> !value.equals(identifier)).isEmpty()) {
+        return set(new Subquery(Trees.all(table), false), left);
       }
     }
     return Optional.empty();
@@ -743,7 +814,7 @@ public final class NameResolver {
     List<String> parts = identifier.parts();
     String first = parts.get(0);
     if (parts.size() == 1
-        || !(aliases.containsKey(first) && !within.contains(first) || isReplaced(first))
+        || !isAlias(first)
         || isColumn
             && (source.types().containsKey(identifier.name())
                 || source.qualifiers().stream().anyMatch(one -> one.indexOf(first) == 0))) {
@@ -809,7 +880,7 @@ public final class NameResolver {
     Optional<Expression> around = nested(parts);
     if (around.isEmpty()) {
       subqueries.dependOnStatement();
-      around = outer.resolve(identifier);
+      around = outer.resolve(identifier, false);
     }
     if (around.isPresent()) {
       return around.get();

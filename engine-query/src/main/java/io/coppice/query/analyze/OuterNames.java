@@ -9,10 +9,14 @@ import java.util.Optional;
 /** Resolves the names that a subquery's own SELECT does not know. */
 interface OuterNames {
   /** There is no query around it. */
-  OuterNames NONE = identifier -> Optional.empty();
+  OuterNames NONE = (identifier, isTable) -> Optional.empty();
 
-  /** The expression that a name stands for; empty if the outer queries do not know it either. */
-  Optional<Expression> resolve(Identifier identifier);
+  /**
+   * The expression that a name stands for; empty if the outer queries do not know it either.
+   *
+   * @param isTable whether the name stands behind IN and a table has it too
+   */
+  Optional<Expression> resolve(Identifier identifier, boolean isTable);
 
   /** Tells that a subquery, which was to be run once, uses a column of the query around it. */
   final class Correlated extends RuntimeException {

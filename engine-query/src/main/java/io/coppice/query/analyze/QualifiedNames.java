@@ -181,6 +181,10 @@ public final class QualifiedNames extends TableRewriter {
 
   @Override
   public Expression expression(Expression expression, NameScope scope) {
+    if (expression instanceof Expression.Columns columns && !runsOnce()) {
+      return super.expression(
+          AppliedFunctions.writtenOut(columns, new ObjectCalls(context, false)), scope);
+    }
     if (!(expression instanceof FunctionCall call)) {
       return super.expression(expression, scope);
     }

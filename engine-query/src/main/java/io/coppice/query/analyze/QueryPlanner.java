@@ -31,6 +31,7 @@ import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.StagedSelect;
+import io.coppice.query.shard.Trees;
 import io.coppice.query.source.ProgramSource;
 import io.coppice.query.source.RowsSource;
 import io.coppice.query.source.RowsWithResource;
@@ -107,6 +108,10 @@ public final class QueryPlanner {
   /** A planner for which some names do not mean the values of WITH. */
   QueryPlanner hiding(List<String> names) {
     return new QueryPlanner(context, queries, steps, outer, values.hiding(names), nested);
+  }
+
+  QueryPlanner unhidden() {
+    return new QueryPlanner(context, queries, steps, outer, values.unhidden(), nested);
   }
 
   WithValues values() {
@@ -295,7 +300,11 @@ public final class QueryPlanner {
           && (applied || select.settings().isEmpty())) {
         parts.add(new SelectAnalyzer(context, planner, select, analysis).analyze());
       } else {
-        parts.add(planner.analyze(applied ? withoutResultLimit(operand) : operand, analysis));
+        Query.Body own =
+            !parts.isEmpty() && operand instanceof Select select
+                ? Trees.withValuesOf(shared, select)
+                : operand;
+        parts.add(planner.analyze(applied ? withoutResultLimit(own) : own, analysis));
       }
     }
     return new SetOperations(context, analysis).of(parts, union.operators());
@@ -488,10 +497,22 @@ public final class QueryPlanner {
                         && pair.name().equals("equals")
                         && pair.arguments().size() == 2
                     ? FunctionCall.of(
-                        "equals",
-                        pair.arguments().get(0),
-                        values.writtenOut(pair.arguments().get(1)))
-                    : values.writtenOut(argument));
+                        "equals", pair.arguments().get(0), writtenOut(pair.arguments().get(1)))
+                    : writtenOut(argument));
+  }
+
+  private Expression writtenOut(Expression argument) {
+    return Trees.replace(
+        values.writtenOut(argument),
+        part ->
+            part instanceof Expression.Subquery query && query.body() instanceof Query.Body body
+                ? Optional.of(new Expression.Subquery(selfContained(body), query.exists()))
+                : Optional.empty());
+  }
+
+  /** Whether a query of WITH hides the table of a name. */
+  boolean hidesTable(TableName name) {
+    return (queries.find(name).isPresent() || isStep(name)) && of(context).knows(name);
   }
 
   /** Whether a name means the last step of a recursive query. Outside that, a table comes first. */

@@ -366,7 +366,7 @@ final class SelectAnalyzer {
   /** The condition that {@code additional_table_filters} has for a table. */
   private Optional<Expression> additional(Relation table, Select.Source written) {
     return Optional.ofNullable(written)
-        .flatMap(source -> TableFilters.of(context, source))
+        .flatMap(source -> TableFilters.of(context, source, table, planner))
         .map(new NameResolver(table, subqueries)::resolve);
   }
 
@@ -419,7 +419,9 @@ final class SelectAnalyzer {
   private final class JoinedTables implements JoinAnalyzer.Tables {
     @Override
     public Relation relation(Select.Source source) throws IOException {
-      return planner.relation(source, analysis);
+      Relation joined = planner.relation(source, analysis);
+      names.retainWithValues(planner.values(joined).keySet());
+      return joined;
     }
 
     @Override
@@ -499,7 +501,7 @@ final class SelectAnalyzer {
       }
     }
     select.windows().forEach(named -> names.window(named.name(), named.window()));
-    planner.values(scope).forEach(names::alias);
+    planner.values(scope).forEach(names::withValue);
   }
 
   /** The condition by which SAMPLE chooses rows, and what {@code _sample_factor} is then. */

@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,19 +30,26 @@ final class SharedResults implements AutoCloseable {
   private final KeptGroups groups = new KeptGroups();
 
   /** By the identity of the context, because a view or SETTINGS gives a text another meaning. */
-  private final Map<Context, Map<Expression, Expression>> scalars = new IdentityHashMap<>(1);
+  private final Map<Context, Map<Expression, Scalar>> scalars = new IdentityHashMap<>(1);
 
   /** The queries with a WITH in which the names are not counted yet. */
   private final Set<Query.Body> uncounted = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
   private final Set<String> repeatedNames = new HashSet<>();
 
+  /**
+   * The value of a scalar subquery.
+   *
+   * @param tables the names behind IN in it. The value holds where no outer name hides them
+   */
+  record Scalar(Expression value, List<Identifier> tables) {}
+
   KeptGroups groups() {
     return groups;
   }
 
   /** The values of the scalar subqueries that have run in a context, each with its WITH. */
-  Map<Expression, Expression> scalars(Context context) {
+  Map<Expression, Scalar> scalars(Context context) {
     return scalars.computeIfAbsent(context, any -> new HashMap<>());
   }
 

@@ -45,6 +45,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -60,7 +62,7 @@ public final class Subqueries implements AutoCloseable {
 
   private final Context context;
   private QueryPlanner planner;
-  private final Map<Expression, Expression> done = new HashMap<>();
+  private final Map<Map.Entry<Expression, SubqueryScope>, Expression> done = new HashMap<>();
 
   /** Told apart by identity: two queries may give equal sets. */
   private final List<Expression> sets = new ArrayList<>();
@@ -70,7 +72,7 @@ public final class Subqueries implements AutoCloseable {
   private final ElementCount elements;
   private final ObjectCalls objects;
   private final Reserved reserved;
-  private List<String> hidden = List.of();
+  private SubqueryScope scope = new SubqueryScope(List.of());
   private long heldBytes;
   private Optional<Analysis> owner = Optional.empty();
   private boolean dependsOnStatement;
@@ -147,24 +149,34 @@ public final class Subqueries implements AutoCloseable {
     return planner.knows(name);
   }
 
-  /** Runs a subquery in which some names have a nearer meaning than elsewhere in the statement. */
-  Expression hiding(List<String> names, Supplier<Expression> run) {
-    List<String> before = hidden;
-    hidden = names;
+  /** Runs a subquery in its scope. */
+  Expression in(SubqueryScope place, Supplier<Expression> run) {
+    SubqueryScope before = scope;
+    scope = place;
     try {
       return run.get();
     } finally {
-      hidden = before;
+      scope = before;
     }
   }
 
-  /** The key of a subquery's result. Its text means something else where names are hidden. */
-  static Expression key(Expression subquery, List<String> hidden) {
-    return hidden.isEmpty() ? subquery : new Expression.Lambda(hidden, subquery);
+  /** The scope of the subquery that is being resolved. */
+  SubqueryScope scope() {
+    return scope;
+  }
+
+  /** The key of a shared value. A text means something else where its names are hidden. */
+  private Expression sharedKey(Query.Body body) {
+    Subquery whole = new Subquery(planner.unhidden().selfContained(body), false);
+    Set<String> hidden = new TreeSet<>(planner().values().hidden());
+    if (!hidden.isEmpty()) {
+      hidden.retainAll(NameResolver.firstParts(whole));
+    }
+    return hidden.isEmpty() ? whole : new Expression.Lambda(List.copyOf(hidden), whole);
   }
 
   private QueryPlanner planner() {
-    return hidden.isEmpty() ? planner : planner.hiding(hidden);
+    return scope.hidden().isEmpty() ? planner : planner.hiding(scope.hidden());
   }
 
   /** Whether an error may list the columns of any table. */
@@ -192,24 +204,33 @@ public final class Subqueries implements AutoCloseable {
   /** Equal scalar subqueries of a statement have one value, unless they use names from outside. */
   private Expression sharedScalar(Subquery subquery) throws IOException {
     Query.Body body = (Query.Body) subquery.body();
-    if (owner.isEmpty() || planner.isRecursive() || !planner().values().hidden().isEmpty()) {
+    if (owner.isEmpty() || planner.isRecursive()) {
       return scalar(planner(), body, subquery);
     }
-    Map<Expression, Expression> known = owner.get().shared().scalars(context);
-    Expression key = new Subquery(planner.selfContained(body), false);
-    Expression value = known.get(key);
-    if (value == null) {
-      List<Expression> fromOutside = new ArrayList<>();
-      OuterNames outer = planner.outer();
-      OuterNames noting =
-          name -> {
+    Map<Expression, SharedResults.Scalar> known = owner.get().shared().scalars(context);
+    Expression key = sharedKey(body);
+    SharedResults.Scalar shared = known.get(key);
+    if (shared != null
+        && shared.tables().stream()
+            .allMatch(name -> planner.outer().resolve(name, true).isEmpty())) {
+      return shared.value();
+    }
+    List<Expression.Identifier> tables = new ArrayList<>();
+    List<Expression> fromOutside = new ArrayList<>();
+    OuterNames outer = planner.outer();
+    OuterNames noting =
+        (name, isTable) -> {
+          Optional<Expression> found = outer.resolve(name, isTable);
+          if (isTable && found.isEmpty()) {
+            tables.add(name);
+          } else {
             fromOutside.add(name);
-            return outer.resolve(name);
-          };
-      value = scalar(planner.inside(noting), body, subquery);
-      if (fromOutside.isEmpty()) {
-        known.put(key, value);
-      }
+          }
+          return found;
+        };
+    Expression value = scalar(planner().inside(noting), body, subquery);
+    if (fromOutside.isEmpty()) {
+      known.put(key, new SharedResults.Scalar(value, tables));
     }
     return value;
   }
@@ -400,13 +421,6 @@ public final class Subqueries implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** The rows of a table as a set, if there is such a table. */
-  Optional<Expression> set(TableName name, SetSubject subject) {
-    return planner.knows(name)
-        ? Optional.of(set(new Subquery(Trees.all(name), false), subject))
-        : Optional.empty();
-  }
-
   /** The type of an expression; empty if these columns do not determine it, as for an aggregate. */
   Optional<DataType> typeOf(Expression expression, Map<String, DataType> columns) {
     try {
@@ -491,14 +505,14 @@ public final class Subqueries implements AutoCloseable {
    * @param child gives the subquery's meter below another
    */
   private Expression once(Expression key, UnaryOperator<Meter> child, Run run) {
-    Expression known = done.get(key(key, hidden));
+    Expression known = done.get(Map.entry(key, scope));
     if (known == null) {
       try (Meter.Span span = child.apply(context.read().meter()).enter()) {
         known = run.run();
       } catch (IOException e) {
         throw failed(e);
       }
-      done.put(key(key, hidden), known);
+      done.put(Map.entry(key, scope), known);
     }
     return known;
   }

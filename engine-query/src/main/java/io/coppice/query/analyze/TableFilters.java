@@ -8,11 +8,14 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.TableFilterText;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.context.Context;
 import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Relation;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -42,6 +45,45 @@ public final class TableFilters {
     if (database.equals(context.database())) {
       names.add(name.table());
     }
+    return condition(context, names);
+  }
+
+  /** As {@link #of(Context, Select.Source)}, where a query of WITH may have the name of a table. */
+  static Optional<Expression> of(
+      Context context, Select.Source source, Relation rows, QueryPlanner planner) {
+    if (isEmpty(context)) {
+      return Optional.empty();
+    }
+    Optional<Expression> found =
+        source instanceof Select.Source.Table table && planner.hidesTable(table.name())
+            ? condition(context, Set.copyOf(source.alias().stream().toList()))
+            : of(context, source);
+    TableRewriter unhiding =
+        new TableRewriter() {
+          @Override
+          protected Select.Source table(Select.Source.Table table, NameScope scope) {
+            return new Select.Source.Table(
+                unhidden(table.name()).orElse(table.name()), table.alias());
+          }
+
+          @Override
+          protected Optional<Expression> set(TableName name, NameScope scope) {
+            return unhidden(name).map(one -> identifier(one));
+          }
+
+          private Optional<TableName> unhidden(TableName name) {
+            return Optional.of(name)
+                .filter(planner::hidesTable)
+                .map(one -> one.in(context.database()));
+          }
+        };
+    NameScope scope =
+        KnownColumns.scope(context.under(without(context)))
+            .withVariables(List.copyOf(rows.types().keySet()));
+    return found.map(condition -> unhiding.expression(condition, scope));
+  }
+
+  private static Optional<Expression> condition(Context context, Set<String> names) {
     return Expressions.chain(
         "and",
         entries(context).stream()

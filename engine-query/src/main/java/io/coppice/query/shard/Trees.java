@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Builds and rewrites the trees of queries. Stateless. */
 public final class Trees {
@@ -180,6 +181,15 @@ public final class Trees {
   /** A SELECT that reads something else. */
   static Select withSource(Select select, List<Select.With> with, Optional<Select.Source> from) {
     return withSource(select, with, from, true, select.joins());
+  }
+
+  /** A SELECT whose WITH begins with the values of another. */
+  public static Select withValuesOf(List<Select.With> other, Select select) {
+    List<Select.With> all =
+        Stream.concat(
+                other.stream().filter(Select.With.Value.class::isInstance), select.with().stream())
+            .toList();
+    return withSource(select, all, select.from());
   }
 
   /** A SELECT with other joins. */
