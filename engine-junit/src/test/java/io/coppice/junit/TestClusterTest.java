@@ -67,6 +67,19 @@ class TestClusterTest {
   }
 
   @Test
+  void aViewThatReadsItsSourceOverTheNetworkFindsTheNewRows() {
+    cluster.sql(
+        """
+        CREATE TABLE t ON CLUSTER main (k UInt32) ENGINE = MergeTree ORDER BY k;
+        CREATE TABLE spread AS t ENGINE = Distributed(main, currentDatabase(), t);
+        CREATE MATERIALIZED VIEW found ENGINE = Memory AS SELECT k FROM t WHERE k IN (SELECT k FROM spread)
+        SETTINGS prefer_localhost_replica = 0, load_balancing = 'in_order';
+        INSERT INTO t VALUES (7)
+        """);
+    assertThat(cluster.sql("SELECT k FROM found")).isEqualTo("7");
+  }
+
+  @Test
   void aJumpOfYearsExpiresRowsButNoSession() {
     String session = "SELECT client_id FROM system.zookeeper_connection";
     cluster.sql(

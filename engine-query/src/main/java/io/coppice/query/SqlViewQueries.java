@@ -43,9 +43,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -164,20 +162,19 @@ public final class SqlViewQueries implements ViewQueries {
   }
 
   /**
-   * Defaults and mutations have no snapshot. For them a DIRECT dictionary has all committed rows.
+   * A dictionary loads all committed rows, because late views, defaults and mutations need them.
    */
-  private static Set<UUID> withHidden(Engine engine, Reading reading) {
-    return reading.snapshot().isEmpty()
-            && reading
-                .owner()
-                .flatMap(engine.snapshots().catalog()::find)
-                .filter(
-                    owner ->
-                        owner.storage() instanceof DictionaryStorage one
-                            && one.dictionary().direct())
-                .isPresent()
-        ? engine.storages().stream().map(Storage::uuid).collect(Collectors.toSet())
-        : Set.of();
+  private static StatementSnapshot snapshot(Engine engine, Reading reading) {
+    StatementSnapshot snapshot =
+        new StatementSnapshot(engine, Optional.empty(), reading.snapshot());
+    if (reading
+        .owner()
+        .flatMap(engine.snapshots().catalog()::find)
+        .filter(owner -> owner.storage() instanceof DictionaryStorage)
+        .isPresent()) {
+      snapshot.includeHidden();
+    }
+    return snapshot;
   }
 
   @Override
@@ -225,7 +222,7 @@ public final class SqlViewQueries implements ViewQueries {
         rights,
         ReaderViews.timeLimit(engine, rights, query, rows.source()),
         Optional.of(rows),
-        new StatementSnapshot(engine, rows.committed(), Optional.empty()),
+        new StatementSnapshot(engine, rows.committing(), Optional.empty()),
         context -> {
           ExpectedTables.of(context, Query.of(query));
           ViewQuery view = ViewQuery.of(context, query);
@@ -251,7 +248,7 @@ public final class SqlViewQueries implements ViewQueries {
         rights,
         Optional.empty(),
         Optional.empty(),
-        new StatementSnapshot(engine, withHidden(engine, reading), reading.snapshot()),
+        snapshot(engine, reading),
         outer -> {
           Context context =
               reading.owner().map(outer::inside).orElse(outer).nested(reading.settings());

@@ -153,7 +153,7 @@ public final class Lookups {
           tables
               .snapshots()
               .open(
-                  Set.of(join.uuid()), // defaults and mutations go by the committed rows
+                  true, // defaults and mutations go by the committed rows
                   moment ->
                       moment
                           .catalog()

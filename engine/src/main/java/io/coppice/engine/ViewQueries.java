@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.version.JointPublications;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
@@ -13,8 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
-import java.util.Set;
-import java.util.UUID;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -30,21 +29,21 @@ public interface ViewQueries {
    * @param columns those of that name
    * @param held the columns of the table that got the rows; others only if the source is a view
    * @param batches the stored ones among {@code held}; borrowed
-   * @param committed the tables to which the insert has committed rows that are still hidden
+   * @param committing present if the insert has begun to commit; the view then sees hidden rows
    */
   record NewRows(
       TableName source,
       List<ColumnDefinition> columns,
       List<ColumnDefinition> held,
       List<VectorSchemaRoot> batches,
-      Set<UUID> committed) {
+      Optional<JointPublications.Publication> committing) {
     /** Rows of an insert that has committed nothing. */
     public NewRows(
         TableName source,
         List<ColumnDefinition> columns,
         List<ColumnDefinition> held,
         List<VectorSchemaRoot> batches) {
-      this(source, columns, held, batches, Set.of());
+      this(source, columns, held, batches, Optional.empty());
     }
   }
 

@@ -73,7 +73,10 @@ public final class ShardAccess
             context.userName(),
             context.client().map(Caller::queryId).orElse(""),
             context.distributedDepth() + 1),
-        context.engine().distribution()::endpoint,
+        replica -> {
+          context.snapshot().beforeRemoteRead();
+          return context.engine().distribution().endpoint(replica);
+        },
         context.surroundings().random(),
         context.engine().config().time(),
         context.read(),

@@ -5,14 +5,13 @@ import io.coppice.engine.Lookups;
 import io.coppice.engine.Storage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.version.JointPublications;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.LookupRows;
 import io.coppice.parts.expression.StoredObjects;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
@@ -22,30 +21,46 @@ import java.util.function.Consumer;
  */
 public final class StatementSnapshot implements AutoCloseable {
   private final Engine engine;
-  private final Set<UUID> withHidden;
+  private final Optional<JointPublications.Publication> committing;
   private final Optional<EngineSnapshot> borrowed;
   private final Map<Storage, LookupRows> loaded = new ConcurrentHashMap<>();
   private volatile Consumer<EngineSnapshot> expecting = snapshot -> {};
   private volatile Optional<EngineSnapshot> taken = Optional.empty();
+  private volatile boolean withHidden;
   private volatile boolean closed;
 
   /**
-   * @param withHidden the tables in which it also sees inserts that still commit to other tables
+   * @param committing of the insert whose view this statement is; it then sees all hidden rows
    * @param borrowed a snapshot that outlives the statement, to be read instead of a new one
    */
-  public StatementSnapshot(Engine engine, Set<UUID> withHidden, Optional<EngineSnapshot> borrowed) {
+  public StatementSnapshot(
+      Engine engine,
+      Optional<JointPublications.Publication> committing,
+      Optional<EngineSnapshot> borrowed) {
     this.engine = engine;
-    this.withHidden = withHidden;
+    this.committing = committing;
+    this.withHidden = committing.isPresent();
     this.borrowed = borrowed;
   }
 
   public StatementSnapshot(Engine engine) {
-    this(engine, Set.of(), Optional.empty());
+    this(engine, Optional.empty(), Optional.empty());
   }
 
   /** Sets the step that tells a new snapshot which tables the statement will read. */
   public void expecting(Consumer<EngineSnapshot> step) {
     expecting = step;
+  }
+
+  /** Begins a phase whose reads also see the rows of inserts that still commit to other tables. */
+  public void includeHidden() {
+    withHidden = true;
+    release();
+  }
+
+  /** Shows the rows of a view's insert, because a query over the network sees no hidden rows. */
+  public void beforeRemoteRead() {
+    committing.ifPresent(JointPublications.Publication::reveal);
   }
 
   /** The snapshot, which stays owned by this object. */

@@ -57,6 +57,7 @@ public final class MutationResolver {
   private boolean hasSubqueries;
 
   public MutationResolver(Context context, TableName table) {
+    context.snapshot().includeHidden(); // the mutation changes those rows too
     this.context = context;
     this.table = table;
     this.planner = QueryPlanner.ofSubqueries(context);

@@ -158,7 +158,7 @@ final class ViewStatements {
 
     @Override
     public void open() throws IOException {
-      context.snapshot().release();
+      context.snapshot().includeHidden(); // their inserts will not feed this view
       context.snapshot().get(); // now, also if the plan reads its tables later
       rows = Optional.of(query.planner().plan(query.body()));
     }

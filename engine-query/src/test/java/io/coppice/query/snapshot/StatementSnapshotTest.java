@@ -23,11 +23,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Single cases of a statement beside a change. */
 class StatementSnapshotTest {
@@ -289,6 +289,117 @@ class StatementSnapshotTest {
     assertThat(world.run(insert, "SELECT count() FROM u")).isEqualTo("1");
   }
 
+  /** Opens a world in which an insert into t calls {@code beside()} while its rows are hidden. */
+  private void openWithLateView() throws IOException {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE MATERIALIZED VIEW late ENGINE = Memory AS SELECT k + beside() AS k FROM t WHERE t.k IN (SELECT k FROM plain)");
+  }
+
+  /** Runs statements while the second row of t is hidden, and returns the rows of the last. */
+  private String whileHidden(String... statements) throws Exception {
+    List<String> rows = new ArrayList<>();
+    world.during(() -> world.run(OTHER_ROW), () -> rows.add(world.run(statements)));
+    return rows.get(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/b', 'r')"})
+  void oneOfTwoLateViewsSeesTheRowsOfBothInserts(String engine) throws Exception {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE TABLE b (k UInt32) ENGINE = " + engine + " ORDER BY k",
+        "CREATE TABLE pairs (k UInt32) ENGINE = Memory",
+        "CREATE VIEW common AS SELECT k FROM t WHERE k IN (SELECT k FROM b)",
+        "CREATE MATERIALIZED VIEW of_t TO pairs AS SELECT k FROM t WHERE k + beside() IN (SELECT k FROM common)",
+        "CREATE MATERIALIZED VIEW of_b TO pairs AS SELECT k FROM b WHERE k IN (SELECT k FROM common)");
+    whileHidden("INSERT INTO b VALUES (2)");
+    assertThat(world.run("SELECT k FROM pairs")).isEqualTo("2");
+  }
+
+  @Test
+  void aDictionaryThatALateViewLoadsHasTheRowsOfItsInsert() throws IOException {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE DICTIONARY d (k UInt64, v Float64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'log')) LAYOUT(HASHED()) LIFETIME(0)",
+        "CREATE MATERIALIZED VIEW late ENGINE = Memory AS SELECT dictGet('d', 'v', k) AS v FROM t WHERE k IN (SELECT k FROM plain)",
+        "DETACH DICTIONARY d",
+        "ATTACH DICTIONARY d");
+    assertThat(world.run(OTHER_ROW, "SELECT v FROM late")).isEqualTo("1");
+  }
+
+  @Test
+  void aViewOnALocalShardSeesWhatItsInsertHasCommitted() throws IOException {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE TABLE shards AS u ENGINE = Distributed(c, default, u)",
+        "CREATE MATERIALIZED VIEW late TO shards AS SELECT * FROM t WHERE k IN (SELECT k FROM plain)",
+        "CREATE MATERIALIZED VIEW y ENGINE = Memory AS SELECT k FROM u WHERE k IN (SELECT k FROM log)");
+    assertThat(world.run(OTHER_ROW, "SELECT k FROM y")).isEqualTo("2");
+  }
+
+  @Test
+  void aLateViewThatReadsALocalShardKeepsItsRowsHidden() throws Exception {
+    open(Kind.PLAIN);
+    world.run(
+        "CREATE MATERIALIZED VIEW late ENGINE = Memory AS SELECT k FROM t WHERE k IN (SELECT k + beside() FROM spread)");
+    assertThat(whileHidden("SELECT count() FROM t")).isEqualTo("1");
+    assertThat(world.run("SELECT k FROM late")).isEqualTo("2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DELETE FROM t",
+        "ALTER TABLE t DELETE",
+        "UPDATE t SET n = 0",
+        "ALTER TABLE t UPDATE n = 0"
+      })
+  void theSubqueryOfAMutationSeesTheHiddenRowsThatItWouldChange(String change) throws Exception {
+    openWithLateView();
+    whileHidden("SET mutations_sync = 1", change + " WHERE k NOT IN (SELECT k FROM log)");
+    assertThat(world.run("SELECT sum(n) FROM t")).isEqualTo("15");
+  }
+
+  @Test
+  void populateTakesHiddenRows() throws Exception {
+    openWithLateView();
+    whileHidden("CREATE MATERIALIZED VIEW filled ENGINE = Memory POPULATE AS SELECT k FROM t");
+    assertThat(world.run("SELECT count() FROM filled")).isEqualTo("2");
+  }
+
+  @Test
+  void aMoveLeavesHiddenRowsInTheirTable() throws Exception {
+    openWithLateView();
+    assertThat(
+            whileHidden(
+                "UPDATE t SET n = 0 WHERE 1",
+                "ALTER TABLE t MOVE PARTITION 1 TO TABLE u",
+                "SELECT k FROM u"))
+        .isEqualTo("1");
+    assertThat(world.run("SELECT k, n FROM t")).isEqualTo("2\t0");
+  }
+
+  @Test
+  void aCopyOfAPartitionWaitsForHiddenRows() throws Exception {
+    openWithLateView();
+    world.during(
+        () -> world.run(OTHER_ROW),
+        () -> requireWaiting("ALTER TABLE u ATTACH PARTITION 1 FROM t"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "t SETTINGS async_insert = 1", "buffered"})
+  void anAcknowledgedInsertIsVisibleBesideAHiddenOne(String into) throws Exception {
+    openWithLateView();
+    world.run("CREATE TABLE buffered AS t ENGINE = Buffer(default, t, 1, 1, 1, 1, 1, 1, 1)");
+    String sums =
+        "SELECT sum(k), (SELECT sum(k) FROM memory), (SELECT sum(k) FROM joined), (SELECT sum(k) FROM late) FROM t";
+    assertThat(whileHidden("INSERT INTO " + into + " VALUES (4, 1, 1, 'c', 9)", sums))
+        .isEqualTo("5\t5\t5\t4");
+    assertThat(world.run(sums)).isEqualTo("7\t7\t7\t6");
+  }
+
   @Test
   void aSnapshotOutlivesStatements() throws IOException {
     open(Kind.PLAIN);
@@ -298,7 +409,7 @@ class StatementSnapshotTest {
         world
             .engine
             .snapshots()
-            .open(Set.of(), one -> one.expect(one.catalog().require(name), false))) {
+            .open(false, one -> one.expect(one.catalog().require(name), false))) {
       for (String change :
           List.of(OTHER_ROW, "ALTER TABLE t MODIFY COLUMN n String", "DROP TABLE t SYNC")) {
         world.run(change);

@@ -38,6 +38,9 @@ public final class PlainCommit implements AutoCloseable {
   /** Where each numbered part lies until it is placed. */
   private final Map<PartName, String> directories = new LinkedHashMap<>();
 
+  /** The publication can read it on another thread. */
+  private volatile List<PartName> hidden = List.of();
+
   private long lastMutation;
   private boolean locked;
   private boolean placed;
@@ -125,8 +128,7 @@ public final class PlainCommit implements AutoCloseable {
   List<PartName> number() {
     if (directories.isEmpty()) {
       // The publication is told first, so that OPTIMIZE finds every insert that has a number.
-      publication.ifPresent(
-          joint -> joint.add(table(), () -> table.publisher().reveal(directories.keySet())));
+      publication.ifPresent(joint -> joint.add(table(), () -> table.publisher().reveal(hidden)));
       for (PartName part : written) {
         directories.put(table.arriving().add(() -> numbering.apply(part)), prefix() + part);
       }
@@ -144,7 +146,10 @@ public final class PlainCommit implements AutoCloseable {
   /** Makes all parts active at once. */
   void activate() {
     if (!prepared.isEmpty()) {
-      publication.ifPresent(any -> table.publisher().hide(directories.keySet()));
+      if (publication.isPresent()) {
+        hidden = List.copyOf(directories.keySet());
+        table.publisher().hide(hidden);
+      }
       table.partSet().replace(prepared, List.of());
     }
     activated = true;

@@ -469,6 +469,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
         command instanceof Alter.ReplacePartition other
             ? AbstractMergeTreeStorage.of(context.tables().storage(other.from()))
             : this;
+    if (command instanceof Alter.ReplacePartition) {
+      context.publications().await(source.uuid()); // a copy would show hidden rows
+    }
     if (command instanceof Alter.ReplacePartition attach && !attach.replace()) {
       PositionCopies.attach(
           this, source, attach.partition(), () -> alterParts(commands, source, settings));

@@ -16,8 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -34,7 +32,7 @@ public final class EngineSnapshot implements AutoCloseable {
   private final SnapshotSource snapshots;
   private final VersionStore.Version version;
   private final CatalogVersion catalog;
-  private final Set<UUID> withHidden;
+  private final boolean withHidden;
   private final QuorumChecks quorums;
   private final Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
   private volatile boolean tooOld;
@@ -52,7 +50,7 @@ public final class EngineSnapshot implements AutoCloseable {
       SnapshotSource snapshots,
       VersionStore.Version version,
       CatalogVersion catalog,
-      Set<UUID> withHidden,
+      boolean withHidden,
       QuorumChecks quorums) {
     this.snapshots = snapshots;
     this.version = version;
@@ -110,7 +108,7 @@ public final class EngineSnapshot implements AutoCloseable {
                 .storage()
                 .state()
                 .publisher()
-                .hold(version, withHidden.contains(table.entry().uuid()))
+                .hold(version, withHidden)
                 .orElseThrow(() -> deleted(table)));
   }
 
@@ -124,9 +122,7 @@ public final class EngineSnapshot implements AutoCloseable {
     return batches.computeIfAbsent(
         table.storage(),
         storage ->
-            ((MemoryStorage) storage)
-                .hold(version, withHidden.contains(table.entry().uuid()))
-                .orElseThrow(() -> deleted(table)));
+            ((MemoryStorage) storage).hold(version, withHidden).orElseThrow(() -> deleted(table)));
   }
 
   private static EngineException deleted(TableVersion table) {

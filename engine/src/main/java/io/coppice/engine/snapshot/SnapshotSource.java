@@ -9,7 +9,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -58,11 +57,11 @@ public final class SnapshotSource {
   /**
    * Opens a snapshot of this moment, which the caller closes.
    *
-   * @param withHidden the tables in which it also sees inserts that still commit to other tables
+   * @param withHidden whether it also sees inserts that still commit to other tables
    * @param expecting calls {@link EngineSnapshot#expect} for the tables that will be read. It runs
    *     again for a later moment if rows of one of them are deleted before it is held
    */
-  public EngineSnapshot open(Set<UUID> withHidden, Consumer<EngineSnapshot> expecting) {
+  public EngineSnapshot open(boolean withHidden, Consumer<EngineSnapshot> expecting) {
     QuorumChecks quorums = new QuorumChecks();
     while (true) {
       VersionStore.Version version = store.current();

@@ -712,7 +712,8 @@ public final class PartitionCommands {
         to,
         () -> {
           checkAlike(table, to);
-          List<Part> source = leaving(table, move.partition());
+          // An insert whose parts are hidden comes after the move.
+          List<Part> source = table.publisher().visible(leaving(table, move.partition()));
           change(
               List.of(table, to),
               change -> {

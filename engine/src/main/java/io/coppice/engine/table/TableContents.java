@@ -30,12 +30,13 @@ public final class TableContents {
     this.restoring = restoring;
   }
 
-  /** The active parts that are not hidden. A mutation does not reveal a part. */
+  /** A mutation does not reveal a part. */
+  boolean shows(Part part) {
+    return !hidden.contains(Mutations.through(part.name(), 0));
+  }
+
+  /** The active parts that are not hidden. */
   List<Part> visible() {
-    return hidden.isEmpty()
-        ? active.parts()
-        : active.parts().stream()
-            .filter(part -> !hidden.contains(Mutations.through(part.name(), 0)))
-            .toList();
+    return hidden.isEmpty() ? active.parts() : active.parts().stream().filter(this::shows).toList();
   }
 }

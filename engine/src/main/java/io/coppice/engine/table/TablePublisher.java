@@ -93,6 +93,11 @@ public final class TablePublisher {
         });
   }
 
+  /** Those of some active parts that readers see now. */
+  List<Part> visible(List<Part> parts) {
+    return parts.stream().filter(store.current().get(slot)::shows).toList();
+  }
+
   /** Publishes changes of the parts of some tables at once. The caller has them exclusively. */
   static void together(Collection<TableState> tables, Runnable changes) {
     if (tables.size() < 2) {

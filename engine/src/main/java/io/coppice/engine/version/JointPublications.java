@@ -6,14 +6,15 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Makes the rows of an insert visible in all its plain tables at once. The tables commit one after
@@ -39,14 +40,17 @@ public final class JointPublications {
   /** The commits of one insert. Closing it shows their rows, also after an error. */
   public final class Publication implements AutoCloseable {
     private final Set<UUID> tables = ConcurrentHashMap.newKeySet();
-    private final List<Runnable> revealing = new ArrayList<>();
+    private final Queue<Runnable> revealing = new ConcurrentLinkedQueue<>();
     private final Deque<Runnable> afterwards = new ArrayDeque<>();
     private volatile boolean awaited;
     private int depth;
 
     private Publication() {}
 
-    /** Adds the step that shows rows of a table. It runs under the monitor of the store. */
+    /**
+     * Adds the step that shows rows of a table. It runs under the monitor of the store, on any
+     * thread, and may run again.
+     */
     public void add(UUID table, Runnable reveal) {
       tables.add(table);
       revealing.add(reveal);
@@ -62,9 +66,9 @@ public final class JointPublications {
       afterwards.addLast(step);
     }
 
-    /** The tables that have taken part so far. */
-    public Set<UUID> tables() {
-      return Set.copyOf(tables);
+    /** Shows the rows that are committed by now. Any thread may call it. */
+    public void reveal() {
+      store.atomically(() -> revealing.forEach(Runnable::run));
     }
 
     @Override
@@ -74,7 +78,7 @@ public final class JointPublications {
       }
       bound.remove();
       try {
-        store.atomically(() -> revealing.forEach(Runnable::run));
+        reveal();
         afterwards.forEach(Runnable::run);
       } finally {
         open.remove(this);

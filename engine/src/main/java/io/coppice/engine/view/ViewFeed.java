@@ -36,7 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -93,8 +92,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   private long blockBytes;
 
-  /** The tables in which the views must see rows that readers do not see yet. */
-  private Set<UUID> committedTables = Set.of();
+  /** Present once this insert, or one that feeds it, has begun to commit. */
+  private Optional<JointPublications.Publication> committing = Optional.empty();
 
   private boolean isEnding;
   private boolean targetsFirst;
@@ -376,6 +375,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
   }
 
   private void run(Block block, boolean late) throws IOException {
+    committing = committing.or(table.context().publications()::current);
     try {
       forEachBranch(
           branch -> {
@@ -425,7 +425,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
             branch.named.definition().columns(),
             table.definition().columns(),
             List.of(block.rows()),
-            committedTables),
+            committing),
         branch.view.target().definition(),
         batch -> {
           if (branch.shared.isEmpty() && branch.begun.isEmpty()) {
@@ -443,7 +443,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
   private void deliver(Branch branch, Block block) throws IOException {
     FeedingInsert insert = begin(branch.view, path, settings, options);
     branch.begun = Optional.of(new Delivery(this, branch, block.number(), insert));
-    insert.views().ifPresent(next -> next.committedTables = committedTables);
+    insert.views().ifPresent(next -> next.committing = committing);
     insert.ofColumns(List.of()); // its rows are never known by their hash
     if (source.repeat() == FeedingInsert.Repeat.DROPPED) {
       insert.identify(token(branch, block));
@@ -534,7 +534,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
         return source.commitOwn();
       }
       InsertResult result = commit(Optional.of(source), committed).orElseThrow();
-      while (runLate(committed, publication.tables())) {
+      while (runLate(committed)) {
         commit(Optional.empty(), committed);
       }
       return result;
@@ -544,14 +544,13 @@ public final class ViewFeed implements GatheredBlock.Observer {
   }
 
   /** Runs the views whose sources have committed by now; false if there is none. */
-  private boolean runLate(Set<FeedingInsert> committed, Set<UUID> tables) throws IOException {
+  private boolean runLate(Set<FeedingInsert> committed) throws IOException {
     List<ViewFeed> due =
         Stream.concat(
                 Stream.of(this), tree().stream().flatMap(one -> one.insert().views().stream()))
             .filter(feed -> !feed.held.isEmpty() && committed.contains(feed.source))
             .toList();
     for (ViewFeed feed : due) {
-      feed.committedTables = tables;
       while (!feed.held.isEmpty()) {
         feed.run(feed.held.get(0), true);
         feed.held.remove(0).rows().close();
