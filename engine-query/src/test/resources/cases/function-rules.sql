@@ -73,3 +73,80 @@ SELECT name FROM system.tables WHERE create_table_query LIKE '%coppice_function_
 -- (2,4)
 -- error 349
 -- v
+
+-- case tuple_or_null: a choice fails just where a NULL would become a tuple
+CREATE TABLE t (n UInt8) ORDER BY n AS SELECT * FROM numbers(3);
+SELECT multiIf(n = 0, NULL, n = 1, (1, 'a'), (2, 'b')) FROM t;
+SELECT uniqExact(if(n = 0, NULL, (1, 2))) FROM t;
+SELECT count() FROM t WHERE if(n = 0, NULL, (1, 2)) = (0, 0);
+SELECT if(1, NULL, (1, 2));
+SELECT CASE WHEN n = 1 THEN (1, 2)::Point END FROM t;
+SELECT CASE n WHEN 1 THEN (1, 2) END FROM t;
+SELECT transform(n, [1], [(1, 2)], NULL) FROM t;
+SELECT nullIf((n, 1), (1, 1)) FROM t;
+SELECT [(1, 2), NULL];
+SELECT map(1, (n, 2), 2, NULL) FROM t;
+SELECT arrayPushBack([(n, 2)], NULL) FROM t;
+SELECT arrayConcat([(n, 2)], [NULL]) FROM t;
+SELECT arrayResize([(n, 2)], 2, NULL) FROM t;
+SELECT arrayMap(x -> if(x = 0, NULL, (x, x)), [n]) FROM t;
+SELECT tupleMultiplyByNumber((1, 2), nullIf(n, 0)) FROM t;
+CREATE VIEW v AS SELECT n, if(n = 0, NULL, (1, 2)) AS x FROM t;
+SELECT x FROM v;
+SELECT nullIf([n], [1]) FROM t;
+SELECT x, x.1 FROM v WHERE n = 1;
+SELECT CASE n WHEN 1 THEN (1, NULL) END AS k, if(n = 0, [NULL], [(1, 2)]) AS l FROM t WHERE n = 1 GROUP BY k, l;
+SELECT if(n = 0, NULL, (1, 2)) IS NULL, if(n = 0, NULL, [(1, 2)]), if(0, NULL, (1, 2)) FROM t WHERE n = 0;
+SELECT count() FROM t WHERE (n, n) IN [(1, 1), NULL];
+SELECT if(n = 0, NULL, (1, 2)) FROM t WHERE n = 0 SETTINGS coppice_function_rules = 'former';
+-- expect:
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 43
+-- (1,2)	1
+-- (1,NULL)	[(1,2)]
+-- 1	\N	(1,2)
+-- 1
+-- (0,0)
+
+-- case zone_of_inferred_types: VALUES and columns without a written type have the current rules
+CREATE TABLE t (at DateTime64(3, 'Asia/Tokyo'), b DEFAULT at, h DEFAULT toHour(CAST(b AS DateTime)), u UInt32) ORDER BY ();
+INSERT INTO t (at, u) VALUES ('2024-05-01 01:00:00', toHour(CAST(toDateTime64('2024-05-01 01:00:00', 3, 'Asia/Tokyo') AS DateTime)));
+INSERT INTO t (u) VALUES (toUnixTimestamp(toDateTime64('1969-07-20 20:17:00', 3)));
+CREATE TABLE c PARTITION BY toDate(CAST(at AS DateTime)) ORDER BY () AS SELECT * FROM t;
+SELECT h, u, _partition_id FROM c;
+SET coppice_function_rules = 'former';
+INSERT INTO t (u) VALUES (toUnixTimestamp(toDateTime64('1969-07-20 20:17:00', 3)));
+-- expect:
+-- error 407
+-- 1	1	20240501
+
+-- case former_casts_in_keys: a key whose cast names no zone still prunes
+SET coppice_function_rules = 'former';
+CREATE TABLE u (at DateTime64(3, 'UTC')) ORDER BY toDate(CAST(at AS DateTime)) SETTINGS index_granularity = 4 AS SELECT number * 86400 FROM numbers(100);
+CREATE TABLE t (at DateTime64(3, 'Asia/Tokyo')) ORDER BY CAST(at AS DateTime) SETTINGS index_granularity = 4 AS SELECT number * 3600 FROM numbers(100);
+SET coppice_function_rules = 'current';
+SELECT count() FROM u WHERE toDate(CAST(at AS DateTime)) = '1970-01-05' SETTINGS max_rows_to_read = 8;
+SELECT count() FROM t WHERE CAST(at AS DateTime) = '1970-01-03 00:00:00' SETTINGS max_rows_to_read = 8;
+SET session_timezone = 'America/Lima';
+SELECT count() FROM u WHERE toDate(CAST(at AS DateTime)) = '1970-01-01';
+SELECT count() FROM t WHERE CAST(at AS DateTime) < '1970-01-02 00:00:00';
+-- expect:
+-- 1
+-- 1
+-- 1
+-- 15

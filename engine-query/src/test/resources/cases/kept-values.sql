@@ -264,3 +264,15 @@ CREATE DICTIONARY d (id UInt64, boss UInt64 HIERARCHICAL) PRIMARY KEY id SOURCE(
 SELECT dictGetHierarchy('d', 2), dictGetHierarchy('d', 3), dictGetDescendants('d', 1), dictIsIn('d', 10, 1500);
 -- expect:
 -- [2,1]	[3,4]	[2]	1
+
+-- case default_of_random_column: a default sees the random value that its row stores
+CREATE TABLE t (a UInt64 DEFAULT rand64(), b UInt64 DEFAULT a) ORDER BY ();
+INSERT INTO t VALUES (NULL, NULL), (NULL, 1);
+INSERT INTO t SELECT NULL, NULL;
+INSERT INTO t (b) SELECT NULL;
+SELECT countIf(a = b), count() FROM t;
+SELECT countIf(a = b), min(b) FROM format(JSONEachRow, 'a UInt64 DEFAULT rand64(), b UInt64 DEFAULT a', '{} {"b": 1}');
+-- expect:
+-- error 349
+-- 2	3
+-- 1	1

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.expression.compile.InsertingUser;
+import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Template;
@@ -142,7 +143,10 @@ public final class InsertBatch {
             .in(InsertingUser.in(session.surroundings(), Optional.of(user)));
     TypedExpression compiled =
         compiler.compile(
-            ExpressionCompiler.stored(InsertingUser.bound(expression, compiler), column));
+            ExpressionCompiler.stored(
+                CorrectedCalls.ofValue(
+                    InsertingUser.bound(expression, compiler), session.surroundings().settings()),
+                column));
     ColumnValues value = ColumnValues.of(column, session.zone());
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector vector =

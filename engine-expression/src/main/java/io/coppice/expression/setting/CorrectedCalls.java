@@ -2,16 +2,21 @@ package io.coppice.expression.setting;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.scalar.Types;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.LambdaArguments;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,6 +36,7 @@ import java.util.function.Predicate;
  *   <li>{@code toUnixTimestamp} becomes a conversion that refuses a time beyond 32 bits.
  *   <li>An operand of a tuple or array is converted so that NULL is refused, as the result holds
  *       none.
+ *   <li>A choice between tuples and NULL is converted so that it fails where NULL is chosen.
  * </ul>
  *
  * <p>Immutable.
@@ -47,7 +53,29 @@ public final class CorrectedCalls {
   private static final Set<String> SCALING =
       Set.of("multiply", "divide", "intDiv", "intDivOrZero", "modulo");
   private static final Set<String> GIVING_TUPLES =
-      Set.of("IPv4CIDRToRange", "IPv6CIDRToRange", "mortonDecode");
+      Set.of(
+          "IPv4CIDRToRange",
+          "IPv6CIDRToRange",
+          "mortonDecode",
+          "tupleMultiplyByNumber",
+          "tupleDivideByNumber",
+          "tupleModuloByNumber",
+          "tupleIntDivByNumber",
+          "tupleIntDivOrZeroByNumber");
+
+  /** The functions that give a NULL among their arguments the type of the others. */
+  private static final Set<String> MIXING =
+      Set.of(
+          "if",
+          "multiIf",
+          "caseWithExpression",
+          "transform",
+          "array",
+          "map",
+          "arrayPushBack",
+          "arrayPushFront",
+          "arrayConcat",
+          "arrayResize");
 
   /** Finds the declared type of an expression over some columns; empty if it has none. */
   public interface Typing {
@@ -76,14 +104,41 @@ public final class CorrectedCalls {
         });
   }
 
+  /** An expression of VALUES under the rules that some settings choose. */
+  public static Expression ofValue(Expression value, Map<String, Literal> settings) {
+    return TypeKeys.COPPICE_FUNCTION_RULES.in(settings).equals(FORMER)
+        ? value
+        : over(Map.of()).all(value, CorrectedCalls::concernsTime);
+  }
+
+  /** The declared type of an expression over the columns; empty if it has none. */
+  public Optional<DataType> typeOf(Expression expression) {
+    return typing.of(expression, columns);
+  }
+
   /** Whether a call is corrected for some types of its arguments. */
   public static boolean mayChange(FunctionCall call) {
     String name = ExpressionCompiler.canonicalName(call.name());
     return concernsTime(call)
+        || choosesNull(call)
         || GIVING_TUPLES.contains(name)
         || (SCALING.contains(name)
             && call.arguments().size() == 2
             && call.arguments().stream().noneMatch(one -> one.bare() instanceof Literal));
+  }
+
+  private static boolean choosesNull(FunctionCall call) {
+    String name = ExpressionCompiler.canonicalName(call.name());
+    return name.equals("nullIf")
+        ? call.arguments().stream().noneMatch(one -> one.bare() instanceof Literal)
+        : MIXING.contains(name) && call.arguments().stream().anyMatch(CorrectedCalls::hasNull);
+  }
+
+  private static boolean hasNull(Expression value) {
+    return value.bare() instanceof Literal.NullLiteral
+        || (value.bare() instanceof FunctionCall call
+            && call.name().equals("array")
+            && call.arguments().stream().anyMatch(CorrectedCalls::hasNull));
   }
 
   /** Whether a call is corrected for some types of times. */
@@ -148,8 +203,17 @@ public final class CorrectedCalls {
               new Expression.Lambda(
                   lambda.parameters(), inside(call, lambda).all(lambda.body(), wanted)));
     }
+    if (call.arguments().size() == 2 && Functions.has(call.name(), Trait.TAKES_SET)) {
+      return with(call, 1, withoutNullCheck(call.arguments().get(1))); // a set skips NULL
+    }
+    if (takesNull(call)) {
+      return with(call, 0, withoutNullCheck(call.arguments().get(0)));
+    }
     if (!wanted.test(call)) {
       return call;
+    }
+    if (choosesNull(call)) {
+      return checkedChoice(call);
     }
     return castsToTime(call)
         ? withZone(call)
@@ -220,6 +284,84 @@ public final class CorrectedCalls {
             .toList());
   }
 
+  /** Such a call flags its NULLs although its type has none, and a cast finds the flags. */
+  private FunctionCall checkedChoice(FunctionCall call) {
+    if (call.arguments().stream().noneMatch(this::mayBeContainer)) {
+      return call;
+    }
+    DataType type = typeOf(call).orElse(PlainType.NOTHING);
+    DataType plain = type.storage();
+    if ((plain.isArray() || plain.isMap()) && call.name().equalsIgnoreCase("nullIf")) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "function nullIf: %s cannot be NULL; use if, or set %s = 'former'",
+          type.text(),
+          TypeKeys.COPPICE_FUNCTION_RULES);
+    }
+    DataType flagged = withNullableTuples(plain);
+    return flagged.equals(plain)
+        ? call
+        : (FunctionCall) ExpressionCompiler.stored(ExpressionCompiler.stored(call, flagged), type);
+  }
+
+  private static DataType withNullableTuples(DataType type) {
+    if (type instanceof DataType.ArrayType array) {
+      return new DataType.ArrayType(withNullableTuples(array.element()));
+    }
+    if (type instanceof DataType.MapType map) {
+      return new DataType.MapType(map.key(), withNullableTuples(map.value()));
+    }
+    return type.storage() instanceof DataType.TupleType tuple
+        ? new DataType.NullableType(tuple)
+        : type;
+  }
+
+  /** Whether a call sees the flags of a choice, which then needs no check. */
+  private static boolean takesNull(FunctionCall call) {
+    return flagsTuples(call)
+        || (call.arguments().size() == 1
+            && (call.name().equals("isNull") || call.name().equals("isNotNull")));
+  }
+
+  private static boolean flagsTuples(Expression expression) {
+    return storedAs(expression).contains("Nullable(Tuple(");
+  }
+
+  /** The target of a storing cast; empty text for another expression. */
+  private static String storedAs(Expression expression) {
+    return expression instanceof FunctionCall cast
+            && cast.name().equals(ExpressionCompiler.STORING_CAST)
+            && cast.arguments().size() == 2
+            && cast.arguments().get(1) instanceof Literal.StringLiteral type
+        ? type.value()
+        : "";
+  }
+
+  private static Expression operand(Expression call) {
+    return ((FunctionCall) call).arguments().get(0);
+  }
+
+  private static Expression withoutNullCheck(Expression value) {
+    return !storedAs(value).isEmpty()
+            && flagsTuples(operand(value))
+            && operand(operand(value)) instanceof FunctionCall choice
+            && choosesNull(choice)
+        ? choice
+        : value;
+  }
+
+  /** An expression without the checks that need {@code _CAST}, which ClickHouse 18.16 lacks. */
+  public static Expression unchecked(Expression expression) {
+    Expression plain = withoutNullCheck(expression);
+    if (plain instanceof FunctionCall call && concernsTime(call) && !castsToTime(call)) {
+      String type = storedAs(operand(call));
+      if (type.contains("DateTime") && type.contains("'") == (call.arguments().size() > 1)) {
+        plain = with(call, 0, operand(operand(call)));
+      }
+    }
+    return ExpressionRewriter.withChildren(plain, CorrectedCalls::unchecked);
+  }
+
   /** Spares plain arithmetic the cost of finding its types. */
   private boolean mayBeContainer(Expression expression) {
     if (expression instanceof Expression.Identifier name && columns.containsKey(name.name())) {
@@ -234,12 +376,23 @@ public final class CorrectedCalls {
     return !(expression instanceof Literal);
   }
 
-  /** A condition with the calls of {@code toUnixTimestamp} as some keys have them, for pruning. */
+  /** A condition with its corrected calls as some keys have them, for pruning in UTC. */
   public Expression asInKeys(Expression condition, List<Expression> keys) {
     Expression result = condition;
     for (Expression key : keys) {
       if (key instanceof FunctionCall call && SECONDS.contains(call.name())) {
         result = replaced(result, checkedSeconds(call), call);
+      } else if (key instanceof FunctionCall cast
+          && castsToTime(cast)
+          && !withZone(cast).equals(cast)) {
+        String zone = typeOf(operand(cast)).orElseThrow().bare().zone().orElseThrow();
+        result =
+            replaced(
+                result,
+                withZone(cast),
+                zone.equals("UTC")
+                    ? cast
+                    : FunctionCall.of("toTimeZone", cast, new Literal.StringLiteral(zone)));
       }
       result = asInKeys(result, key.children());
     }

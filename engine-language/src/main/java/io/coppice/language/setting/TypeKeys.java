@@ -26,7 +26,7 @@ public final class TypeKeys {
               "coppice_function_rules",
               "FunctionRules",
               "current|former|throw",
-              "With former, CAST to DateTime drops the zone, toUnixTimestamp wraps, and a tuple or array times NULL is computed with 0. With throw, a call for which that matters is an error.")
+              "With former, CAST to DateTime drops the zone, toUnixTimestamp wraps, and a tuple or array that would be NULL has default values. With throw, a call for which that matters is an error.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =

@@ -2,13 +2,16 @@ package io.coppice.rowformat.read;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -79,6 +82,18 @@ final class MissingValues {
     }
     FieldVector computed = compute(column, given, made, computing);
     if (vector == null) {
+      if (missing.containsKey(name)) {
+        // The batch keeps these values, because a second computation may give others.
+        made.remove(computed);
+        given.put(name, computed);
+        lacking.clear();
+      } else if (table.storedColumns().contains(column) && isRandom(column.expression().get())) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+            "the default of %s needs the random column %s, which the input lacks; give both columns or neither",
+            String.join(", ", computing),
+            name);
+      }
       return computed;
     }
     FieldVector merged = vector.getField().createVector(allocator);
@@ -86,6 +101,12 @@ final class MissingValues {
     merge(vector, computed, lacking, merged);
     lacking.clear();
     return merged;
+  }
+
+  private static boolean isRandom(Expression value) {
+    return (value instanceof Expression.FunctionCall call
+            && Functions.has(call.name(), Trait.RANDOM))
+        || value.children().stream().anyMatch(MissingValues::isRandom);
   }
 
   private void merge(FieldVector given, FieldVector computed, BitSet lacking, FieldVector to) {

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.InsertingUser;
 import io.coppice.expression.parse.TextCursor;
+import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
@@ -228,7 +229,10 @@ public final class ValuesReader extends RowReader {
           FormatSetting.VALUES_EXPRESSIONS.text());
     }
     ExpressionCompiler compiler = ExpressionCompiler.of(Map.of()).in(options.surroundings());
-    Expression parsed = InsertingUser.bound(Parser.expression(text), compiler);
+    Expression parsed =
+        CorrectedCalls.ofValue(
+            InsertingUser.bound(Parser.expression(text), compiler),
+            options.surroundings().settings());
     TypedExpression value =
         compiler.compile(
             ExpressionCompiler.stored(

@@ -3,6 +3,7 @@ package io.coppice.query.analyze;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.DeferredErrors;
+import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -191,9 +192,13 @@ final class DistributedSelect {
     }
 
     @Override
-    public Rows open(Select select, List<OutputColumn> columns, List<SortKey> order)
+    public Rows open(Select planned, List<OutputColumn> columns, List<SortKey> order)
         throws IOException {
       ShardRows shards = connected();
+      Select select =
+          shards.hasClassicShard()
+              ? Trees.withExpressions(planned, CorrectedCalls::unchecked)
+              : planned;
       ShippedSets sets =
           new ShippedSets(access, access.settings(), table.cluster(), context.allocator());
       Rows all = new RowsWithResource(shards, sets);

@@ -217,7 +217,10 @@ public final class QueryPlanner {
     }
     StagedSelect staged;
     try (Analysis analysis = new Analysis(false)) {
-      staged = new SelectAnalyzer(context, with(select.with()), select, analysis).staged(request);
+      // The other server names the calls as it wrote them. They are corrected in the plan below.
+      staged =
+          new SelectAnalyzer(FunctionRules.ofStored(context), with(select.with()), select, analysis)
+              .staged(request);
     }
     return NamedRows.of(of(context).plan(staged.select()), staged.names());
   }

@@ -21,15 +21,16 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
 /**
  * Writes the {@link CorrectedCalls} into a new definition or row policy. Keys and indexes get only
  * the zones of their casts: they must equal those of other tables, and a query that computes such a
- * key makes its own checks. The same holds for all of a new replica. Used for one statement.
+ * key makes its own checks. The same holds for all of a replicated table. Used for one statement.
  */
-final class NewExpressions extends StatementRewriter {
+public final class NewExpressions extends StatementRewriter {
   private final Map<String, DataType> types = new HashMap<>();
 
   /** The expressions that get every correction. */
@@ -37,7 +38,8 @@ final class NewExpressions extends StatementRewriter {
 
   private NewExpressions() {}
 
-  static Statement of(Context context, Statement statement) {
+  /** The statement with its new expressions corrected. */
+  public static Statement of(Context context, Statement statement) {
     if (TypeKeys.COPPICE_FUNCTION_RULES.in(context.settings()).equals(CorrectedCalls.FORMER)) {
       return statement;
     }
@@ -47,7 +49,7 @@ final class NewExpressions extends StatementRewriter {
     }
     if (statement instanceof CreateTable create && !create.attach()) {
       create.columns().forEach(rewriter::add);
-      if (create.engine().filter(engine -> engine.name().startsWith("Replicated")).isPresent()) {
+      if (isReplicated(create)) {
         rewriter.defaults.clear();
       }
       return rewriter.statement(create);
@@ -63,11 +65,18 @@ final class NewExpressions extends StatementRewriter {
           return alter; // it repeats the stored key
         }
       }
+      if (context.find(alter.table()).filter(table -> isReplicated(table.create())).isPresent()) {
+        rewriter.defaults.clear();
+      }
       return rewriter.statement(alter);
     }
     return statement instanceof AccessStatement.Define define
         ? rewriter.policy(context, define)
         : statement;
+  }
+
+  private static boolean isReplicated(CreateTable table) {
+    return table.engine().filter(engine -> engine.name().startsWith("Replicated")).isPresent();
   }
 
   private Statement policy(Context context, AccessStatement.Define define) {
@@ -101,8 +110,14 @@ final class NewExpressions extends StatementRewriter {
   }
 
   private void add(Column column) {
-    column.type().ifPresent(type -> types.put(column.name(), type));
-    column.defaults().flatMap(Column.Default::expression).ifPresent(defaults::add);
+    Optional<Expression> value = column.defaults().flatMap(Column.Default::expression);
+    CorrectedCalls calls = CorrectedCalls.over(types);
+    column
+        .type()
+        .or(() -> Optional.ofNullable(types.get(column.name())))
+        .or(() -> value.flatMap(one -> calls.typeOf(calls.all(one, CorrectedCalls::castsToTime))))
+        .ifPresent(type -> types.put(column.name(), type));
+    value.ifPresent(defaults::add);
   }
 
   @Override

@@ -27,6 +27,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.insert.Inserts;
+import io.coppice.query.resolve.NewExpressions;
 import io.coppice.query.resolve.StatementResolver;
 import io.coppice.query.settings.Settings;
 import java.io.IOException;
@@ -80,7 +81,10 @@ final class CatalogStatements {
     context.snapshot().release();
 
     CreateTable complete =
-        StatementResolver.qualified(context, create).with(columns).from(Optional.empty());
+        (CreateTable)
+            NewExpressions.of(
+                context,
+                StatementResolver.qualified(context, create).with(columns).from(Optional.empty()));
     Map<String, Literal> allowing = Settings.allowing(context.settings());
     if (source.empty()) {
       engine.createStorage(complete, allowing);

@@ -3,13 +3,22 @@ package io.coppice.query.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.engine.Engine;
+import io.coppice.expression.setting.CorrectedCalls;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.type.PlainType;
+import io.coppice.protocol.QueryPacket;
+import io.coppice.protocol.Revision;
+import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
+import io.coppice.query.shard.StagedSelect;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -103,5 +112,37 @@ class FormerRulesTest {
         .execute("RESTORE TABLE pending AS hour" + rest.formatted("FROM", directory.resolve("b")))
         .close();
     assertThat(sql("SELECT at FROM hour")).isEqualTo("2024-01-01 10:30:00");
+  }
+
+  @Test
+  void aShardNamesItsColumnsByTheCallsThatItWasSent() throws IOException {
+    Session session = new Session(engine);
+    session.stopAt(
+        new StagedSelect.Request(QueryPacket.Stage.WITH_MERGEABLE_STATE, Revision.CURRENT));
+    String query =
+        "SELECT toUnixTimestamp(at), toHour(CAST(at AS DateTime)) FROM zoned WHERE k = 1";
+    try (QueryResult result = session.execute(query)) {
+      assertThat(result.columns())
+          .extracting(column -> column.name())
+          .containsExactly("toUnixTimestamp(at)", "toHour(CAST(at, 'DateTime'))");
+    }
+    assertThat(Texts.tsv(session, engine.allocator(), query)).endsWith("\t1");
+  }
+
+  @Test
+  void checksAreAddedOnceAndRemovedForClassicServers() {
+    CorrectedCalls calls = CorrectedCalls.over(Map.of("d", PlainType.DATE, "s", PlainType.STRING));
+    for (String text :
+        List.of(
+            "toUnixTimestamp(d) + 1",
+            "toUnixTimestamp(s, 'Asia/Tokyo')",
+            "arrayMap(x -> toUnixTimestamp(x), [s])",
+            "if(s = '', NULL, (1, 2))")) {
+      Expression written = Parser.expression(text);
+      Expression checked = calls.all(written, CorrectedCalls::mayChange);
+      assertThat(checked.text()).contains("_CAST");
+      assertThat(calls.all(checked, CorrectedCalls::mayChange)).isEqualTo(checked);
+      assertThat(CorrectedCalls.unchecked(checked)).isEqualTo(written);
+    }
   }
 }

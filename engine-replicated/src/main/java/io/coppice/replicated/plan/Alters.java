@@ -231,7 +231,10 @@ public final class Alters {
         TableSchema.of(change.create(), replica.local().profile(), replica.settings().format());
     boolean altered =
         !own.equals(replica.schema()) || change.mutation().stream().anyMatch(SchemaHistory::keeps);
-    List<Command> mutation = classic && altered ? unlogged(change.mutation()) : change.mutation();
+    List<Command> mutation =
+        classic
+            ? ClassicGaps.unchecked(altered ? unlogged(change.mutation()) : change.mutation())
+            : change.mutation();
     TableSchema after = classic ? own.withKeysSpelledAs(before.schema()) : own;
     if (classic) {
       refuse(altered ? ClassicGaps.ofAlter(before.schema(), after) : List.of());

@@ -1,6 +1,7 @@
 package io.coppice.replicated.znode;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -94,6 +95,28 @@ public final class ClassicGaps {
       }
     }
     return List.copyOf(gaps.found);
+  }
+
+  /** Commands without those checks of {@link CorrectedCalls} that 18.16 cannot make. */
+  public static List<Alter.Command> unchecked(List<Alter.Command> commands) {
+    return commands.stream().map(ClassicGaps::unchecked).toList();
+  }
+
+  private static Alter.Command unchecked(Alter.Command command) {
+    if (command instanceof Alter.Update update) {
+      return new Alter.Update(
+          update.assignments().stream()
+              .map(
+                  set ->
+                      new CreateTable.Assignment(
+                          set.column(), CorrectedCalls.unchecked(set.expression())))
+              .toList(),
+          update.partition(),
+          CorrectedCalls.unchecked(update.where()));
+    }
+    return command instanceof Alter.Delete delete
+        ? new Alter.Delete(delete.partition(), CorrectedCalls.unchecked(delete.where()))
+        : command;
   }
 
   private static Set<String> of(TableSchema schema) {
