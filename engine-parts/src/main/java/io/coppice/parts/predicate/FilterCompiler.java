@@ -125,7 +125,7 @@ public final class FilterCompiler {
   /**
    * A constant as a value of a type.
    *
-   * @param value empty if the conversion is not exact
+   * @param value empty if the conversion is not exact, or another value may equal the constant too
    * @param never whether no value of the type equals the constant
    */
   public record Converted(Optional<Expression> value, boolean never) {}
@@ -143,8 +143,7 @@ public final class FilterCompiler {
       return new Converted(fits ? Optional.of(cast(constant, type)) : Optional.empty(), !fits);
     }
     DataType own = type(constant).orElse(type);
-    if (own.isFixedString() && type == PlainType.STRING) {
-      // It equals all strings that differ in zero bytes at the end.
+    if (mayEqualSeveral(constant, type)) {
       return new Converted(Optional.empty(), false);
     }
     Expression cast = cast(constant, type);
@@ -156,9 +155,39 @@ public final class FilterCompiler {
     return new Converted(Optional.empty(), isNull(constant) || (same.isPresent() && numbers));
   }
 
+  /** Whether different values of a type may equal one constant, apart from 0 and -0. */
+  boolean mayEqualSeveral(Expression constant, DataType type) {
+    DataType own = type(constant).orElse(type);
+    if (own.contains(DataType::isSemiStructured)
+        || type.contains(DataType::isSemiStructured)
+        || ignoresZeroBytes(own, type)) {
+      return true;
+    }
+    if (!own.contains(DataType::isFloat)) {
+      return false;
+    }
+    if (type.isContainer() || type.scale() == 0 && !type.isDecimal()) {
+      return type.isContainer();
+    }
+    // Such values are compared as floats, which keep only so many digits apart.
+    int digits = own == PlainType.FLOAT64 ? 15 : own == PlainType.FLOAT32 ? 6 : 2;
+    Expression limit = new Literal.FloatLiteral(Math.pow(10, digits - type.scale()));
+    return !holds(FunctionCall.of("abs", constant), Comparison.LESS, limit);
+  }
+
+  /** A FixedString equals all strings that differ in zero bytes at the end. */
+  private static boolean ignoresZeroBytes(DataType constant, DataType type) {
+    return constant.contains(DataType::isFixedString)
+        && type.contains(PlainType.STRING::equals)
+        && !constant.equals(type);
+  }
+
   /** Whether a comparison of a type's values with a constant follows the order of those values. */
   public boolean followsOrder(DataType type, Expression constant) {
     DataType own = type(constant).orElse(type);
+    if (own.contains(DataType::isSemiStructured) || ignoresZeroBytes(own, type.bare())) {
+      return false;
+    }
     if (own.isFixedString()) {
       return type.bare().isFixedString();
     }

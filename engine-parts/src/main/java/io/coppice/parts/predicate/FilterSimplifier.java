@@ -250,7 +250,10 @@ public final class FilterSimplifier {
   private boolean withoutNaN(Expression expression) {
     return expression.bare() instanceof Literal.FloatLiteral number
         ? Double.isFinite(number.value())
-        : compiler.type(expression).filter(t -> !t.isFloat() && !t.isContainer()).isPresent();
+        : compiler
+            .type(expression)
+            .filter(t -> !t.isFloat() && !t.isContainer() && !t.isSemiStructured())
+            .isPresent();
   }
 
   // Tuples
@@ -348,7 +351,10 @@ public final class FilterSimplifier {
     if (same || compiler.isNull(member)) {
       return true;
     }
-    if (compiler.type(member).filter(t -> FilterCompiler.floatBesideDecimal(t, type)).isPresent()) {
+    if (compiler.type(member).filter(t -> FilterCompiler.floatBesideDecimal(t, type)).isPresent()
+        || compiler.mayEqualSeveral(member, type)
+            && !type.isContainer()
+            && type != PlainType.STRING) {
       return false; // several long decimals can equal one float
     }
     Expression value = FilterCompiler.cast(member, type);

@@ -163,6 +163,11 @@ final class Junctions {
     if (type.isEnum()) {
       return parts; // ordered by number or by name, as the constant is
     }
+    if (conditions(parts, subject)
+        .flatMap(one -> one.constants().stream())
+        .anyMatch(constant -> compiler.mayEqualSeveral(constant, type))) {
+      return parts;
+    }
     List<Predicate> result = new ArrayList<>(parts);
     Map<Boolean, Compare> byIsLower = new HashMap<>();
     List<Expression> unequal = new ArrayList<>();

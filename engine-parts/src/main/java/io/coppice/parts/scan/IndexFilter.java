@@ -194,7 +194,11 @@ final class IndexFilter {
 
   private BlockCondition<Bound> has(Expression array, Expression constant) {
     int at = index(array).orElse(-1);
-    return at >= 0 && space.types().get(at).bare() instanceof ArrayType type
+    // A search for a float rounds the elements, so several long integers may equal it.
+    return at >= 0
+            && space.types().get(at).bare() instanceof ArrayType type
+            && (type.element().bare().isFloat()
+                || compiler.type(constant).filter(DataType::isFloat).isEmpty())
         ? withConstant(type.element().bare(), constant, c -> new IndexCondition.Has(at, c))
         : UNKNOWN;
   }

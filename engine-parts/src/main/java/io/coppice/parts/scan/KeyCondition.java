@@ -12,6 +12,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.predicate.Comparison;
@@ -390,12 +391,13 @@ final class KeyCondition {
   }
 
   /**
-   * Whether a tuple, array or map can hold NULL or NaN. Such values lie anywhere between two keys,
-   * and fail comparisons that both keys pass.
+   * Whether a container, Variant or Dynamic can hold NULL or NaN. Such values lie anywhere between
+   * two keys, and fail comparisons that both keys pass.
    */
   static boolean partlyOrdered(DataType given) {
-    return given.bare().children().stream()
-        .anyMatch(t -> t.nullable() || floating(t) || partlyOrdered(t));
+    return given.bare().isSemiStructured()
+        || given.bare().children().stream()
+            .anyMatch(t -> t.nullable() || floating(t) || partlyOrdered(t));
   }
 
   /** The expression with the space's expressions replaced by their names. */
@@ -410,9 +412,17 @@ final class KeyCondition {
           : name;
     }
     // The names of keys have their types without LowCardinality.
-    return expression instanceof FunctionCall call && !call.name().equals("toTypeName")
+    return expression instanceof FunctionCall call && !showsType(call)
         ? FilterCompiler.withArguments(call, call.arguments().stream().map(this::rewrite).toList())
         : expression;
+  }
+
+  /** Whether a call's result may have the declared type of an argument in it. */
+  private boolean showsType(FunctionCall call) {
+    String name = ExpressionCompiler.canonicalName(call.name());
+    return name.equals("toTypeName")
+        || (name.endsWith("CAST")
+            && compiler.type(call).filter(DataType::isVariantOrDynamic).isPresent());
   }
 
   /** The key that has the values of an expression. */
