@@ -90,3 +90,8 @@ SELECT k FROM t WHERE a NOT IN [[2], [7]];
 -- 5
 -- 5
 -- 3
+
+-- case inner_tuples_as_text: a list is not one member just because it is as deep as the value
+SELECT (1, (2, 3)) IN ((1, '(2,3)'), (2, '(3,4)'));
+-- expect:
+-- 1

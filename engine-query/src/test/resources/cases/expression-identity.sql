@@ -129,3 +129,9 @@ CREATE TABLE m (k UInt64, a UInt64 DEFAULT rand64(), b UInt64 DEFAULT arraySum(x
 SELECT countIf(a = b), uniqExact(a) FROM m;
 -- expect:
 -- 100	100
+
+-- case repeated_column_of_union: a column that each operand repeats is one column
+SELECT * FROM (SELECT number, number FROM numbers(1) UNION ALL SELECT number, number FROM numbers(2) LIMIT 2) GROUP BY number ORDER BY number;
+-- expect:
+-- 0	0
+-- 1	1

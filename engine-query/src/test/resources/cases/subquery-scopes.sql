@@ -94,3 +94,18 @@ INSERT INTO t VALUES (1, 10);
 SELECT max(v) FROM (SELECT toDecimal32(x, 2) AS v FROM t ORDER BY v WITH FILL TO 1.3 STEP 1.1 - 1);
 -- expect:
 -- 1.2
+
+-- case filter_within_itself: a table's filter cannot read that table
+CREATE TABLE t (k UInt32) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE u (k UInt32) ENGINE = MergeTree ORDER BY k;
+CREATE VIEW v AS SELECT k FROM t;
+INSERT INTO t VALUES (1), (2), (3);
+SELECT count() FROM t SETTINGS additional_table_filters = {'t': 'k < (SELECT max(k) FROM t)'};
+SELECT count() FROM t SETTINGS additional_table_filters = {'t': 'k IN u', 'u': 'k IN t'};
+SELECT count() FROM t SETTINGS additional_table_filters = {'t': 'k IN (SELECT k FROM v)'};
+SELECT count() FROM t AS a SETTINGS additional_table_filters = {'a': 'k < (SELECT max(k) FROM t)'};
+-- expect:
+-- error 306
+-- error 306
+-- error 306
+-- 2

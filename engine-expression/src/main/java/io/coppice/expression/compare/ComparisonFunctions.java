@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /** {@code = != < <= > >=} over all types that can be compared, and {@code IN} with constants. */
 public final class ComparisonFunctions {
@@ -694,7 +695,17 @@ public final class ComparisonFunctions {
 
   /** Whether a constant tuple is one member rather than the list of them. */
   private static boolean matches(TupleType set, TupleType type) {
-    return set.elements().size() == type.elements().size() && tupleDepth(set) == tupleDepth(type);
+    return tupleDepth(set) == tupleDepth(type) && hasShapeOf(set, type);
+  }
+
+  /** Whether each tuple in a constant stands where a type has a tuple of its size. */
+  private static boolean hasShapeOf(DataType constant, DataType type) {
+    List<DataType> own = constant.bare().children();
+    List<DataType> wanted = type.bare().children();
+    return !constant.isTuple()
+        || type.isTuple()
+            && own.size() == wanted.size()
+            && IntStream.range(0, own.size()).allMatch(i -> hasShapeOf(own.get(i), wanted.get(i)));
   }
 
   private static int tupleDepth(DataType type) {

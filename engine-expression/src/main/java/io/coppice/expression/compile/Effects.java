@@ -33,6 +33,11 @@ public final class Effects {
     return calls(expression, name -> has(name, Trait.BLOCK));
   }
 
+  /** Whether each evaluation draws new random values, or numbers the rows anew. */
+  public static boolean variesByEvaluation(Expression expression) {
+    return calls(expression, name -> has(name, Trait.RANDOM) || has(name, Trait.BLOCK));
+  }
+
   /** Whether an expression must be computed even if nothing uses its value. */
   public static boolean hasSideEffect(Expression expression) {
     return calls(expression, name -> has(name, Trait.SIDE_EFFECT));

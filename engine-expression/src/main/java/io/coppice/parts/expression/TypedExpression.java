@@ -408,12 +408,28 @@ public abstract sealed class TypedExpression {
       if (expression instanceof ColumnReference column) {
         to.given.computeIfAbsent(column.name, name -> column.values(this).pick(some, some.length));
       } else if (expression instanceof FunctionResult call) {
-        if (!call.repeatable
-            && call.arguments.stream().allMatch(one -> one.constantValue().isPresent())) {
-          Values all = call.values(this);
+        Values all = call.repeatable ? null : drawn(call);
+        if (all != null) {
           to.computed.put(call, all.constant() ? all : all.pick(some, some.length));
         }
         call.arguments.forEach(argument -> pick(argument, some, to));
+      }
+    }
+
+    /** The values of an unrepeatable call for all rows; null if they are not known. */
+    private Values drawn(FunctionResult call) {
+      if (call.arguments.stream().allMatch(one -> one.constantValue().isPresent())) {
+        return call.values(this);
+      }
+      if (!call.boundedCost || !Functions.has(call.function, Trait.RANDOM)) {
+        return computed.get(call);
+      }
+      try {
+        return call.values(this);
+      } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
+        Cancellation.spend(0);
+        return null; // the failing row may not need the call
       }
     }
 

@@ -2,6 +2,8 @@ package io.coppice.merge.mutate;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -10,6 +12,7 @@ import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
@@ -53,6 +56,10 @@ record MutationPlan(
     boolean ttl,
     boolean expires,
     Optional<Expression> touched) {
+
+  /** Holds the result of a random condition. No UTF-8 text has this unpaired surrogate. */
+  private static final ColumnDefinition CHOSEN =
+      ColumnDefinition.of("\uD800chosen", PlainType.UINT8);
 
   /** Whether a command is about rows, not about the table's definition. */
   static boolean serves(Command command) {
@@ -107,6 +114,7 @@ record MutationPlan(
     private final TableDefinition table;
     private final TableDependencies dependencies;
     private final ExpressionCompiler compiler;
+    private final SafeCalls safe;
     private final List<RowStep> steps = new ArrayList<>();
     private final Map<String, ColumnDefinition> written = new LinkedHashMap<>();
     private final Set<String> materialized = new TreeSet<>();
@@ -122,6 +130,8 @@ record MutationPlan(
       Map<String, DataType> schema = new LinkedHashMap<>();
       table.columns().forEach(c -> schema.put(c.name(), c.type()));
       Scan.virtualColumns(table).forEach(schema::putIfAbsent);
+      schema.put(CHOSEN.name(), CHOSEN.type());
+      this.safe = new SafeCalls(schema);
       this.compiler = ExpressionCompiler.of(schema).in(surroundings);
     }
 
@@ -183,8 +193,39 @@ record MutationPlan(
             where.text(),
             compiled.type().text());
       }
-      conditions.add(where);
+      conditions.add(searched(where, false));
       return compiled;
+    }
+
+    private boolean varies(Expression condition) {
+      return Effects.variesByEvaluation(condition)
+          || dependencies.named(condition).stream()
+              .flatMap(name -> table.column(name).stream())
+              .anyMatch(
+                  column ->
+                      column.defaultKind() == DefaultKind.ALIAS
+                          && varies(column.expression().orElseThrow()));
+    }
+
+    /**
+     * A condition without its random operands, which a row must not have to pass twice.
+     *
+     * @param unguarded whether an operand before it was left out, so that it must not fail
+     */
+    private Expression searched(Expression condition, boolean unguarded) {
+      if (!varies(condition) && (!unguarded || safe.cannotFail(condition))) {
+        return condition;
+      }
+      if (!(condition.bare() instanceof FunctionCall call && call.name().equals("and"))) {
+        return Literal.IntegerLiteral.of(1);
+      }
+      List<Expression> operands = new ArrayList<>();
+      boolean leftOut = unguarded;
+      for (Expression operand : call.arguments()) {
+        operands.add(searched(operand, leftOut));
+        leftOut |= varies(operand);
+      }
+      return new FunctionCall("and", List.of(), operands, false);
     }
 
     /** ALIAS columns that an expression uses are computed again from what steps have changed. */
@@ -218,6 +259,15 @@ record MutationPlan(
       refreshAliases(update.where());
       update.assignments().forEach(a -> refreshAliases(a.expression()));
       TypedExpression where = condition(update.where(), ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT);
+      Expression chosen = update.where();
+      if (varies(chosen)) { // all columns must change in the same rows
+        Expression flag =
+            FunctionCall.of(
+                "if", chosen, Literal.IntegerLiteral.of(1), Literal.IntegerLiteral.of(0));
+        steps.add(new RowStep.Assign(Optional.empty(), List.of(value(CHOSEN, Optional.of(flag)))));
+        chosen = Expression.Identifier.of(CHOSEN.name());
+        where = compiler.compile(chosen);
+      }
       List<RowStep.Value> values = new ArrayList<>();
       Set<String> updated = new TreeSet<>();
       for (CreateTable.Assignment assignment : update.assignments()) {
@@ -228,7 +278,7 @@ record MutationPlan(
                 Optional.of(
                     FunctionCall.of(
                         "if",
-                        update.where(),
+                        chosen,
                         converted(assignment.expression(), column.type()),
                         Expression.Identifier.of(column.name())))));
         written.put(column.name(), column);
@@ -426,6 +476,7 @@ record MutationPlan(
   Set<String> inputs() {
     Set<String> inputs = new LinkedHashSet<>();
     steps.forEach(step -> inputs.addAll(step.columns()));
+    inputs.remove(CHOSEN.name());
     return inputs;
   }
 }

@@ -220,10 +220,10 @@ final class MergeTableSource extends DeclaredSource {
     Relation relation = planner.relation(from, analysis);
     if (relation instanceof DistributedSource shards) {
       Select all = Trees.all(from, finalRead, Optional.empty());
-      NameResolver names = new NameResolver(shards, analysis.own(new Subqueries(context, planner)));
+      Subqueries subqueries = analysis.own(new Subqueries(context, planner));
       return SelectAnalyzer.filter(
           PlanNode.Read.of(new ShardTableSource(context, shards, all, analysis), table.table()),
-          TableFilters.of(context, from).map(names::resolve),
+          TableFilters.of(context, from).map(one -> subqueries.tableFilter(shards, one)),
           PlanNode.Filter.Clause.WHERE);
     }
     if (finalRead || relation.isFinalBySetting()) {

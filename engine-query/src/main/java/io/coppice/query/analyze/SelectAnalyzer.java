@@ -367,7 +367,7 @@ final class SelectAnalyzer {
   private Optional<Expression> additional(Relation table, Select.Source written) {
     return Optional.ofNullable(written)
         .flatMap(source -> TableFilters.of(context, source, table, planner))
-        .map(new NameResolver(table, subqueries)::resolve);
+        .map(condition -> subqueries.tableFilter(table, condition));
   }
 
   /** The rows of the first table that pass PREWHERE. */

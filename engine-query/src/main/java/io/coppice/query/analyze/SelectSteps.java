@@ -59,6 +59,7 @@ final class SelectSteps {
   void where(Optional<Expression> condition, List<Expression> keys) {
     List<Expression> later = Stream.concat(keys.stream(), clauses.all().stream()).toList();
     share(condition.stream().toList(), later);
+    shareWithArrays(condition.stream().toList());
     filter(condition, PlanNode.Filter.Clause.WHERE);
   }
 
@@ -67,6 +68,28 @@ final class SelectSteps {
     Set<Expression> calls = RandomColumns.calls(first);
     calls.retainAll(RandomColumns.calls(later));
     steps.then(input -> random.add(context, input, calls));
+  }
+
+  /** Makes columns of the random values that are used both inside and outside an arrayJoin. */
+  private void shareWithArrays(List<Expression> expressions) {
+    if (expressions.stream().noneMatch(ArrayExpansions::in)) {
+      return;
+    }
+    List<Expression> inside = new ArrayList<>();
+    List<Expression> outside = new ArrayList<>();
+    for (Expression expression : expressions) {
+      outside.add(
+          Expressions.replace(
+              expression,
+              part -> {
+                if (!Expressions.joinsArray(part)) {
+                  return Optional.empty();
+                }
+                inside.add(part);
+                return Optional.of(new Literal.NullLiteral());
+              }));
+    }
+    share(inside, outside);
   }
 
   private void filter(Optional<Expression> condition, PlanNode.Filter.Clause clause) {
@@ -94,6 +117,9 @@ final class SelectSteps {
   /** Adds the aggregation, with its subtotals and totals. */
   void group(List<Expression> written) {
     share(written, clauses.all());
+    Set<FunctionCall> aggregates = new LinkedHashSet<>();
+    clauses.all().forEach(expression -> AggregatePlan.collectAggregates(expression, aggregates));
+    shareWithArrays(Stream.concat(written.stream(), aggregates.stream()).toList());
     clauses =
         clauses.map(
             one ->
@@ -211,7 +237,8 @@ final class SelectSteps {
       clauses = clauses.map(windows::rewrite);
     }
     filter(clauses.qualify(), PlanNode.Filter.Clause.QUALIFY);
-    clauses = clauses.map(steps::lift);
+    shareWithArrays(clauses.map(steps::known).all());
+    clauses = clauses.map(one -> steps.lift(random.known(steps.known(one))));
     return steps.plan();
   }
 }

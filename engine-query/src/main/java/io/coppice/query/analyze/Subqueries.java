@@ -160,6 +160,17 @@ public final class Subqueries implements AutoCloseable {
     }
   }
 
+  /** Resolves the condition that {@code additional_table_filters} has for a table. */
+  Expression tableFilter(Relation table, Expression condition) {
+    QueryPlanner before = planner;
+    planner = planner.in(context.insideFilter(condition.text()));
+    try {
+      return new NameResolver(table, this).resolve(condition);
+    } finally {
+      planner = before;
+    }
+  }
+
   /** The scope of the subquery that is being resolved. */
   SubqueryScope scope() {
     return scope;

@@ -38,17 +38,30 @@ public final class RepeatedNames {
       }
       return new PlanNode.Project(project.input(), items);
     }
-    if (node instanceof PlanNode.Distinct
-        || node instanceof PlanNode.Sort
-        || node instanceof PlanNode.Fill
-        || node instanceof PlanNode.LimitBy
-        || node instanceof PlanNode.Limit
-        || node instanceof PlanNode.Trim) {
+    if (keepsPositions(node) || node instanceof PlanNode.Fill) {
       return node.withInputs(RepeatedNames::renamed); // these know columns by position
     }
     return new PlanNode.Union(
         node instanceof PlanNode.Union ? node.inputs() : List.of(node),
-        columns(node, index -> index));
+        columns(node, index -> origin(node, index)));
+  }
+
+  /** Columns of a node with equal origins have the same values. */
+  private static Object origin(PlanNode node, int index) {
+    if (node instanceof PlanNode.Project project) {
+      return project.expressions().get(index);
+    }
+    return node instanceof PlanNode.Union || keepsPositions(node)
+        ? node.inputs().stream().map(input -> origin(input, index)).toList()
+        : index;
+  }
+
+  private static boolean keepsPositions(PlanNode node) {
+    return node instanceof PlanNode.Distinct
+        || node instanceof PlanNode.Sort
+        || node instanceof PlanNode.LimitBy
+        || node instanceof PlanNode.Limit
+        || node instanceof PlanNode.Trim;
   }
 
   private static List<OutputColumn> columns(PlanNode node, IntFunction<Object> valueAt) {

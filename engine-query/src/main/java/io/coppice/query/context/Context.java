@@ -186,6 +186,25 @@ public record Context(
         onBehalfOf);
   }
 
+  /** This context for the subqueries of a table's filter. It refuses a filter within itself. */
+  public Context insideFilter(String condition) {
+    return new Context(
+        engine,
+        database,
+        settings,
+        inputs,
+        surroundings,
+        formats,
+        read,
+        allocator,
+        client,
+        distributedDepth,
+        scope.insideFilter(database, condition),
+        login,
+        access,
+        onBehalfOf);
+  }
+
   /** This context with one more input. */
   public Context withInput(String name, InputTable input) {
     Map<String, InputTable> all = new HashMap<>(inputs);
@@ -327,7 +346,8 @@ public record Context(
         allocator,
         client,
         distributedDepth,
-        new TableScope(snapshot(), other.scope.temporary(), scope.newRows(), scope.within()),
+        new TableScope(
+            snapshot(), other.scope.temporary(), scope.newRows(), scope.within(), scope.filters()),
         login,
         access,
         onBehalfOf);

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.ViewQueries;
 import io.coppice.language.statement.TableName;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,17 +17,46 @@ import java.util.stream.Stream;
  * @param temporary the tables of the session, which hide those of the current database
  * @param newRows what a materialized view reads in place of its source
  * @param within the views and Merge tables that are being read, the outermost first
+ * @param filters the database and the condition of each table filter that is being resolved
  */
 public record TableScope(
     StatementSnapshot snapshot,
     TemporaryTables temporary,
     Optional<ViewQueries.NewRows> newRows,
-    List<TableName> within) {
+    List<TableName> within,
+    List<Map.Entry<String, String>> filters) {
   private static final int MAX_NESTED = 100;
+
+  /** A scope outside any table filter. */
+  public TableScope(
+      StatementSnapshot snapshot,
+      TemporaryTables temporary,
+      Optional<ViewQueries.NewRows> newRows,
+      List<TableName> within) {
+    this(snapshot, temporary, newRows, within, List.of());
+  }
 
   /** That of a session's statement. */
   public static TableScope of(StatementSnapshot snapshot, TemporaryTables temporary) {
     return new TableScope(snapshot, temporary, Optional.empty(), List.of());
+  }
+
+  /** That of the subqueries in a condition of {@code additional_table_filters}. */
+  TableScope insideFilter(String database, String condition) {
+    Map.Entry<String, String> filter = Map.entry(database, condition);
+    if (filters.contains(filter)) {
+      throw EngineException.of(
+          ErrorCode.TOO_DEEP_RECURSION,
+          "additional_table_filters: %s reads a table that it filters; give the outer table an"
+              + " alias, and filter that",
+          condition);
+    }
+    return new TableScope(
+        snapshot,
+        temporary,
+        newRows,
+        within,
+        Stream.concat(filters.stream(), Stream.of(filter)).toList());
   }
 
   /** That of a stored query, to which nothing of the session is visible. */
@@ -39,6 +69,6 @@ public record TableScope(
           MAX_NESTED,
           path.stream().map(TableName::text).collect(Collectors.joining(" -> ")));
     }
-    return new TableScope(snapshot, new TemporaryTables(), Optional.empty(), path);
+    return new TableScope(snapshot, new TemporaryTables(), Optional.empty(), path, filters);
   }
 }
