@@ -17,12 +17,12 @@ import java.util.regex.Pattern;
 record Holdings(Manifest manifest, Set<Item> items) {
   private static final Pattern FILE =
       Pattern.compile(
-          "(?<host>shards/\\d+/replicas/\\d+/)?(?:metadata|data)/(?<database>[^/]+)/(?<table>[^/.]+)(?:\\.sql|/[^/]+|/(?<part>[^/]+)/.*)");
+          "(?<host>shards/\\d+/replicas/\\d+/)?(?:metadata|data)/(?<database>[^/]+)/(?<table>[^/.]+)(?:\\.sql|/(?<plain>[^/]+)|/(?<part>[^/]+)/.*)");
 
   /**
    * A table of one host.
    *
-   * @param partition empty for its definition
+   * @param partition empty for its definition; {@code all} for the rows of a table without parts
    */
   record Item(String table, Optional<String> partition) {
     String text() {
@@ -54,7 +54,8 @@ record Holdings(Manifest manifest, Set<Item> items) {
             Objects.requireNonNullElse(path.group("host"), "") + table.text(),
             Optional.ofNullable(path.group("part"))
                 .flatMap(part -> ActiveParts.name(part, Optional.empty()))
-                .map(part -> part.patchedPartition().orElse(part.partition()))));
+                .map(part -> part.patchedPartition().orElse(part.partition()))
+                .or(() -> Optional.ofNullable(path.group("plain")).map(any -> "all"))));
   }
 
   /** Whether this backup has an item of an older one, or shows that its table had lost it. */

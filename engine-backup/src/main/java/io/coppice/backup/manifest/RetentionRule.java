@@ -116,7 +116,10 @@ public record RetentionRule(
     }
     Set<UUID> inTree = new HashSet<>();
     manifests.values().forEach(manifest -> inTree.add(manifest.uuid()));
-    all.forEach(one -> one.unfinished().ifPresent(rest -> inTree.add(rest.attempt())));
+    // An unfinished backup that stays may not have recorded its base, so its note counts.
+    all.stream()
+        .filter(one -> !reasons.containsKey(one.path()))
+        .forEach(one -> one.unfinished().ifPresent(rest -> inTree.add(rest.attempt())));
     for (String path : manifests.keySet()) {
       if (!reasons.containsKey(path)) {
         try (IncrementNotes notes = new IncrementNotes(locations, tree.location(path))) {
@@ -176,6 +179,9 @@ public record RetentionRule(
       Consumer<Verdict> done)
       throws IOException {
     Set<UUID> removed = new HashSet<>();
+    verdicts.stream()
+        .filter(one -> one.reason().isEmpty() && !one.backup().complete())
+        .forEach(one -> removed.add(one.backup().unfinished().orElseThrow().attempt()));
     for (Verdict verdict : verdicts) {
       if (verdict.reason().isEmpty()) {
         if (verdict.manifest().isPresent()) {
@@ -190,7 +196,8 @@ public record RetentionRule(
   }
 
   /**
-   * @param removed the increments whose originals need not count, if this tree is a copy
+   * @param removed the attempts that are given up, and the increments whose originals need not
+   *     count if this tree is a copy
    */
   private static void closeToIncrements(
       Locations locations, BackupLocation base, Manifest manifest, Set<UUID> removed)

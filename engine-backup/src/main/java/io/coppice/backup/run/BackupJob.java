@@ -167,7 +167,7 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
             .cluster()
             .map(name -> "cluster " + name)
             .orElseGet(() -> claimant.get().server()),
-        operation.settings().withData()
+        operation.settings().waitForRows()
             && operation.statement().elements().stream()
                 .noneMatch(
                     one -> one instanceof Backup.OfTable table && !table.partitions().isEmpty()),

@@ -25,6 +25,7 @@ import io.coppice.language.statement.BackupLocation;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -232,6 +233,48 @@ class RetentionRuleTest {
 
     run("ALTER TABLE u DROP PARTITION 0", "BACKUP ALL TO Disk('b', '3')");
 
+    assertThat(prune(1, Instant.MAX)).containsExactly("3");
+  }
+
+  /** A replica that lags has the table, but not all of its partitions. */
+  @Test
+  void aBackupThatDidNotWaitForRowsReplacesOnlyThePartitionsThatItHas() throws IOException {
+    make("1");
+    run("TRUNCATE TABLE t", "BACKUP ALL TO Disk('b', '2') SETTINGS coppice_wait_for_rows = 0");
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
+  }
+
+  private void ofClickHouse(int day, String... files) throws IOException {
+    StringBuilder text =
+        new StringBuilder(
+            "<config><version>1</version><timestamp>2024-01-0%d 00:00:00</timestamp><uuid>%s</uuid><contents>"
+                .formatted(day, new UUID(1, day)));
+    for (String file : files) {
+      text.append("<file><name>" + file + "</name><size>0</size></file>");
+    }
+    disk.createDirectories(String.valueOf(day));
+    AtomicFile.write(
+        disk, day + "/.backup", (text + "</contents></config>").getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void theRowsOfATableWithoutPartsAreNotReplacedByItsDefinition() throws IOException {
+    make();
+    ofClickHouse(1, "metadata/d/log.sql", "data/d/log/k.bin");
+    ofClickHouse(2, "metadata/d/log.sql");
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
+    ofClickHouse(3, "metadata/d/log.sql", "data/d/log/renamed.bin");
+    assertThat(prune(1, Instant.MAX)).containsExactly("3");
+  }
+
+  @Test
+  void anUnfinishedIncrementThatDoesNotNameItsBaseStopsNoPrune() throws IOException {
+    make("0", "1", "2 on 1", "3");
+    disk.delete("2/.backup");
+    unfinished("2", Instant.EPOCH, "");
+    AtomicFile.write(disk, "2/.lock", new byte[1]);
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2", "3");
+    disk.delete("2/.lock");
     assertThat(prune(1, Instant.MAX)).containsExactly("3");
   }
 
