@@ -46,15 +46,20 @@ final class Batch {
 
   /** Adds a file if its header fits. */
   boolean add(SpoolFile file) {
-    boolean fits = hasHeaderOf(file);
+    boolean fits = key.equals(Key.of(file.header()));
     if (fits) {
       append(file);
     }
     return fits;
   }
 
-  boolean hasHeaderOf(SpoolFile file) {
-    return key.equals(Key.of(file.header()));
+  boolean hasColumnsOf(SpoolFile file) {
+    return key.query().equals(file.header().query())
+        && key.columns().equals(file.header().columns());
+  }
+
+  boolean hasSettingsOf(SpoolFile file) {
+    return key.settings().equals(Key.of(file.header()).settings());
   }
 
   private void append(SpoolFile file) {

@@ -44,15 +44,13 @@ public final class SendErrors {
           ErrorCode.TOO_LARGE_STRING_SIZE,
           ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH);
 
-  private static final Set<ErrorCode> REFUSED_HEADER =
+  private static final Set<ErrorCode> REFUSED_COLUMNS =
       EnumSet.of(
           ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
           ErrorCode.THERE_IS_NO_COLUMN,
           ErrorCode.INCOMPATIBLE_COLUMNS,
           ErrorCode.ILLEGAL_COLUMN,
-          ErrorCode.TYPE_MISMATCH,
-          ErrorCode.UNKNOWN_SETTING,
-          ErrorCode.SETTING_CONSTRAINT_VIOLATION);
+          ErrorCode.TYPE_MISMATCH);
 
   /** The destination takes no file at all. */
   private static final Set<ErrorCode> OF_DESTINATION =
@@ -60,7 +58,11 @@ public final class SendErrors {
           ErrorCode.UNKNOWN_TABLE,
           ErrorCode.UNKNOWN_DATABASE,
           ErrorCode.AUTHENTICATION_FAILED,
+          ErrorCode.UNKNOWN_USER,
           ErrorCode.ACCESS_DENIED,
+          ErrorCode.DATABASE_ACCESS_DENIED,
+          ErrorCode.QUOTA_REQUIRES_CLIENT_KEY,
+          ErrorCode.TABLE_IS_PERMANENTLY_READ_ONLY,
           ErrorCode.READONLY,
           ErrorCode.INVALID_SHARD_ID,
           ErrorCode.CLUSTER_DOESNT_EXIST);
@@ -125,7 +127,12 @@ public final class SendErrors {
 
   /** Whether the shard refuses the columns or the settings of a file. */
   static boolean refusesHeader(EngineException error) {
-    return REFUSED_HEADER.contains(error.code());
+    return REFUSED_COLUMNS.contains(error.code()) || refusesSettings(error);
+  }
+
+  static boolean refusesSettings(EngineException error) {
+    return error.code() == ErrorCode.UNKNOWN_SETTING
+        || error.code() == ErrorCode.SETTING_CONSTRAINT_VIOLATION;
   }
 
   /** Whether an error may be about one file, though the shard does not say so. */

@@ -227,6 +227,9 @@ public final class SpoolDrain {
         return;
       }
     } catch (EngineException e) {
+      if (!overrides.isEmpty() && SendErrors.refusesSettings(e)) {
+        throw e; // the setting may be that of the flush, and not of the files
+      }
       failed(reader, batch, numbers, e);
       return;
     }
@@ -275,7 +278,8 @@ public final class SpoolDrain {
     failures = SendErrors.maySpareOthers(error) ? failures + 1 : 0;
     boolean refused =
         SendErrors.refusesRows(error)
-            || (SendErrors.refusesHeader(error) && (flushing || holdsUpOthers(reader, batch)));
+            || (SendErrors.refusesHeader(error)
+                && (flushing || holdsUpOthers(reader, batch, error)));
     // If the next file fails too, the cause is not in the files, and they keep their order.
     boolean stuck =
         failures >= MAX_FAILURES
@@ -328,12 +332,17 @@ public final class SpoolDrain {
   }
 
   /**
-   * Whether the newest file has other columns or settings than a batch. If not, the whole queue
+   * Whether the newest file differs from a batch in what the shard refuses. If not, the whole queue
    * waits for the shard's ALTER, and keeps its order.
    */
-  private boolean holdsUpOthers(SpoolReader reader, Batch batch) throws IOException {
+  private boolean holdsUpOthers(SpoolReader reader, Batch batch, EngineException error)
+      throws IOException {
     return verified(reader, directory.last())
-        .filter(newest -> !batch.hasHeaderOf(newest))
+        .filter(
+            newest ->
+                SendErrors.refusesSettings(error)
+                    ? !batch.hasSettingsOf(newest)
+                    : !batch.hasColumnsOf(newest))
         .isPresent();
   }
 

@@ -242,6 +242,46 @@ class SenderTest {
   }
 
   @Test
+  void filesThatDifferOnlyInSettingsWaitTogetherForAColumn() throws IOException {
+    spool(2);
+    front.insert("insert_quorum = 2", new long[] {3});
+    a.judge = rows -> Optional.of(ErrorCode.NO_SUCH_COLUMN_IN_TABLE);
+    front.scheduler.run(Duration.ofHours(1));
+    assertThat(front.queue().broken().files()).isZero();
+
+    a.judge = rows -> Optional.empty();
+    front.scheduler.run(Duration.ofMinutes(1));
+
+    assertThat(a.rows).isEqualTo(keys(1, 3));
+  }
+
+  @Test
+  void aRefusedSettingOfAFlushBreaksNoFile() throws IOException {
+    spool(2);
+    a.judge = rows -> Optional.of(ErrorCode.SETTING_CONSTRAINT_VIOLATION);
+
+    assertThatThrownBy(() -> front.spool.flush(Map.of("insert_quorum", "2")))
+        .isInstanceOf(EngineException.class);
+
+    assertThat(front.queue().pending().files()).isEqualTo(2);
+  }
+
+  @Test
+  void aDestinationThatTakesNoRowsBreaksNoFile() throws IOException {
+    spool(2);
+    for (ErrorCode code :
+        List.of(
+            ErrorCode.UNKNOWN_USER,
+            ErrorCode.DATABASE_ACCESS_DENIED,
+            ErrorCode.QUOTA_REQUIRES_CLIENT_KEY,
+            ErrorCode.TABLE_IS_PERMANENTLY_READ_ONLY)) {
+      a.judge = rows -> Optional.of(code);
+      front.scheduler.run(Duration.ofHours(1));
+      assertThat(front.queue().pending().files()).as("%s", code).isEqualTo(2);
+    }
+  }
+
+  @Test
   void aRefusedFileWhoseRetryFailsHoldsUpNoOtherRefusedFile() throws IOException {
     spool(2);
     a.judge = rows -> Optional.of(ErrorCode.VIOLATED_CONSTRAINT);
