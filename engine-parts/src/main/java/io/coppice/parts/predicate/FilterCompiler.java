@@ -156,7 +156,7 @@ public final class FilterCompiler {
   }
 
   /** Whether different values of a type may equal one constant, apart from 0 and -0. */
-  boolean mayEqualSeveral(Expression constant, DataType type) {
+  public boolean mayEqualSeveral(Expression constant, DataType type) {
     DataType own = type(constant).orElse(type);
     if (own.contains(DataType::isSemiStructured)
         || type.contains(DataType::isSemiStructured)

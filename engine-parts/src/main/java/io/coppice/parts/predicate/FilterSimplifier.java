@@ -45,7 +45,7 @@ public final class FilterSimplifier {
   private FilterSimplifier(PredicateBinder binder) {
     this.binder = binder;
     this.compiler = binder.compiler();
-    this.junctions = new Junctions(compiler);
+    this.junctions = new Junctions(compiler, this::equalsItsMember);
   }
 
   /** The simplified form of a filter that a binder has bound. It has no hints. */
@@ -287,6 +287,14 @@ public final class FilterSimplifier {
         members.stream().flatMap(one -> binder.elementsBeside(in.subject(), one).stream()).toList();
     if (rows.size() < members.size()) {
       return in;
+    }
+    for (int i = 0; i < subjects.size() && in.negated(); i++) {
+      DataType type = compiler.type(subjects.get(i)).orElse(PlainType.NOTHING);
+      for (List<Expression> row : rows) {
+        if (compiler.mayEqualSeveral(row.get(i), type)) {
+          return TRUE; // NOT IN excludes only one of the equal values
+        }
+      }
     }
     if (!Threshold.FILTER_TUPLES.isExceededBy(rows.size())) {
       // A tuple with a NULL is not found, so it passes NOT IN.

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -26,8 +27,13 @@ import java.util.stream.Stream;
 final class Junctions {
 
   private final FilterCompiler compiler;
+  private final BiPredicate<Expression, DataType> equalsItsMember;
 
-  Junctions(FilterCompiler compiler) {
+  /**
+   * @param equalsItsMember whether IN finds the value of a type that equals a constant
+   */
+  Junctions(FilterCompiler compiler, BiPredicate<Expression, DataType> equalsItsMember) {
+    this.equalsItsMember = equalsItsMember;
     this.compiler = compiler;
   }
 
@@ -78,10 +84,10 @@ final class Junctions {
     return parts.stream().flatMap(Condition::of).filter(one -> one.subject().equals(subject));
   }
 
-  private static List<Predicate> alternatives(List<Predicate> parts, Expression subject) {
+  private List<Predicate> alternatives(List<Predicate> parts, Expression subject) {
     List<Condition> equalities =
         conditions(parts, subject).filter(one -> one.comparison() == Comparison.EQUAL).toList();
-    if (equalities.size() < 2) {
+    if (equalities.size() < 2 || !equalities.stream().allMatch(this::sameAsIn)) {
       return parts;
     }
     List<Predicate> result = new ArrayList<>(parts);
@@ -91,6 +97,16 @@ final class Junctions {
             subject,
             equalities.stream().flatMap(one -> one.constants().stream()).distinct().toList()));
     return result;
+  }
+
+  /** Whether IN with the constants of an equality finds the same rows. */
+  private boolean sameAsIn(Condition equality) {
+    return !(equality.whole() instanceof Compare compare)
+        || compiler
+            .type(compare.subject())
+            .filter(type -> !compiler.mayEqualSeveral(compare.constant(), type))
+            .filter(type -> equalsItsMember.test(compare.constant(), type))
+            .isPresent();
   }
 
   static Predicate oneOf(Expression subject, List<Expression> constants) {
@@ -165,7 +181,8 @@ final class Junctions {
     }
     if (conditions(parts, subject)
         .flatMap(one -> one.constants().stream())
-        .anyMatch(constant -> compiler.mayEqualSeveral(constant, type))) {
+        .anyMatch(
+            constant -> compiler.mayEqualSeveral(constant, type) || inexactFloat(constant, type))) {
       return parts;
     }
     List<Predicate> result = new ArrayList<>(parts);
@@ -201,6 +218,13 @@ final class Junctions {
     return byIsLower.size() == 2 && exclude(byIsLower.get(true), byIsLower.get(false), type)
         ? List.of(FALSE)
         : result;
+  }
+
+  /** Whether a float may equal a decimal or a time that CAST does not find. */
+  private boolean inexactFloat(Expression constant, DataType type) {
+    return (type.isDecimal() || type.scale() > 0)
+        && compiler.type(constant).filter(DataType::isFloat).isPresent()
+        && compiler.converted(constant, type).value().isEmpty();
   }
 
   /** Whether no value lies between two bounds. */

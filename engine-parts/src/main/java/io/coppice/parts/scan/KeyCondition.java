@@ -90,6 +90,7 @@ final class KeyCondition {
    * @param next the same for the value after it; empty if there is no such
    * @param previous the same for the value before it
    * @param floats whether the expression may be NaN
+   * @param several whether the neighbours of a value that equals the constant may equal it too
    * @param relaxed whether that all rows pass can never be said
    */
   private record Atom(
@@ -101,6 +102,7 @@ final class KeyCondition {
       Optional<Compared> next,
       Optional<Compared> previous,
       boolean floats,
+      boolean several,
       boolean relaxed)
       implements BlockCondition<Bound> {
     @Override
@@ -353,6 +355,7 @@ final class KeyCondition {
         next,
         previous,
         floats,
+        compiler.mayEqualSeveral(constant, compiled.type().bare()),
         relaxed || floats && !inOrder);
   }
 
@@ -663,8 +666,8 @@ final class KeyCondition {
       }
       boolean below = a < 0;
       boolean above = b > 0;
-      boolean lowEqual = a == 0 && withLow;
-      boolean highEqual = b == 0 && withHigh;
+      boolean lowEqual = a == 0 && (withLow || atom.several());
+      boolean highEqual = b == 0 && (withHigh || atom.several());
       IndexAnswer answer =
           switch (atom.op()) {
             case LESS -> new IndexAnswer(below, above || highEqual);
