@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.spool.Destination;
+import io.coppice.language.setting.InsertKeys;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.Set;
@@ -98,10 +99,14 @@ public final class SendErrors {
     return PASSED_ON.matcher(error.getMessage()).find();
   }
 
+  static boolean exceedsPartitions(EngineException error) {
+    return error.code() == ErrorCode.TOO_MANY_PARTS
+        && error.getMessage().contains(InsertKeys.MAX_PARTITIONS_PER_INSERT_BLOCK.name());
+  }
+
   static boolean refusesRows(EngineException error) {
     return REFUSED_ROWS.contains(error.code())
-        || (error.code() == ErrorCode.TOO_MANY_PARTS
-            && error.getMessage().contains("max_partitions_per_insert_block"))
+        || exceedsPartitions(error)
         || (error.code().kind() == ErrorCode.Kind.USAGE
             && error.code().retry() == ErrorCode.Retry.NEVER
             && NAMES_ROW.matcher(error.getMessage()).find());

@@ -263,10 +263,10 @@ final class Sender {
    * @throws EngineException for the first send that fails; DISTRIBUTED_BROKEN_BATCH_FILES if files
    *     were moved to {@code broken/}, after all others were sent
    */
-  void flush(Map<String, String> overrides) throws IOException {
+  void flush(Map<String, String> overrides, boolean emptying) throws IOException {
     claim();
     try {
-      drain.flushing(true);
+      drain.emptying(emptying);
       directory.scan();
       flushRefused(overrides);
       long brokenBefore = directory.broken().files();
@@ -284,7 +284,7 @@ final class Sender {
             status().lastError().orElseThrow().getMessage());
       }
     } finally {
-      drain.flushing(false);
+      drain.emptying(false);
       release();
     }
   }

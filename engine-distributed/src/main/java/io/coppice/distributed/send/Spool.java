@@ -401,11 +401,20 @@ public final class Spool {
    * @throws EngineException the first failure, naming its directory
    */
   public void flush(Map<String, String> overrides) throws IOException {
+    flush(overrides, false);
+  }
+
+  /**
+   * As {@link #flush(Map)}.
+   *
+   * @param emptying whether files that wait for a change on their shard move to {@code broken/}
+   */
+  public void flush(Map<String, String> overrides, boolean emptying) throws IOException {
     List<EngineException> failures = new ArrayList<>();
     for (Sender sender : discover()) {
       Cancellation.current().check();
       try {
-        sender.flush(overrides);
+        sender.flush(overrides, emptying);
       } catch (EngineException | IOException e) {
         failures.add(SendErrors.typed(e).within(sender.path()));
       }

@@ -76,7 +76,7 @@ public final class SpoolDrain {
   /** Whether a file has been set aside for such failures since the last delivery. */
   private boolean probed;
 
-  private boolean flushing;
+  private boolean emptying;
 
   /** So many files must be delivered before the next large batch. */
   private long filesBeforeLarge;
@@ -143,8 +143,8 @@ public final class SpoolDrain {
   }
 
   /** Says whether a statement waits for the queue to become empty. */
-  void flushing(boolean now) {
-    flushing = now;
+  void emptying(boolean now) {
+    emptying = now;
   }
 
   /** Tells the drain that the directory has been emptied. */
@@ -276,10 +276,13 @@ public final class SpoolDrain {
       throws IOException {
     fileLimit = Math.min(fileLimit, MAX_FILES);
     failures = SendErrors.maySpareOthers(error) ? failures + 1 : 0;
+    // A file that a setting or an ALTER may cure keeps its place while it holds up no other.
     boolean refused =
-        SendErrors.refusesRows(error)
-            || (SendErrors.refusesHeader(error)
-                && (flushing || holdsUpOthers(reader, batch, error)));
+        SendErrors.exceedsPartitions(error)
+            ? emptying || directory.last() > numbers.get(0)
+            : SendErrors.refusesRows(error)
+                || (SendErrors.refusesHeader(error)
+                    && (emptying || holdsUpOthers(reader, batch, error)));
     // If the next file fails too, the cause is not in the files, and they keep their order.
     boolean stuck =
         failures >= MAX_FAILURES

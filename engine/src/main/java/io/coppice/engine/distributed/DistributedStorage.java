@@ -288,6 +288,10 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
 
   @Override
   public void flush(Map<String, Literal> settings) {
+    flush(settings, false);
+  }
+
+  private void flush(Map<String, Literal> settings, boolean emptying) {
     requireWritable("flush");
     try {
       Map<String, String> overrides = InsertOptions.of(settings).remoteSettings();
@@ -296,7 +300,9 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
           .keySet()
           .removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.CHANGES_VALUES));
       Closing.all(
-          spools.stream().<AutoCloseable>map(spool -> () -> spool.flush(overrides)).toList());
+          spools.stream()
+              .<AutoCloseable>map(spool -> () -> spool.flush(overrides, emptying))
+              .toList());
     } catch (IOException | EngineException e) {
       throw SendErrors.typed(e).within("can't flush " + name().text());
     }
@@ -304,8 +310,12 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
 
   /** Sends the waiting files, if there are any. */
   public void sendWaiting() {
+    sendWaiting(false);
+  }
+
+  private void sendWaiting(boolean emptying) {
     if (spools.stream().anyMatch(spool -> spool.pending().files() > 0)) {
-      flush(Map.of());
+      flush(Map.of(), emptying);
     }
   }
 
@@ -314,7 +324,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
    */
   public void requireSent(String statement) {
     try {
-      sendWaiting();
+      sendWaiting(true);
     } catch (EngineException e) {
       if (e.code() == ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES
           && spools.stream().allMatch(spool -> spool.pending().files() == 0)) {
