@@ -201,7 +201,7 @@ class ColumnsCacheTest {
             "ALTER TABLE t RENAME COLUMN v TO x SETTINGS alter_sync = 0;"
                 + "ALTER TABLE t RENAME COLUMN w TO v SETTINGS alter_sync = 0;"
                 + "ALTER TABLE t RENAME COLUMN x TO w SETTINGS alter_sync = 0",
-            "ALTER TABLE t MODIFY COLUMN w UInt8 SETTINGS alter_sync = 0",
+            "ALTER TABLE t MODIFY COLUMN w UInt8 SETTINGS alter_sync = 0, coppice_allow_value_loss = 1",
             "ALTER TABLE t DROP COLUMN s SETTINGS alter_sync = 0;"
                 + "ALTER TABLE t ADD COLUMN s String DEFAULT 'new'")) {
       for (String statement : change.split(";", -1)) {
