@@ -150,3 +150,51 @@ SELECT count() FROM t WHERE CAST(at AS DateTime) < '1970-01-02 00:00:00';
 -- 1
 -- 1
 -- 15
+
+-- case missing_tuples: a search fails just where a NULL would become a tuple
+CREATE TABLE t (n UInt8, a Array(Tuple(p UInt8, q UInt8))) ORDER BY n AS SELECT number, [(1, 2), (1, 3)] FROM numbers(2);
+SELECT arrayElementOrNull(a, n) FROM t;
+SELECT arrayElementOrNull(map(1, (1, 2)), n) FROM t;
+SELECT arrayFirstOrNull(x -> x.p = n, a) FROM t;
+SELECT arrayLastOrNull(x -> x.p = n, a) FROM t;
+SELECT a[nullIf(n, 0)] FROM t;
+SELECT map('1', (1, 2))[toLowCardinality(toString(nullIf(n, 0)))] FROM t;
+SELECT arrayMap(i -> a[i], [1, NULL]) FROM t;
+SELECT arrayElementOrNull(a, -n), arrayFirstOrNull(x -> x.p = n, a) AS f, f.q, arrayLastOrNull(x -> x.p = n, a), a[toNullable(9)], arrayMap(i -> f, [1]) FROM t WHERE n = 1;
+SELECT arrayElementOrNull(a, n) IS NULL, arrayFirstOrNull(x -> x.p = n, a) IS NULL, arrayElementOrNull(a, 9) IS NULL FROM t ORDER BY n;
+SELECT arrayElementOrNull(a, n) FROM t WHERE n = 0 SETTINGS coppice_function_rules = 'former';
+-- expect:
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- error 349
+-- (1,3)	(1,2)	2	(1,3)	(0,0)	[(1,2)]
+-- 1	1	1
+-- 0	0	1
+-- (0,0)
+
+-- case seconds_of_nullable_text: the range is checked, and NULL stays
+SELECT toUnixTimestamp(min('1960-01-01 00:00:00'));
+SELECT toUnixTimestamp(arrayJoin([NULL, '1960-01-01 00:00:00']));
+SELECT toUnixTimestamp(arrayJoin([NULL, '1970-01-02 00:00:00']), 'Asia/Tokyo');
+-- expect:
+-- error 321
+-- error 321
+-- \N
+-- 54000
+
+-- case seconds_in_projections: a projection serves only where no wrapped value can come of it
+CREATE TABLE w (at DateTime64(3), PROJECTION p (SELECT max(toUnixTimestamp(at)))) ORDER BY () AS SELECT '1960-01-01' FROM numbers(9);
+SELECT max(toUnixTimestamp(at)) FROM w;
+CREATE TABLE t (at DateTime64(3), d Date, PROJECTION p (SELECT d, max(toUInt32(at)) GROUP BY d)) ORDER BY ();
+INSERT INTO t VALUES ('1970-01-02 00:00:00', '1970-01-03');
+SELECT toUnixTimestamp(d) AS s, max(toUnixTimestamp(at)) FROM t GROUP BY s SETTINGS force_optimize_projection = 1;
+INSERT INTO t (d) VALUES ('2140-01-01');
+SELECT toUnixTimestamp(d) AS s FROM t GROUP BY s SETTINGS force_optimize_projection = 1;
+-- expect:
+-- error 407
+-- 172800	86400
+-- error 321

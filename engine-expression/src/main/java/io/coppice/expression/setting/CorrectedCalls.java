@@ -37,6 +37,7 @@ import java.util.function.Predicate;
  *   <li>An operand of a tuple or array is converted so that NULL is refused, as the result holds
  *       none.
  *   <li>A choice between tuples and NULL is converted so that it fails where NULL is chosen.
+ *   <li>A search for an element that gives a tuple or NULL becomes such a choice.
  * </ul>
  *
  * <p>Immutable.
@@ -121,6 +122,7 @@ public final class CorrectedCalls {
     String name = ExpressionCompiler.canonicalName(call.name());
     return concernsTime(call)
         || choosesNull(call)
+        || findsOrNull(call)
         || GIVING_TUPLES.contains(name)
         || (SCALING.contains(name)
             && call.arguments().size() == 2
@@ -132,6 +134,16 @@ public final class CorrectedCalls {
     return name.equals("nullIf")
         ? call.arguments().stream().noneMatch(one -> one.bare() instanceof Literal)
         : MIXING.contains(name) && call.arguments().stream().anyMatch(CorrectedCalls::hasNull);
+  }
+
+  private static boolean findsOrNull(FunctionCall call) {
+    return call.arguments().size() > 1
+        && switch (call.name()) {
+          case "arrayElementOrNull", "arrayFirstOrNull", "arrayLastOrNull" -> true;
+          case "arrayElement" ->
+              !(call.arguments().get(1).bare() instanceof Literal index) || hasNull(index);
+          default -> false;
+        };
   }
 
   private static boolean hasNull(Expression value) {
@@ -195,13 +207,15 @@ public final class CorrectedCalls {
   private FunctionCall corrected(FunctionCall call, Predicate<FunctionCall> wanted) {
     if (call.arguments().size() > 1
         && call.arguments().get(0).bare() instanceof Expression.Lambda lambda) {
-      return PinnedSettings.isCall(call) || !occurs(lambda.body(), wanted)
-          ? call
-          : with(
-              call,
-              0,
-              new Expression.Lambda(
-                  lambda.parameters(), inside(call, lambda).all(lambda.body(), wanted)));
+      FunctionCall whole =
+          PinnedSettings.isCall(call) || !occurs(lambda.body(), wanted)
+              ? call
+              : with(
+                  call,
+                  0,
+                  new Expression.Lambda(
+                      lambda.parameters(), inside(call, lambda).all(lambda.body(), wanted)));
+      return findsOrNull(call) && wanted.test(call) ? checkedElement(whole) : whole;
     }
     if (call.arguments().size() == 2 && Functions.has(call.name(), Trait.TAKES_SET)) {
       return with(call, 1, withoutNullCheck(call.arguments().get(1))); // a set skips NULL
@@ -211,6 +225,9 @@ public final class CorrectedCalls {
     }
     if (!wanted.test(call)) {
       return call;
+    }
+    if (findsOrNull(call)) {
+      return checkedElement(call);
     }
     if (choosesNull(call)) {
       return checkedChoice(call);
@@ -252,7 +269,7 @@ public final class CorrectedCalls {
     DataType from = typing.of(time, columns).orElse(PlainType.NOTHING);
     if (!(from.bare().isDateTime64()
             || from.bare().isDateOrDate32()
-            || from.withoutLowCardinality().isStringOrFixedString())
+            || from.bare().isStringOrFixedString())
         || typing.of(call, columns).isEmpty()) {
       return call;
     }
@@ -282,6 +299,36 @@ public final class CorrectedCalls {
                         .map(type -> ExpressionCompiler.stored(one, type.bare()))
                         .orElse(one))
             .toList());
+  }
+
+  private FunctionCall checkedElement(FunctionCall call) {
+    Expression from = operand(call);
+    Expression index = call.arguments().get(1);
+    boolean plain = call.name().equals("arrayElement");
+    if ((plain && typeOf(index).filter(type -> type.storage().nullable()).isEmpty())
+        || typeOf(call).filter(type -> type.storage() instanceof DataType.TupleType).isEmpty()) {
+      return call;
+    }
+    if (from.bare() instanceof Expression.Lambda) {
+      from = new FunctionCall("arrayFilter", List.of(), call.arguments(), false);
+      index = Literal.IntegerLiteral.of(call.name().equals("arrayFirstOrNull") ? 1 : -1);
+    }
+    Expression place =
+        plain ? index : FunctionCall.of("arrayElementOrNull", positions(from), index);
+    return checkedChoice(
+        FunctionCall.of(
+            "if",
+            FunctionCall.of("isNull", place),
+            new Literal.NullLiteral(),
+            FunctionCall.of("arrayElement", from, FunctionCall.of("assumeNotNull", index))));
+  }
+
+  /** An array or map with positions in place of its values. */
+  private Expression positions(Expression container) {
+    Expression keys = FunctionCall.of("mapKeys", container);
+    return typeOf(container).filter(type -> type.storage().isMap()).isPresent()
+        ? FunctionCall.of("mapFromArrays", keys, FunctionCall.of("arrayEnumerate", keys))
+        : FunctionCall.of("arrayEnumerate", container);
   }
 
   /** Such a call flags its NULLs although its type has none, and a cast finds the flags. */

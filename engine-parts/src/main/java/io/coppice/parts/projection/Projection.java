@@ -96,6 +96,11 @@ public record Projection(
         expression, name -> name.equals("_CAST") ? "CAST" : ExpressionCompiler.canonicalName(name));
   }
 
+  /** As {@link #normal}, but each conversion keeps its check of the range. */
+  public static Expression normalWithChecks(Expression expression) {
+    return ProjectionQuery.normal(expression, ExpressionCompiler::canonicalName);
+  }
+
   /** An expression with the ALIAS columns of a table written out, as those of projections are. */
   public static Expression withoutAliases(
       Expression expression, TableDefinition table, ExpressionCompiler compiler) {

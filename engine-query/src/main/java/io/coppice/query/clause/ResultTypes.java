@@ -29,8 +29,14 @@ public final class ResultTypes {
 
   private static Optional<TypedExpression> compiled(
       Expression resolved, ExpressionCompiler compiler) {
+    // A call may fail for the constant that stands for an aggregate or an element.
+    return compiled(resolved, compiler, false).or(() -> compiled(resolved, compiler, true));
+  }
+
+  private static Optional<TypedExpression> compiled(
+      Expression resolved, ExpressionCompiler compiler, boolean varying) {
     try {
-      return Optional.of(compiler.compile(ofOneRow(resolved, compiler)));
+      return Optional.of(compiler.compile(ofOneRow(resolved, compiler, varying)));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
       return Optional.empty();
@@ -38,14 +44,16 @@ public final class ResultTypes {
   }
 
   /** An expression of the same type that the compiler knows. */
-  private static Expression ofOneRow(Expression expression, ExpressionCompiler compiler) {
+  private static Expression ofOneRow(
+      Expression expression, ExpressionCompiler compiler, boolean varying) {
     Expression part = expression instanceof Expression.Over over ? over.function() : expression;
-    Expression plain = Expressions.withChildren(part, child -> ofOneRow(child, compiler));
+    Expression plain = Expressions.withChildren(part, child -> ofOneRow(child, compiler, varying));
     if (!(plain instanceof FunctionCall call)) {
       return plain;
     }
+    Expression place = varying ? FunctionCall.of("rand") : Literal.IntegerLiteral.of(1);
     if (call.name().equals("arrayJoin") && call.arguments().size() == 1) {
-      return FunctionCall.of("arrayElement", call.arguments().get(0), Literal.IntegerLiteral.of(1));
+      return FunctionCall.of("arrayElement", call.arguments().get(0), place);
     }
     if (expression instanceof Expression.Over
         && WindowPlan.needsWindow(call.name())
@@ -62,6 +70,10 @@ public final class ResultTypes {
             .toList();
     List<DataType> types = call.arguments().stream().map(compiler::typeOf).toList();
     DataType result = AggregateFunctions.withParameters(call.name(), parameters, types).type();
-    return FunctionCall.of("defaultValueOfTypeName", new Literal.StringLiteral(result.text()));
+    Expression value =
+        FunctionCall.of("defaultValueOfTypeName", new Literal.StringLiteral(result.text()));
+    return varying
+        ? FunctionCall.of("arrayElement", FunctionCall.of("array", value), place)
+        : value;
   }
 }

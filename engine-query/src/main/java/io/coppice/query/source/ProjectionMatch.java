@@ -43,7 +43,7 @@ final class ProjectionMatch {
   private Expression normal(Expression expression) {
     Expression expanded =
         utc ? Projection.withoutAliases(expression, definition, compiler) : expression;
-    return Projection.normal(named(expanded));
+    return Projection.normalWithChecks(named(expanded));
   }
 
   /** With subcolumns as names, however they were written. */
@@ -59,7 +59,7 @@ final class ProjectionMatch {
         ExpressionRewriter.replace(
             normal(context.surroundings().fixed(expression)),
             part -> {
-              Optional<Expression> key = key(part);
+              Optional<Expression> key = key(Projection.normal(part));
               if (key.isEmpty()
                   && (part instanceof Identifier
                       || (part instanceof FunctionCall call
@@ -85,7 +85,9 @@ final class ProjectionMatch {
     String name =
         call.name().substring(0, call.name().length() - (givesState ? "State".length() : 0));
     FunctionCall wanted =
-        (FunctionCall) normal(new FunctionCall(name, call.parameters(), call.arguments(), false));
+        (FunctionCall)
+            Projection.normal(
+                normal(new FunctionCall(name, call.parameters(), call.arguments(), false)));
     if (!wanted.arguments().stream().allMatch(one -> context.computesAsStored(one, types))) {
       return Optional.empty();
     }
