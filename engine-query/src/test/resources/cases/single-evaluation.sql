@@ -43,3 +43,45 @@ SELECT count() FROM numbers(50) WHERE (rand() AS x) != arrayJoin([x]);
 -- 0
 -- 0
 -- 0
+
+-- case random_alias_in_lambda: a lambda sees the row's value of an alias
+SELECT countIf(a != [x, x]), uniqExact(x) FROM (SELECT generateUUIDv4() AS x, arrayMap(i -> x, [1, 2]) AS a FROM numbers(50));
+WITH rand() AS x SELECT countIf(arrayMap(i -> arrayMap(j -> x - i, [1]), [x]) != [[0]]) FROM numbers(50);
+WITH rand() AS x SELECT countIf(arrayFold((s, i) -> s + x, [1, 2], 0::UInt64) != 2 * x OR mapApply((k, v) -> (k, x), map(1, 2))[1] != x) FROM numbers(50);
+SELECT max(x) FROM (SELECT rand() % 2 AS x FROM numbers(99) WHERE arrayExists(i -> i = x, [0]));
+SELECT rand() % 2 AS x, arrayMap(i -> x + max(x), [1]) FROM numbers(99) GROUP BY x ORDER BY x;
+WITH rand() % 2 AS x SELECT arrayMap(i -> max(x), [1]) FROM numbers(99) WHERE x = 0;
+WITH rand() AS x SELECT countIf(arrayFirstOrNull(p -> p.1 = x, [(x, 1)]).2 != 1) FROM numbers(50);
+CREATE TABLE t (k UInt8, d Int64) ORDER BY k AS SELECT number, 1 FROM numbers(50);
+ALTER TABLE t UPDATE d = (rand() AS x) - arrayMap(i -> x, [k])[1] WHERE 1 SETTINGS mutations_sync = 2;
+SELECT countIf(d != 0) FROM t;
+-- expect:
+-- 0	50
+-- 0
+-- 0
+-- 0
+-- 0	[0]
+-- 1	[2]
+-- [0]
+-- 0
+-- 0
+
+-- case random_call_in_lambda: a call that is written in a lambda draws once for each element
+SELECT uniqExactArray(arrayMap(i -> rand64(), [1, 2])), uniqExact(arrayFold((s, i) -> rand64(), [1], 0::UInt64)) FROM numbers(50);
+SELECT uniqExactArray(a.1), uniqExactArray(a.2) FROM (SELECT rand64() AS x, arrayMap(i -> (rand64(), x), [1, 2]) AS a FROM numbers(50) WHERE x > 0);
+SELECT max(a) FROM (SELECT arrayMap(i -> rand() % 2, [number]) AS a FROM numbers(99) WHERE a = [0]);
+-- expect:
+-- 100	50
+-- 100	50
+-- [0]
+
+-- case random_in_array_join_clause: the other clauses see the values that ARRAY JOIN saw
+SELECT countIf(x != y), uniqExact(x) FROM (SELECT rand64() AS x, y FROM numbers(50) ARRAY JOIN [x, x] AS y);
+WITH rand() AS x SELECT count() FROM numbers(50) ARRAY JOIN [x] AS y LEFT ARRAY JOIN arrayMap(i -> x, [1]) AS z WHERE x != y OR x != z;
+WITH arrayShuffle([1, 2, 3]) AS a SELECT countIf(a[i] != e) FROM numbers(50) ARRAY JOIN a AS e, arrayEnumerate(a) AS i;
+WITH rand() AS x SELECT x - y + (SELECT count() FROM numbers(3) b WHERE b.number < a.number) FROM numbers(1) a ARRAY JOIN [x] AS y;
+-- expect:
+-- 0	50
+-- 0
+-- 0
+-- 0

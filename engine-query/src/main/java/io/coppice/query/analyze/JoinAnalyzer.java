@@ -17,6 +17,7 @@ import io.coppice.parts.search.Searches;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
 import io.coppice.query.clause.JoinedRelation;
+import io.coppice.query.clause.RandomColumns;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.ColumnNames;
@@ -46,6 +47,7 @@ final class JoinAnalyzer {
   private final Tables tables;
   private final ShardJoins forShards;
   private PlanNode plan;
+  private RandomColumns random = new RandomColumns();
 
   /** Opens the right sides. */
   interface Tables {
@@ -92,6 +94,11 @@ final class JoinAnalyzer {
       }
     }
     return plan;
+  }
+
+  /** The random values that ARRAY JOIN has drawn. */
+  RandomColumns random() {
+    return random;
   }
 
   /** The joins as shards run them, where the first table is on shards. */
@@ -151,6 +158,9 @@ final class JoinAnalyzer {
     given.addAll(side(right, kind == Join.Kind.LEFT || kind == Join.Kind.FULL));
     scope.retype(given);
     plan = new PlanNode.Join(plan, right, kind, strictness, conditions, filled, given);
+    if (kind == Join.Kind.RIGHT || kind == Join.Kind.FULL) {
+      random = new RandomColumns(); // rows without a match lack the values
+    }
   }
 
   /** Binds the searches of ON here, because shards may get a side as rows without an index. */
@@ -268,8 +278,11 @@ final class JoinAnalyzer {
   private void arrays(Join.Arrays join) {
     ArrayExpansions nested = new ArrayExpansions(context, plan);
     List<Array> arrays = join.arrays().stream().flatMap(item -> arrays(item).stream()).toList();
+    Set<Expression> calls = RandomColumns.calls(arrays.stream().map(Array::expression).toList());
+    calls.removeIf(call -> !typed(call).equals(call));
+    nested.then(input -> random.add(context, input, calls));
     List<Expression> expressions =
-        arrays.stream().map(array -> nested.lift(array.expression())).toList();
+        arrays.stream().map(array -> nested.lift(random.known(array.expression()))).toList();
     plan = nested.plan();
     scope.retype(plan.columns());
     List<OutputColumn> made = new ArrayList<>();

@@ -32,6 +32,7 @@ import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
 import io.coppice.query.clause.JoinedRelation;
+import io.coppice.query.clause.RandomAliases;
 import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.clause.WindowAnalyzer;
@@ -127,9 +128,11 @@ public final class NameResolver {
 
   /** A call in a lambda waits for the lambda's function, which knows the parameters' types. */
   private Expression corrected(Expression resolved) {
-    return resolved instanceof FunctionCall call && bound.isEmpty()
-        ? FunctionRules.apply(call, source, subqueries)
-        : resolved;
+    if (!(resolved instanceof FunctionCall call) || !bound.isEmpty()) {
+      return resolved;
+    }
+    Expression corrected = FunctionRules.apply(call, source, subqueries);
+    return RandomAliases.inLambdaOf(call) ? RandomAliases.unmarked(corrected) : corrected;
   }
 
   private static boolean isConstant(Expression resolved) {
@@ -506,7 +509,8 @@ public final class NameResolver {
       return resolveItem(aliased);
     }
     if (expression instanceof Identifier identifier) {
-      return identifier(identifier);
+      Expression value = identifier(identifier);
+      return bound.isEmpty() ? value : RandomAliases.marked(value);
     }
     Optional<Expression> wrapped = respectingNulls(expression);
     if (wrapped.isPresent()) {

@@ -64,6 +64,7 @@ final class SelectAnalyzer {
   private Optional<List<String>> givenNames = Optional.empty();
   private Subqueries subqueries;
   private Optional<Expression> randomPrewhere = Optional.empty();
+  private RandomColumns random = new RandomColumns();
   private Optional<ShardJoins> shardJoins = Optional.empty();
   private List<Expression> rawItems = List.of();
   private final List<PlanNode.Project.Item> outputs = new ArrayList<>();
@@ -256,7 +257,10 @@ final class SelectAnalyzer {
       rows =
           correlations.join(
               filter(rows, Expressions.chain("and", early), PlanNode.Filter.Clause.WHERE),
-              Stream.of(late, keys, clauses.all()).flatMap(List::stream).toList());
+              Stream.of(late, keys, clauses.all())
+                  .flatMap(List::stream)
+                  .flatMap(one -> Stream.of(one, random.known(one)))
+                  .toList());
       if (!keys.isEmpty() && select.subtotals().isEmpty()) {
         List<Expression> shown = clauses.all();
         keys =
@@ -269,7 +273,7 @@ final class SelectAnalyzer {
       }
     }
 
-    SelectSteps steps = new SelectSteps(context, select, rows, clauses);
+    SelectSteps steps = new SelectSteps(context, select, rows, clauses, random);
     steps.where(where, keys);
     if (grouped) {
       steps.group(keys);
@@ -413,7 +417,9 @@ final class SelectAnalyzer {
     JoinAnalyzer joins =
         new JoinAnalyzer(context, (JoinedRelation) scope, names, new JoinedTables(), first);
     shardJoins = Optional.of(joins.forShards());
-    return joins.analyze(select);
+    PlanNode rows = joins.analyze(select);
+    random = joins.random();
+    return rows;
   }
 
   private final class JoinedTables implements JoinAnalyzer.Tables {

@@ -37,9 +37,11 @@ final class SelectSteps {
   private final Select select;
   private ArrayExpansions steps;
   private SelectClauses clauses;
-  private RandomColumns random = new RandomColumns();
+  private RandomColumns random;
 
-  SelectSteps(Context context, Select select, PlanNode rows, SelectClauses clauses) {
+  SelectSteps(
+      Context context, Select select, PlanNode rows, SelectClauses clauses, RandomColumns random) {
+    this.random = random;
     this.context = context;
     this.select = select;
     this.steps = new ArrayExpansions(context, rows);

@@ -1,7 +1,9 @@
 package io.coppice.query.clause;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.context.Context;
@@ -14,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -30,20 +31,41 @@ public final class RandomColumns {
    */
   public static Set<Expression> calls(List<Expression> expressions) {
     Set<Expression> calls = new LinkedHashSet<>();
-    expressions.forEach(one -> collect(one, calls));
+    expressions.forEach(one -> collect(one, false, calls));
     return calls;
   }
 
-  private static void collect(Expression expression, Set<Expression> calls) {
-    if (expression instanceof FunctionCall call
-        && isRandom(call.name())
-        && !Expressions.any(
-            call, part -> part instanceof Expression.Over || ArrayExpansions.in(part))
-        && !AggregatePlan.in(call)) {
-      calls.add(call);
-    } else if (!(expression instanceof Expression.Lambda)) {
-      expression.children().forEach(child -> collect(child, calls));
+  private static void collect(Expression part, boolean inLambda, Set<Expression> calls) {
+    if (!inLambda && draws(part) && !Expressions.any(part, RandomColumns::isOwnStep)) {
+      calls.add(part);
     }
+    part.children().forEach(child -> collect(child, childrenInLambda(part, inLambda), calls));
+  }
+
+  private static boolean draws(Expression part) {
+    return part instanceof FunctionCall call
+        && (isRandom(call.name())
+            || (takesLambda(call)
+                && Expressions.any(
+                    call.arguments().get(0),
+                    one -> one instanceof FunctionCall inner && isRandom(inner.name()))));
+  }
+
+  static boolean takesLambda(Expression part) {
+    return part instanceof FunctionCall call
+        && !call.arguments().isEmpty()
+        && call.arguments().get(0) instanceof Expression.Lambda;
+  }
+
+  /** Whether a step of the plan computes a part from the rows, even if it is in a lambda. */
+  static boolean isOwnStep(Expression part) {
+    return part instanceof Expression.Over
+        || Expressions.joinsArray(part)
+        || (part instanceof FunctionCall call && AggregatePlan.aggregates(call));
+  }
+
+  private static boolean childrenInLambda(Expression part, boolean inLambda) {
+    return part instanceof Expression.Lambda || (inLambda && !isOwnStep(part));
   }
 
   private static boolean isRandom(String function) {
@@ -58,6 +80,7 @@ public final class RandomColumns {
     PlanNode.Compute kept = PlanNode.Compute.of(rows);
     List<OutputColumn> all = new ArrayList<>(kept.columns());
     List<Expression> expressions = new ArrayList<>(kept.expressions());
+    Map<Expression, Expression> added = new LinkedHashMap<>();
     for (Expression call : calls) {
       if (!columns.containsKey(call)) {
         String name =
@@ -65,17 +88,23 @@ public final class RandomColumns {
                 "random " + ColumnNames.of(call),
                 taken -> all.stream().anyMatch(one -> one.name().equals(taken)));
         all.add(new OutputColumn(name, context.compiler(rows.types()).typeOf(call)));
-        expressions.add(call);
-        columns.put(call, Expression.Identifier.of(name));
+        expressions.add(known(call));
+        added.put(call, Expression.Identifier.of(name));
       }
     }
+    columns.putAll(added);
     return new PlanNode.Compute(rows, all, expressions);
   }
 
   /** An expression that reads the columns instead of making the calls. */
   public Expression known(Expression expression) {
-    return columns.isEmpty()
-        ? expression
-        : Expressions.replace(expression, part -> Optional.ofNullable(columns.get(part)));
+    return columns.isEmpty() ? expression : known(expression, false);
+  }
+
+  private Expression known(Expression part, boolean inLambda) {
+    return columns.containsKey(part) && !(inLambda && Effects.variesByEvaluation(part))
+        ? columns.get(part)
+        : ExpressionRewriter.withScopedChildren(
+            part, child -> known(child, childrenInLambda(part, inLambda)));
   }
 }

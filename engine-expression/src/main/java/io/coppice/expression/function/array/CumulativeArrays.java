@@ -16,6 +16,7 @@ import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.Concatenation;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.ElementMatches;
+import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberColumns;
@@ -322,8 +323,7 @@ public final class CumulativeArrays {
           type.text());
     }
     Cancellation statement = Cancellation.current();
-    return Resolved.byColumns(
-        type,
+    Kernel kernel =
         (args, rows) -> {
           Values.Lists[] lists = new Values.Lists[arrays];
           for (int k = 0; k < arrays; k++) {
@@ -373,6 +373,7 @@ public final class CumulativeArrays {
           return rows == 0
               ? DefaultValues.empty(type)
               : Concatenation.of(finished.toArray(Values[]::new)).pick(resultAt, rows);
-        });
+        };
+    return body.repeatable() ? Resolved.byColumns(type, kernel) : new Resolved(type, kernel);
   }
 }

@@ -190,7 +190,7 @@ public final class LambdaFunctions {
     return new Resolved(
         ended.type(),
         (args, rows) -> {
-          boolean constant = Kernel.allConstant(args);
+          boolean constant = body.repeatable() && Kernel.allConstant(args);
           int count = constant ? 1 : rows;
           Map<String, Values> given = new HashMap<>();
           Values.Lists first = null;
