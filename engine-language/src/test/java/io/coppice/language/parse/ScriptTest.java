@@ -70,7 +70,7 @@ class ScriptTest {
   @Test
   void wordsOfQueriesAreNamesWhereNoQueryBegins() {
     assertThat(texts("SELECT select, `with` FROM t WHERE with = 1 AND (select) > 2")).hasSize(1);
-    assertThat(Parser.expression("(select, with)").text()).isEqualTo("(`select`, with)");
+    assertThat(Parser.expression("(select, with)").text()).isEqualTo("(`select`, `with`)");
     assertThat(
             Parser.createTable("CREATE TABLE t (select Int8, with Int8) ENGINE = M ORDER BY select")
                 .text())
