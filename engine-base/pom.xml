@@ -51,6 +51,7 @@
               <!-- Other modules depend on this jar also under maven.test.skip, when it is empty. -->
               <skip>false</skip>
               <includes>
+                <include>io/coppice/base/check/SmallThresholds*.class</include>
                 <include>io/coppice/base/seed/Seeds.class</include>
                 <include>io/coppice/base/seed/package-info.class</include>
               </includes>
