@@ -404,3 +404,13 @@ SELECT k FROM t ORDER BY k;
 -- expect:
 -- 1
 -- 3
+
+-- case implicit_index_of_computed_column: an UPDATE rebuilds the index of a column that follows it
+CREATE TABLE t (k UInt8, x Int16, mat String MATERIALIZED toString(x)) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0, add_minmax_index_for_string_columns = 1;
+INSERT INTO t VALUES (1,500);
+ALTER TABLE t UPDATE x = 0 WHERE 1 SETTINGS mutations_sync = 2;
+SELECT count() FROM t WHERE mat = '0';
+SELECT mat FROM t;
+-- expect:
+-- 1
+-- 0

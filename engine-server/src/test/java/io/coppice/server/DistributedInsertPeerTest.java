@@ -168,8 +168,10 @@ class DistributedInsertPeerTest {
       }
       run(front, "SYSTEM FLUSH DISTRIBUTED d");
       String stored = "SELECT countIf(v = 'text'), countIf(v = '10') <= 1 FROM r";
-      assertThat(modern.text(stored).strip()).isEqualTo("1\t1");
-      assertThat(classic.text(stored)).as("a table without a UUID").isEqualTo("0\t1");
+      assertThat(ours.sql(stored).strip()).isEqualTo("1\t1");
+      assertThat(List.of(classic.text(stored), modern.text(stored).strip()))
+          .as("tables without a UUID")
+          .containsOnly("0\t1");
       run(
           front,
           "ALTER TABLE d MODIFY SETTING retry_broken_files = 1",

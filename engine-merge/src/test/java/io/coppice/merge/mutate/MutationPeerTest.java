@@ -237,6 +237,32 @@ class MutationPeerTest {
 
   @Tag("kept")
   @Test
+  void theEngineStillKeepsTheImplicitIndexOfAColumnThatItComputesAgain() throws Exception {
+    compareRandomTables(180025);
+    assertThat(damagedByTheEngine).as("if this is 0, remove keepsStaleIndex").isOne();
+  }
+
+  /**
+   * A known fault of 26.7: an UPDATE keeps the implicit minmax index of a MATERIALIZED column whose
+   * values it changes, and queries then lose rows. All else must be equal.
+   */
+  private static boolean keepsStaleIndex(Path source, Path theirs, Path ours) throws IOException {
+    List<String> files =
+        PartFiles.differences(theirs, ours).stream()
+            .map(line -> line.split(" ", 2)[0])
+            .filter(file -> !file.equals(ChecksumsFile.NAME))
+            .toList();
+    for (String file : files) {
+      if (!Files.exists(source.resolve(file.replaceFirst("\\.\\w+$", ".idx2")))
+          || Files.mismatch(source.resolve(file), theirs.resolve(file)) >= 0) {
+        return false;
+      }
+    }
+    return !files.isEmpty();
+  }
+
+  @Tag("kept")
+  @Test
   void dictionariesAfterADeleteAndValuesUnderNullAreThoseOfTheEngine() throws Exception {
     compareRandomTables(60058, 60059, 60100);
     assertThat(orderedOtherwise).as("if this is 0, remove hasVirtualsInOtherOrder").isEqualTo(1);
@@ -413,7 +439,13 @@ class MutationPeerTest {
           continue;
         }
         after.add(name);
-        if (lacksChecksumsOfIndexes(theirs.resolve(name.text()), ours.resolve(name.text()))) {
+        if (lacksChecksumsOfIndexes(theirs.resolve(name.text()), ours.resolve(name.text()))
+            || (command.startsWith("UPDATE")
+                && label.matches("(?s).* MATERIALIZED .*add_minmax_index_for_.*")
+                && keepsStaleIndex(
+                    ours.resolve(part.text()),
+                    theirs.resolve(name.text()),
+                    ours.resolve(name.text())))) {
           damaged = true;
         } else if (Files.exists(theirs.resolve(name.text()))
             && hasVirtualsInOtherOrder(theirs.resolve(name.text()), ours.resolve(name.text()))) {
