@@ -94,7 +94,6 @@ record QuantileLevels(
                         : atRank(
                             values,
                             selection,
-                            size,
                             choice == Choice.INCLUSIVE
                                 ? level * (size - 1) + 1
                                 : Math.max(1, Math.min((double) size, level * (size + 1))));
@@ -122,8 +121,7 @@ record QuantileLevels(
   }
 
   /** The point at a rank from 1 to the size. */
-  private static double atRank(
-      OrderedValues values, RankSelection selection, long size, double rank) {
+  private static double atRank(OrderedValues values, RankSelection selection, double rank) {
     long whole = (long) rank;
     double low = values.number(selection.at(whole - 1));
     return rank == (double) whole || Double.isInfinite(low)
