@@ -38,9 +38,11 @@ class OrderStoriesTest extends TwoReplicas {
     queue("ADD COLUMN z Int32 DEFAULT v");
     queue("DELETE WHERE z = 44");
     refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN z DEFAULT 44"));
-    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN v Int8"));
+    String wrapping =
+        "ALTER TABLE t MODIFY COLUMN v Int8 SETTINGS alter_sync = 0, coppice_allow_value_loss = 1";
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(wrapping));
     a.sql("SYSTEM START MERGES t");
-    queue("MODIFY COLUMN v Int8");
+    a.sql(wrapping);
     queue("DROP COLUMN z");
     queue("UPDATE v = v + 1 WHERE 1");
     queue("MODIFY COLUMN v String");
