@@ -85,3 +85,17 @@ WITH rand() AS x SELECT x - y + (SELECT count() FROM numbers(3) b WHERE b.number
 -- 0
 -- 0
 -- 0
+
+-- case shared_random_branch: a shared random call is made only for the rows of its branch
+CREATE TABLE t (n UInt8) ORDER BY n AS SELECT * FROM numbers(50);
+SELECT count(), countIf(x >= n) FROM t ARRAY JOIN if(n > 0, arrayMap(i -> rand() % n, [1, 2]), []) AS x;
+SELECT max(length(x)) FROM t ARRAY JOIN CASE WHEN n > 0 THEN [randomString(intDiv(4, n))] ELSE [] END AS x;
+SELECT max(a) FROM (SELECT if(n > 0, arrayMap(i -> rand() % n, [1]), []) AS a FROM t WHERE a = [0]);
+WITH arrayMap(i -> rand() + intDiv(1, n + 1), [1]) AS a SELECT countIf(a != [x]) FROM t ARRAY JOIN if(n % 2, a, []) AS x;
+WITH arrayMap(i -> rand() + intDiv(1, n + 1), [1]) AS a SELECT countIf(x != y) FROM t ARRAY JOIN if(n % 2, a, []) AS x ARRAY JOIN if(n > 9, a, []) AS y;
+-- expect:
+-- 98	0
+-- 4
+-- [0]
+-- 0
+-- 0

@@ -4,6 +4,7 @@ import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.context.Context;
@@ -23,6 +24,8 @@ import java.util.Set;
  * Equal calls have one value in a SELECT, as in ClickHouse. Used for one set of rows.
  */
 public final class RandomColumns {
+  private static final Set<String> CHOICES = Set.of("if", "multiIf", "caseWithExpression");
+
   private final Map<Expression, Expression> columns = new LinkedHashMap<>();
 
   /**
@@ -40,6 +43,23 @@ public final class RandomColumns {
       calls.add(part);
     }
     part.children().forEach(child -> collect(child, childrenInLambda(part, inLambda), calls));
+    // A choice follows its calls, and so sees their values. A column that nothing reads is dropped.
+    if (!inLambda && guardsDraw(part) && !Expressions.any(part, RandomColumns::isOwnStep)) {
+      calls.add(part);
+    }
+  }
+
+  /** Whether a choice has a random call that may fail for the rows of another branch. */
+  private static boolean guardsDraw(Expression part) {
+    return part instanceof FunctionCall call
+        && CHOICES.contains(ExpressionCompiler.canonicalName(call.name()))
+        && call.arguments().stream()
+            .skip(1)
+            .anyMatch(branch -> Expressions.any(branch, RandomColumns::drawsFromComputedValue));
+  }
+
+  private static boolean drawsFromComputedValue(Expression part) {
+    return draws(part) && part.children().stream().anyMatch(one -> !one.children().isEmpty());
   }
 
   private static boolean draws(Expression part) {
