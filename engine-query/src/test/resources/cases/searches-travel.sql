@@ -122,3 +122,20 @@ SELECT id FROM mail FINAL WHERE toString(CAST(line, 'JSON').sent) = '2024-01-02T
 -- expect:
 -- [2,3,4]
 -- 2
+
+-- case search_behind_a_guard: the early copy of a search has the meaning of the index too
+CREATE TABLE t (id UInt32, s String, INDEX i s TYPE text(tokenizer = splitByNonAlpha, preprocessor = lower(s))) ENGINE = ReplacingMergeTree ORDER BY (id, s);
+INSERT INTO t VALUES (1, 'Errors'), (2, 'errors'), (4, 'x');
+SELECT sum(id) FROM t AS o WHERE EXISTS (SELECT 1 FROM numbers(5) WHERE number = o.id) AND hasAnyTokens(s, 'ERRORS');
+SELECT sum(id) FROM t AS o WHERE EXISTS (SELECT 1 FROM numbers(5) WHERE number = o.id) AND NOT hasToken(s, 'ERRORS');
+SELECT sum(id) FROM t JOIN numbers(5) AS n ON number = id WHERE number + id > 0 AND hasToken(s, 'ERRORS');
+SELECT sum(id) FROM t, numbers(9) AS n WHERE hasToken(s, 'ERRORS') AND number = intDiv(6, id);
+SELECT sum(id) FROM t LEFT JOIN numbers(9) AS n ON hasToken(s, 'ERRORS') AND number = intDiv(6, id) WHERE number > 0;
+SELECT sum(id) FROM t FINAL WHERE _part != '' AND hasToken(s, 'ERRORS');
+-- expect:
+-- 3
+-- 4
+-- 3
+-- 3
+-- 3
+-- 3

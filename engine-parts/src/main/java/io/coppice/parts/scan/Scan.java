@@ -1181,11 +1181,11 @@ public final class Scan {
     return types.keySet().stream().filter(n -> !n.equals(GranuleReader.ROW_EXISTS)).toList();
   }
 
-  /** Whether a condition may have a conversion: CAST, or a function such as toInt64. */
   private Expression withoutAliases(Expression condition) {
     return wishes.table.map(table -> Aliases.expand(table, condition)).orElse(condition);
   }
 
+  /** Whether a condition may have a conversion: CAST, or a function such as toInt64. */
   private static boolean converts(Expression condition) {
     return condition instanceof Expression.FunctionCall call
             && call.name().matches("to.*|(?i:.*cast.*)|JSONExtract.*")

@@ -2,6 +2,7 @@ package io.coppice.parts.search;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.compile.Hints;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.statement.CreateTable;
@@ -125,7 +126,8 @@ public final class TextIndexes {
 
   /** Whether a call is AND, OR or NOT. */
   static boolean logical(FunctionCall call) {
-    return call.name().equals("not")
+    // A hint may be the early copy of a condition, and must mean the same.
+    return call.name().equals("not") || Hints.isHint(call)
         ? call.arguments().size() == 1
         : (call.name().equals("and") || call.name().equals("or")) && call.arguments().size() > 1;
   }
