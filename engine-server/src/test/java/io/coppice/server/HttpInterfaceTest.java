@@ -449,7 +449,7 @@ class HttpInterfaceTest {
               bytes(
                   "GET /?query=SELECT+max(number)+FROM+numbers(9000000000000000)&query_id=long&"
                       + telling
-                      + "5 HTTP/1.1\r\nHost: x\r\n\r\n"));
+                      + "5 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
       BufferedReader answer =
           new BufferedReader(
               new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
