@@ -78,7 +78,7 @@
     <test.pages/>
     <test.flags/>
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
-    <test.options>${jvm.flags} ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</test.options>
+    <test.options>${jvm.flags} -ea:io.coppice... ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</test.options>
     <test.groups/>
     <test.excludedGroups>slow,peer,hunt</test.excludedGroups>
     <forkCount>2</forkCount>

@@ -68,7 +68,7 @@ class ThresholdsTest {
       }
     }
     System.out.printf("ThresholdsTest: %d seeds from %d%n", done, Seeds.seed());
-    assertThat(uncrossed).as("thresholds that no statement crosses").isEmpty();
+    assertThat(uncrossed).as("no statement crosses %s", uncrossed).isEmpty();
   }
 
   /** Runs the script in a new engine. A query without an expected answer records its own. */
