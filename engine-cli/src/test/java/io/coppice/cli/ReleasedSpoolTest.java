@@ -105,6 +105,11 @@ class ReleasedSpoolTest {
         fresh.sql("SYSTEM FLUSH DISTRIBUTED to_" + table);
       }
     }
+    assertThat(old.sql(stored)).as("the release does not tell of a TRUNCATE").isEqualTo("[2,21]");
+    for (String table : tables) {
+      fresh.sql("ALTER TABLE to_" + table + " MODIFY SETTING retry_broken_files = 1");
+      fresh.sql("SYSTEM FLUSH DISTRIBUTED to_" + table);
+    }
     assertThat(old.sql(stored)).isEqualTo("[2,2,21,21]");
     assertThat(old.sql("SELECT sum(k) FROM t")).isEqualTo("23");
     for (String table : tables.subList(1, tables.size())) {
@@ -145,6 +150,7 @@ class ReleasedSpoolTest {
     assertThat(sql(old, flush)).isEqualTo("2");
     old.stop();
     old.start(yaml());
+    old.sql("SYSTEM START DISTRIBUTED SENDS");
     assertThat(sql(old, flush))
         .as("the release does not say whether the shard has stored rows")
         .isEqualTo("1");

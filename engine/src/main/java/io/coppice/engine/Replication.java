@@ -23,7 +23,6 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.DropReplica;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.replicated.health.LastCopies;
@@ -44,7 +43,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /** What the replicated tables of an engine share: ensembles, macros, threads. Thread-safe. */
@@ -315,11 +313,11 @@ public final class Replication {
         place.ensemble().session(), place.paths(), replicaName(table), allowsLoss);
   }
 
-  /** See {@link LastCopies#of(Coordinator, TablePaths, String, BiPredicate)}. */
+  /** See {@link LastCopies#of(Coordinator, TablePaths, String)}. */
   @Internal
-  public LastCopies lastCopies(TableEntry table, BiPredicate<TableName, PartName> exists) {
+  public LastCopies lastCopies(TableEntry table) {
     Place place = place(table);
-    return LastCopies.of(place.ensemble().session(), place.paths(), replicaName(table), exists);
+    return LastCopies.of(place.ensemble().session(), place.paths(), replicaName(table));
   }
 
   /** See {@link Membership#markLeaving}. */

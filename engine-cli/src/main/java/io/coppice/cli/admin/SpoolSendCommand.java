@@ -1,5 +1,6 @@
 package io.coppice.cli.admin;
 
+import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -14,6 +15,7 @@ import io.coppice.distributed.send.Delivery;
 import io.coppice.distributed.send.Route;
 import io.coppice.distributed.send.SpoolDrain;
 import io.coppice.distributed.send.SpoolSettings;
+import io.coppice.distributed.spool.ShardServers;
 import io.coppice.distributed.spool.SpoolDirectory;
 import io.coppice.distributed.spool.SpoolHeader;
 import io.coppice.distributed.spool.SpoolReader;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.arrow.memory.BufferAllocator;
@@ -135,6 +138,11 @@ public final class SpoolSendCommand implements Callable<Integer> {
       for (SpoolPaths.Found found : all) {
         SpoolDirectory directory = found.open();
         directory.scan();
+        Optional<ShardServers> meant =
+            given.isPresent()
+                ? Optional.empty()
+                : ShardServers.read(new LocalDisk(found.path().getParent()), found.destination());
+        Supplier<Cluster> now = () -> cluster(servers, directory, allocator);
         Route route =
             new Route(
                 () ->
@@ -142,9 +150,10 @@ public final class SpoolSendCommand implements Callable<Integer> {
                         .map(List::of)
                         .orElseGet(
                             () ->
-                                found
-                                    .destination()
-                                    .replicas(() -> cluster(servers, directory, allocator))),
+                                meant
+                                    .map(one -> one.in(now.get()).orElseThrow(one::departed))
+                                    .orElse(found.destination())
+                                    .replicas(now)),
                 TimeSource.system());
         complete &= drain(found, directory, new Delivery(connector, route, allocator), allocator);
       }

@@ -117,6 +117,15 @@ public final class DdlStatements {
         || statement instanceof TruncateTable;
   }
 
+  /** Whether an ALTER command takes rows out of its table. */
+  public static boolean removesRows(Alter.Command command) {
+    return command instanceof Alter.Delete
+        || (command instanceof Alter.DropPartition drop && !drop.detached())
+        || command instanceof Alter.DetachPartition
+        || (command instanceof Alter.ReplacePartition copy && copy.replace())
+        || command instanceof Alter.MovePartitionToTable;
+  }
+
   /** Whether an insert can have another effect before a statement than after it. */
   static boolean affectsInserts(Statement statement) {
     return !(statement instanceof OptimizeTable

@@ -4,6 +4,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.send.Delivery;
 import io.coppice.distributed.send.SendErrors;
 import io.coppice.distributed.send.Spool;
@@ -31,12 +32,14 @@ final class DirectSends {
   private static final Duration POLL = Duration.ofSeconds(1);
 
   private final Spool spool;
+  private final Cluster cluster;
   private final SpoolServices services;
   private final Map<String, String> overrides;
   private final Signal ended;
   private final Map<Destination, Send> sends = new LinkedHashMap<>();
 
-  DirectSends(Spool spool, boolean foreground) {
+  DirectSends(Spool spool, Cluster cluster, boolean foreground) {
+    this.cluster = cluster;
     this.spool = spool;
     this.services = spool.services();
     this.overrides =
@@ -63,7 +66,9 @@ final class DirectSends {
 
     Send(Destination destination) {
       this.destination = destination;
-      delivery = new Delivery(services.connector(), spool.route(destination), services.allocator());
+      delivery =
+          new Delivery(
+              services.connector(), spool.route(destination, cluster), services.allocator());
     }
 
     void run() {

@@ -138,7 +138,7 @@ public final class DistributedInsert implements AutoCloseable {
     complete = new CompleteRows(target.columns(), surroundings, allocator);
     headers = new FileHeaders(target, sent, options, insertId);
     blocks = new ShardBlocks(sent, cluster.shards().size(), allocator);
-    direct = new DirectSends(spool, options.foreground());
+    direct = new DirectSends(spool, cluster, options.foreground());
     spool.admit();
   }
 
@@ -346,7 +346,7 @@ public final class DistributedInsert implements AutoCloseable {
     }
     // First what can refuse rows, so that a refusal leaves nothing queued.
     direct.run(options.foreground() ? options.timeout() : Optional.empty());
-    spool.publish(queued);
+    spool.publish(queued, cluster);
     return new Result(rows, sizeBytes);
   }
 

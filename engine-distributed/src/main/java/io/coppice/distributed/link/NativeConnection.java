@@ -16,8 +16,11 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -96,8 +99,17 @@ final class NativeConnection implements ShardConnection {
       }
       return Optional.of(ShardTable.UNKNOWN); // 18.16 has no UUIDs
     }
+    Map<String, OptionalLong> marks = removalMarks();
     List<ShardTable.Defined> all =
-        rows.stream().map(row -> new ShardTable.Defined(row.get(0), row.get(1))).toList();
+        rows.stream()
+            .map(
+                row ->
+                    new ShardTable.Defined(
+                        row.get(0),
+                        row.get(2),
+                        row.get(1),
+                        marks.getOrDefault(row.get(2), OptionalLong.empty())))
+            .toList();
     return rows.stream()
         .filter(row -> row.get(3).equals("asked"))
         .findFirst()
@@ -105,7 +117,23 @@ final class NativeConnection implements ShardConnection {
             row ->
                 row.get(1).isEmpty()
                     ? ShardTable.UNKNOWN
-                    : ShardTable.of(row.get(2), all.get(rows.indexOf(row)), all));
+                    : ShardTable.of(all.get(rows.indexOf(row)), all));
+  }
+
+  /** The removal marks by the UUIDs of their tables. ClickHouse and earlier releases have none. */
+  private Map<String, OptionalLong> removalMarks() {
+    Map<String, OptionalLong> marks = new HashMap<>();
+    try {
+      if (coppice()) {
+        rows("SELECT toString(uuid), toString(mark) FROM system.coppice_removal_marks")
+            .forEach(row -> marks.put(row.get(0), OptionalLong.of(Long.parseLong(row.get(1)))));
+      }
+    } catch (EngineException e) {
+      if (e.code().kind() != ErrorCode.Kind.USAGE) {
+        throw e;
+      }
+    }
+    return marks;
   }
 
   /**

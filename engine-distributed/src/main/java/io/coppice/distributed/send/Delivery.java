@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -116,8 +117,15 @@ public final class Delivery {
    * The table on each replica that answers and has it.
    *
    * @param complete whether those are all replicas
+   * @param answered whether any replica has answered
    */
-  record Described(List<ShardTable> tables, boolean complete) {}
+  record Described(List<ShardTable> tables, boolean complete, boolean answered) {
+    /** The replicas' {@link ShardTable#removals} as a text, which is empty if one does not tell. */
+    String removals() {
+      OptionalLong sum = ShardTable.sum(tables.stream().map(ShardTable::removals).toList());
+      return sum.isPresent() ? Long.toHexString(sum.getAsLong()) : "";
+    }
+  }
 
   Described describe(TableName table) {
     List<Replica> replicas = route.candidates();
@@ -126,19 +134,22 @@ public final class Delivery {
             .flatMap(replica -> ask(replica, connection -> connection.describe(table)).stream())
             .toList();
     List<ShardTable> tables = answers.stream().flatMap(Optional::stream).toList();
-    return new Described(tables, tables.size() == replicas.size());
+    return new Described(tables, tables.size() == replicas.size(), !answers.isEmpty());
   }
 
-  /** The identity of a file's table on the first replica that answers; empty if none does. */
+  /** The UUID of a file's table, an underscore and its removals; empty if no replica answers. */
   Optional<String> identityOfTable(SpoolFile file) {
-    Optional<TableName> table = tableOf(file);
-    return table.isEmpty()
+    Optional<Described> described = tableOf(file).map(this::describe);
+    return described.isEmpty()
         ? Optional.of("")
-        : route.candidates().stream()
-            .flatMap(
-                replica -> ask(replica, connection -> connection.describe(table.get())).stream())
+        : described.get().tables().stream()
             .findFirst()
-            .map(found -> found.map(ShardTable::identity).orElse(""));
+            .map(
+                first ->
+                    first.identity().isEmpty()
+                        ? ""
+                        : first.identity() + "_" + described.get().removals())
+            .or(() -> Optional.of("").filter(any -> described.get().answered()));
   }
 
   /** False if the replica does not answer. */

@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 /**
  * Sends the files in {@code broken/} again that the shard has refused: when its table has changed,
  * and otherwise after waits that grow. A file is sent from where it lies, so it never holds up the
- * queue. It waits for a person if its table was replaced, or if its rows could undo newer ones.
- * Confined to one thread at a time.
+ * queue. It waits for a person if its table was replaced or may have been reloaded, or if its rows
+ * could undo newer ones. Confined to one thread at a time.
  */
 final class RefusedFiles {
   private static final String NOT_SENT = "; it is not sent again, because ";
@@ -51,7 +51,7 @@ final class RefusedFiles {
 
   private Optional<String> definitions = Optional.empty();
 
-  private Delivery.Described described = new Delivery.Described(List.of(), false);
+  private Delivery.Described described = new Delivery.Described(List.of(), false, false);
 
   private record Attempt(
       Optional<String> definitions, Map<String, String> overrides, int count, long nextNanos) {}
@@ -93,7 +93,7 @@ final class RefusedFiles {
       described =
           table
               .map(delivery::describe)
-              .orElse(new Delivery.Described(List.of(ShardTable.UNKNOWN), true));
+              .orElse(new Delivery.Described(List.of(ShardTable.UNKNOWN), true, true));
     }
   }
 
@@ -148,13 +148,21 @@ final class RefusedFiles {
     Optional<String> obstacle = Optional.empty();
     if (refuser.isEmpty()) {
       obstacle = Optional.of("the table that refused it is not known").filter(any -> !forced);
-    } else if (described.tables().stream().noneMatch(one -> one.identity().equals(refuser))) {
+    } else if (described.tables().stream()
+        .noneMatch(one -> refuser.startsWith(one.identity() + "_"))) {
       if (!described.complete()) {
         return false;
       }
       obstacle = Optional.of("the table that refused it has been replaced");
     } else if (!forced && described.tables().stream().anyMatch(ShardTable::orderMatters)) {
       obstacle = Optional.of("its rows could undo newer ones; retry_broken_files = 1 allows that");
+    } else if (!forced && !described.complete()) {
+      return false; // a statement is known only to the replica that has run it
+    } else if (!forced
+        && (described.removals().isEmpty() || !refuser.endsWith("_" + described.removals()))) {
+      obstacle =
+          Optional.of(
+              "the table may have been emptied and loaded again; retry_broken_files = 1 allows that");
     }
     if (obstacle.isPresent()) {
       String reason = directory.reason(number).orElse("");

@@ -1,13 +1,12 @@
 package io.coppice.distributed.send;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.time.TimeSource;
 import io.coppice.distributed.cluster.Cluster.Replica;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
@@ -20,8 +19,7 @@ public final class Route {
   private final Supplier<List<Replica>> replicas;
   private final TimeSource time;
 
-  @GuardedBy("this")
-  private final Map<Replica, Long> failedNanos = new HashMap<>();
+  private final Map<Replica, Long> failedNanos;
 
   /**
    * A route.
@@ -29,11 +27,21 @@ public final class Route {
    * @param replicas asked at each send; what it throws fails that send
    */
   public Route(Supplier<List<Replica>> replicas, TimeSource time) {
+    this(replicas, time, new ConcurrentHashMap<>());
+  }
+
+  private Route(Supplier<List<Replica>> replicas, TimeSource time, Map<Replica, Long> failedNanos) {
+    this.failedNanos = failedNanos;
     this.replicas = replicas;
     this.time = time;
   }
 
-  synchronized List<Replica> candidates() {
+  /** A route to other replicas, which shares the failures of this one. */
+  Route to(List<Replica> others) {
+    return new Route(() -> others, time, failedNanos);
+  }
+
+  List<Replica> candidates() {
     long nowNanos = time.monotonicNanos();
     failedNanos.values().removeIf(at -> nowNanos - at > PENALTY.toNanos());
     Map<Replica, Long> failed = Map.copyOf(failedNanos);
@@ -46,7 +54,7 @@ public final class Route {
         .toList();
   }
 
-  synchronized void failed(Replica replica) {
+  void failed(Replica replica) {
     failedNanos.put(replica, time.monotonicNanos());
   }
 }

@@ -40,6 +40,7 @@ public final class Spool {
   private final Supplier<SpoolSettings> settings;
   private final SpoolServices services;
   private final Signal changed;
+  private final ShardDirectories directories;
 
   @GuardedBy("this")
   private final Map<String, Sender> senders = new TreeMap<>();
@@ -80,6 +81,7 @@ public final class Spool {
       Supplier<SpoolSettings> settings,
       SpoolServices services) {
     this.disk = disk;
+    this.directories = new ShardDirectories(disk);
     this.cluster = cluster;
     this.settings = settings;
     this.services = services;
@@ -110,11 +112,25 @@ public final class Spool {
     return spool;
   }
 
+  /** Whether the directory of a table that is not open has waiting or broken files. */
+  public static boolean hasFiles(Disk table) throws IOException {
+    for (Disk.Entry entry : table.exists("") ? table.list("") : List.<Disk.Entry>of()) {
+      if (entry.directory()) {
+        SpoolDirectory directory = new SpoolDirectory(table.within(entry.name()), () -> false);
+        if (!directory.pendingFiles().isEmpty() || !directory.brokenFiles().isEmpty()) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
   /** The senders of all directories that the disk has. */
   private List<Sender> discover() throws IOException {
     for (Disk.Entry entry : disk.exists("") ? disk.list("") : List.<Disk.Entry>of()) {
       Optional<Destination> destination = Destination.parse(entry.name());
       if (entry.directory() && destination.isPresent()) {
+        directories.load(destination.get());
         sender(destination.get());
       } else if (entry.directory()) {
         LOG.log(
@@ -158,7 +174,9 @@ public final class Spool {
 
   /** An address that the cluster has stands for that replica as it is configured now. */
   private List<Cluster.Replica> replicas(Destination destination) {
-    return destination.replicas(cluster).stream().map(this::configured).toList();
+    return directories.replicas(destination, cluster, settings.get().sendingToRenumbered()).stream()
+        .map(this::configured)
+        .toList();
   }
 
   private Cluster.Replica configured(Cluster.Replica named) {
@@ -203,6 +221,11 @@ public final class Spool {
     return sender(destination).route();
   }
 
+  /** As {@link #route(Destination)}, for a send that bypasses the queues and keeps its cluster. */
+  public Route route(Destination destination, Cluster of) {
+    return route(destination).to(destination.replicas(() -> of));
+  }
+
   /** Makes the directories of a destination, and returns the path of its {@code tmp/}. */
   public synchronized String prepare(Destination destination) throws IOException {
     requireOpen();
@@ -225,8 +248,13 @@ public final class Spool {
    * @throws EngineException UNKNOWN_STATUS_OF_INSERT if they were queued and may not be durable
    */
   public void publish(List<Staged> files) throws IOException {
+    publish(files, cluster.get());
+  }
+
+  /** As {@link #publish(List)}, with the cluster by which the rows were divided. */
+  public void publish(List<Staged> files, Cluster of) throws IOException {
     Set<Sender> touched = new LinkedHashSet<>();
-    for (Link link : link(files)) {
+    for (Link link : link(files, of)) {
       touched.add(link.sender());
     }
     touched.forEach(Sender::wake);
@@ -244,11 +272,13 @@ public final class Spool {
   }
 
   /** One insert at a time, so that senders see files in the order of their numbers. */
-  private synchronized List<Link> link(List<Staged> files) throws IOException {
+  private synchronized List<Link> link(List<Staged> files, Cluster of) throws IOException {
     List<Link> links = new ArrayList<>();
     try {
       for (Staged file : files) {
-        for (Destination destination : file.destinations()) {
+        for (Destination meant : file.destinations()) {
+          requireOpen();
+          Destination destination = directories.choose(meant, of, this::filled);
           prepare(destination);
           links.add(new Link(sender(destination), link(file, destination), file.sizeBytes()));
         }
@@ -265,6 +295,13 @@ public final class Spool {
     }
     links.forEach(link -> link.sender().directory().added(link.number(), link.sizeBytes()));
     return links;
+  }
+
+  private synchronized List<Destination> filled() {
+    return senders.entrySet().stream()
+        .filter(one -> one.getValue().directory().hasFiles())
+        .map(one -> new Destination(one.getKey()))
+        .toList();
   }
 
   @GuardedBy("this")

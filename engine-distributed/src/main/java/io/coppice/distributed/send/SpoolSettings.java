@@ -26,6 +26,7 @@ import java.util.Optional;
  * @param flushOnDetach {@code flush_on_detach}
  * @param retrying {@code retry_broken_files}
  * @param forcingRetries whether that is set to 1, and not just left at its default
+ * @param sendingToRenumbered {@code send_to_renumbered_shard}
  */
 public record SpoolSettings(
     boolean syncFiles,
@@ -38,7 +39,8 @@ public record SpoolSettings(
     Duration mostDelay,
     boolean flushOnDetach,
     boolean retrying,
-    boolean forcingRetries) {
+    boolean forcingRetries,
+    boolean sendingToRenumbered) {
   /** The default of {@code bytes_to_throw_insert}. */
   public static final long DEFAULT_BYTES_TO_THROW = 10L << 30;
 
@@ -61,7 +63,8 @@ public record SpoolSettings(
           "fsync_after_insert",
           "fsync_directories",
           "max_delay_to_insert",
-          "retry_broken_files");
+          "retry_broken_files",
+          "send_to_renumbered_shard");
 
   /** Settings under which refused files are tried again. */
   public SpoolSettings(
@@ -85,6 +88,7 @@ public record SpoolSettings(
         mostDelay,
         flushOnDetach,
         true,
+        false,
         false);
   }
 
@@ -134,7 +138,8 @@ public record SpoolSettings(
         Duration.ofSeconds(Math.min(delaySeconds, MAX_MILLIS / 1000)),
         flag(values, "flush_on_detach", true),
         flag(values, "retry_broken_files", true),
-        flag(values, "retry_broken_files", false));
+        flag(values, "retry_broken_files", false),
+        flag(values, "send_to_renumbered_shard", false));
   }
 
   /** Whether a Distributed table has a setting of this name. */

@@ -23,11 +23,12 @@ import java.util.stream.Collectors;
  *   user[:password]@host:port[#database][+secure]   an address; the texts are escaped like file names
  * </pre>
  *
- * <p>Numbers refer to the cluster as it is configured when a file is sent.
+ * <p>{@link ShardServers} records what the numbers stood for. A suffix such as {@code _2} names a
+ * further directory, while the first has files for other servers.
  */
 public record Destination(String name) {
   private static final Pattern COMPACT =
-      Pattern.compile("shard([0-9]{1,9})_(?:all_replicas|replica([0-9]{1,9}))");
+      Pattern.compile("shard([0-9]{1,9})_(?:all_replicas|replica([0-9]{1,9}))(?:_[0-9]{1,9})?");
   private static final Pattern ADDRESS =
       Pattern.compile("([\\w%]+)(?::([\\w%]*))?@([\\w%]+):([0-9]{1,5})(?:#([\\w%]*))?(\\+secure)?");
 
@@ -55,6 +56,31 @@ public record Destination(String name) {
   public static Destination ofAddresses(List<Replica> replicas) {
     return new Destination(
         replicas.stream().map(Destination::element).collect(Collectors.joining(",")));
+  }
+
+  /** Whether it names one shard or replica by its number. */
+  public boolean isNumbered() {
+    return COMPACT.matcher(name).matches();
+  }
+
+  /** The name of a further directory for this numbered destination. */
+  public Destination further(int count) {
+    return new Destination(name + "_" + count);
+  }
+
+  /** All shards of a cluster if this is a shard, and otherwise all replicas. */
+  List<Destination> allLike(Cluster cluster) {
+    List<Destination> all = new ArrayList<>();
+    for (int shard = 1; shard <= cluster.shards().size(); shard++) {
+      if (name.contains("_all_replicas")) {
+        all.add(ofShard(shard));
+      } else {
+        for (int replica = 1; replica <= cluster.shard(shard).replicas().size(); replica++) {
+          all.add(ofReplica(shard, replica));
+        }
+      }
+    }
+    return all;
   }
 
   private static String element(Replica replica) {

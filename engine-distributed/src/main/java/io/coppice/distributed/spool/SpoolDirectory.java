@@ -54,7 +54,7 @@ public final class SpoolDirectory {
   private static final String NUMBER = "0|[1-9][0-9]{0,17}";
   private static final Pattern FILE = Pattern.compile("(" + NUMBER + ")\\.bin");
   private static final Pattern TABLE_NOTE =
-      Pattern.compile("(" + NUMBER + ")\\.table1-([0-9a-f-]+)");
+      Pattern.compile("(" + NUMBER + ")\\.table1-([0-9a-f_-]+)");
   private static final Pattern LINE = Pattern.compile(NUMBER);
   private static final int MAX_TEXT_BYTES = 16 << 20;
   private static final System.Logger LOG = System.getLogger(SpoolDirectory.class.getName());
@@ -76,7 +76,9 @@ public final class SpoolDirectory {
   @GuardedBy("this")
   private final TreeSet<Long> refused = new TreeSet<>();
 
-  /** The table that has refused each file, from the empty files {@code broken/N.table1-UUID}. */
+  /**
+   * The table that has refused each file, from the empty files {@code broken/N.table1-IDENTITY}.
+   */
   private final Map<Long, String> refusers = new ConcurrentHashMap<>();
 
   /** A file, by its number. */
@@ -208,6 +210,11 @@ public final class SpoolDirectory {
     return pending.isEmpty() ? -1 : pending.lastKey();
   }
 
+  /** Whether any file waits or is broken. */
+  public synchronized boolean hasFiles() {
+    return !pending.isEmpty() || broken.files() > 0;
+  }
+
   /** The files that wait. */
   public synchronized Totals pending() {
     return new Totals(pending.size(), pendingBytes);
@@ -298,8 +305,8 @@ public final class SpoolDirectory {
   }
 
   /**
-   * As {@link #moveToBroken(long, String, boolean)}, with the UUID of the table that has refused
-   * the file, if known.
+   * As {@link #moveToBroken(long, String, boolean)}, with the identity of the table that has
+   * refused the file, if known.
    */
   public void moveToBroken(long number, String reason, boolean again, String table)
       throws IOException {
@@ -328,8 +335,8 @@ public final class SpoolDirectory {
     }
     sync(BROKEN); // first, because a file without its reason would not be tried again
     disk.rename(fileName(number), brokenPath(free));
-    forget(number);
     synchronized (this) {
+      forget(number);
       broken = new Totals(broken.files() + 1, broken.sizeBytes() + sizeBytes);
       if (again) {
         refused.add(free);
@@ -344,7 +351,7 @@ public final class SpoolDirectory {
     return text(reasonPath(number)).map(String::strip).map(text -> text.replace(RETRY_LINE, ""));
   }
 
-  /** The UUID of the table that has refused a broken file; empty if that is not known. */
+  /** The identity of the table that has refused a broken file; empty if that is not known. */
   public String refuser(long number) {
     return refusers.getOrDefault(number, "");
   }

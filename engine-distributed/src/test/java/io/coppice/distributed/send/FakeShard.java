@@ -12,6 +12,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import org.apache.arrow.vector.FieldVector;
@@ -78,7 +79,7 @@ final class FakeShard {
 
     @Override
     public Optional<ShardTable> describe(TableName table) {
-      return Optional.of(new ShardTable("1", false));
+      return Optional.of(new ShardTable("1", false, OptionalLong.of(0)));
     }
 
     @Override

@@ -200,7 +200,7 @@ class SenderTest {
     assertThat(a.attempts).isEmpty();
     assertThat(files(QUEUE + "broken"))
         .contains("1.bin", "1.reason")
-        .isSubsetOf("1.bin", "1.reason", "1.table1-1");
+        .isSubsetOf("1.bin", "1.reason", "1.table1-1_0");
   }
 
   @Test

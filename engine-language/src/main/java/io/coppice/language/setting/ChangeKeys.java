@@ -111,7 +111,7 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_row_loss",
               false,
-              "A replica is dropped at once, even if it has the last copy of rows. A partition is"
+              "A replica or a spool is dropped at once, even if it has the last copy of rows. A partition is"
                   + " copied from a replica that lacks some of its rows.")
           .with(SettingKey.Trait.OWN);
 

@@ -196,7 +196,7 @@ final class Findings {
         Fact.warning(
             "The replica of the dropped table %s is kept: %s."
                 .formatted(replica.table().text(), replica.reason()),
-            "Keep this server running until they have fetched, or drop the table there too. To give the rows up: %s."
+            "Keep this server running until they have fetched, or drop the table there too. Copy the detached parts that they lack. To give the rows up: %s."
                 .formatted(replica.giveUp())));
   }
 

@@ -58,7 +58,9 @@ public final class SystemAccess {
         "one numbers numbers_mt zeros zeros_mt build_options codecs data_type_families formats"
             + " functions table_engines table_functions settings merge_tree_settings privileges"
             + " current_roles enabled_roles quota_usage");
-    rule(Rule.CATALOG, "databases tables columns dictionaries data_skipping_indices projections");
+    rule(
+        Rule.CATALOG,
+        "databases tables columns dictionaries data_skipping_indices projections coppice_removal_marks");
     rule(
         Rule.GRANTED,
         "clusters disks storage_policies macros events metrics metric_log asynchronous_metrics"

@@ -7,6 +7,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.view.ManagedStorage;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -198,6 +199,7 @@ public final class SystemTables {
     sources.put("distributed_ddl_queue", DdlQueueTable::rows);
     sources.put("backups", BackupsTable::rows);
     sources.put("coppice_producers", ProducersTable::rows);
+    sources.put("coppice_removal_marks", SystemTables::removalMarks);
     sources.put("coppice_shared_parts", SharedPartsTable::rows);
     sources.put("coppice_status", SystemTables::status);
     StatisticsTables.addTo(sources);
@@ -211,6 +213,23 @@ public final class SystemTables {
           tables.put(name, new SystemTable(name, list, source));
         });
     return Collections.unmodifiableMap(tables);
+  }
+
+  private static List<SystemRow> removalMarks(Asked asked) {
+    List<SystemRow> rows = new ArrayList<>();
+    for (Storage table : asked.engine().storages()) {
+      ((ManagedStorage) table)
+          .removalMark()
+          .ifPresent(
+              mark ->
+                  rows.add(
+                      new SystemRow()
+                          .set("database", table.name().database().orElse(""))
+                          .set("table", table.name().table())
+                          .set("uuid", table.uuid())
+                          .set("mark", mark)));
+    }
+    return rows;
   }
 
   private static List<SystemRow> status(Asked asked) {

@@ -33,6 +33,8 @@ class UnsentRowsTest {
   private static final String BROKEN =
       "SELECT sum(broken_data_files) FROM system.distribution_queue";
 
+  private static final String ALLOW = "SET coppice_allow_row_loss = 1";
+
   private final SimDisk data = new SimDisk(1);
   private final SimDisk first = new SimDisk(2);
   private final SimDisk second = new SimDisk(3);
@@ -205,10 +207,12 @@ class UnsentRowsTest {
   void undropNeedsTheFormerNameOfTheDatabase() throws IOException {
     sql(
         "CREATE DATABASE a",
-            "CREATE TABLE a.d (k Int64, s String) ENGINE = Distributed(c, default, t)",
+        "CREATE TABLE a.d (k Int64, s String) ENGINE = Distributed(c, default, t)",
         "SYSTEM STOP DISTRIBUTED SENDS a.d",
-            "INSERT INTO a.d SETTINGS prefer_localhost_replica = 0 VALUES (20, 'b')",
-        "DROP TABLE a.d", "RENAME DATABASE a TO b");
+        "INSERT INTO a.d SETTINGS prefer_localhost_replica = 0 VALUES (20, 'b')",
+        ALLOW,
+        "DROP TABLE a.d",
+        "RENAME DATABASE a TO b");
     refuses(ErrorCode.UNKNOWN_TABLE, "UNDROP TABLE b.d");
     assertThat(sql("CREATE DATABASE a", "UNDROP TABLE a.d", "SELECT k FROM brokenRows(a.d)"))
         .isEqualTo("20");
@@ -226,12 +230,12 @@ class UnsentRowsTest {
   }
 
   @Test
-  void aDropKeepsThemForUndropUnlessItIsSyncOrAllAreSent() throws IOException {
+  void aForcedDropKeepsThemForUndropUnlessItIsSyncOrAllAreSent() throws IOException {
     create("default");
     breakFile("(20, 'b')");
     spool("(1, 'a')");
     String store = store();
-    sql("DROP TABLE d");
+    sql(ALLOW, "DROP TABLE d");
     assertThat(sql("SELECT k FROM t")).isEqualTo("1");
     assertThat(sql("UNDROP TABLE d", "SELECT k FROM brokenRows(d)")).isEqualTo("20");
     sql("DROP TABLE d SYNC");
@@ -269,7 +273,7 @@ class UnsentRowsTest {
     assertThatThrownBy(() -> sql("SELECT * FROM brokenRows(d)")).hasMessageContaining("spools");
     engine.close();
     open(true);
-    assertThat(sql("DROP TABLE d", "UNDROP TABLE d", "SELECT sum(k) FROM brokenRows(d)"))
+    assertThat(sql(ALLOW, "DROP TABLE d", "UNDROP TABLE d", "SELECT sum(k) FROM brokenRows(d)"))
         .isEqualTo("50");
     assertThat(retried("ALTER TABLE t DROP CONSTRAINT small", "SELECT sum(k) FROM t"))
         .isEqualTo("50");
@@ -391,6 +395,7 @@ class UnsentRowsTest {
   @ValueSource(
       strings = {
         "CREATE OR REPLACE TABLE t (k Int64, s String, CONSTRAINT small CHECK k < 10) ENGINE = ReplacingMergeTree ORDER BY s; CREATE VIEW latest AS SELECT k FROM t FINAL",
+        "CREATE OR REPLACE TABLE t (k Int64, s String, v UInt8, CONSTRAINT small CHECK k < 10) ENGINE = ReplacingMergeTree(v) ORDER BY s; CREATE VIEW latest AS SELECT k FROM t FINAL",
         "CREATE TABLE r (k Int64, s String) ENGINE = ReplacingMergeTree ORDER BY s; CREATE MATERIALIZED VIEW v TO r AS SELECT * FROM t; CREATE VIEW latest AS SELECT k FROM r FINAL"
       })
   void aRefusedRowUndoesItsCorrectionOnlyIfTheSettingSaysSo(String tables) throws IOException {
@@ -405,5 +410,86 @@ class UnsentRowsTest {
     assertThat(
             retried("ALTER TABLE d MODIFY SETTING retry_broken_files = 1", "SELECT k FROM latest"))
         .isEqualTo("500");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"DROP DATABASE a", "DROP TABLE a.d", "DROP TABLE a.d SYNC"})
+  void aDropIsRefusedUntilTheyAreDelivered(String drop) throws IOException {
+    sql(
+        "CREATE DATABASE a",
+        "CREATE TABLE a.d (k Int64, s String) ENGINE = Distributed(c, default, t, k, 'spools')",
+        "DETACH TABLE t",
+        "INSERT INTO a.d SETTINGS prefer_localhost_replica = 0 VALUES (20, 'b')");
+    refuses(ErrorCode.TABLE_WAS_NOT_DROPPED, drop);
+    sql("DETACH TABLE a.d");
+    refuses(ErrorCode.TABLE_WAS_NOT_DROPPED, drop);
+    refuses(ErrorCode.TABLE_WAS_NOT_DROPPED, "CREATE OR REPLACE TABLE a.d (k Int64) ORDER BY k");
+    sql("ATTACH TABLE t", "ATTACH TABLE a.d");
+    refuses(ErrorCode.TABLE_WAS_NOT_DROPPED, drop);
+    assertThat(
+            sql(
+                "ALTER TABLE t DROP CONSTRAINT small",
+                "SYSTEM FLUSH DISTRIBUTED a.d",
+                drop,
+                "SELECT k FROM t"))
+        .isEqualTo("20");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE t",
+        "TRUNCATE TABLE v",
+        "DELETE FROM t WHERE 1",
+        "ALTER TABLE t DELETE WHERE 1",
+        "ALTER TABLE t DROP PARTITION ALL",
+        "ALTER TABLE t DETACH PARTITION ALL",
+        "ALTER TABLE t REPLACE PARTITION tuple() FROM stage",
+        "ALTER TABLE t MOVE PARTITION tuple() TO TABLE stage"
+      })
+  void aFileIsNotSentToATableThatMayHaveBeenLoadedAgain(String removal) throws IOException {
+    create("default");
+    sql(
+        "CREATE MATERIALIZED VIEW v ORDER BY k AS SELECT k FROM t",
+        "CREATE TABLE stage AS t",
+        "INSERT INTO stage VALUES (1, '')",
+        removal);
+    breakFile("(20, 'a')");
+    sql(removal, "ALTER TABLE t DROP CONSTRAINT small", "INSERT INTO t VALUES (20, 'a')");
+    engine.close();
+    open(true);
+    String count = "SELECT count() FROM t WHERE k = 20";
+    assertThat(retried(count)).isEqualTo("1");
+    assertThat(sql("SELECT _error FROM brokenRows(d)")).contains("loaded again");
+    assertThat(retried("ALTER TABLE d MODIFY SETTING retry_broken_files = 1", count))
+        .isEqualTo("2");
+  }
+
+  @Test
+  void anEarlierTruncateKeepsNoFileWaiting() throws IOException {
+    create("default");
+    sql("TRUNCATE TABLE t");
+    breakFile("(20, 'a')");
+    engine.close();
+    open(true);
+    assertThat(retried("ALTER TABLE t DROP CONSTRAINT small", "SELECT k FROM t")).isEqualTo("20");
+  }
+
+  @Test
+  void aRepairOutlastsARestart() throws IOException {
+    create("default");
+    breakFile("(20, 'a')");
+    sql(
+        "ALTER TABLE t DROP CONSTRAINT small, ADD CONSTRAINT medium CHECK k < 25",
+        "INSERT INTO d SELECT * FROM brokenRows(d)");
+    engine.close();
+    open(true);
+    breakFile("(30, 'b')");
+    assertThat(sql("SYSTEM STOP DISTRIBUTED SENDS d", "SELECT k FROM t")).isEqualTo("20");
+    refuses(ErrorCode.BAD_ARGUMENTS, "SYSTEM DROP BROKEN ROWS d");
+    sql("SELECT * FROM brokenRows(d)", "SYSTEM DROP BROKEN ROWS d");
+    engine.close();
+    open(true);
+    assertThat(sql("SELECT is_blocked FROM system.distribution_queue")).isEqualTo("0");
   }
 }

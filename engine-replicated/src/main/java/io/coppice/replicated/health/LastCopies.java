@@ -7,9 +7,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
 import io.coppice.language.setting.ChangeKeys;
-import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
-import io.coppice.replicated.log.Action;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.Peer;
@@ -21,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.function.BiPredicate;
 
 /**
  * The parts of one replica with rows that the other replicas await and cannot get from each other.
@@ -35,20 +32,6 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
 
   /** Reads them from ZooKeeper. */
   public static LastCopies of(Coordinator session, TablePaths paths, String replica) {
-    return of(session, paths, replica, (table, part) -> false);
-  }
-
-  /**
-   * As {@link #of(Coordinator, TablePaths, String)}, without the copies of other tables' parts that
-   * still exist.
-   *
-   * @param exists whether a table has the part that ATTACH or REPLACE PARTITION has copied from it
-   */
-  public static LastCopies of(
-      Coordinator session,
-      TablePaths paths,
-      String replica,
-      BiPredicate<TableName, PartName> exists) {
     session.sync();
     List<Peer> peers = Peer.all(session, paths).stream().filter(peer -> !peer.loader()).toList();
     Optional<Peer> own = peers.stream().filter(peer -> peer.name().equals(replica)).findFirst();
@@ -67,11 +50,11 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
     VirtualParts held = held(session, sound);
     List<PartName> doubtful = parts.stream().filter(part -> held.holding(part).isEmpty()).toList();
     return new LastCopies(
-        doubtful.isEmpty() ? doubtful : awaitedByAll(session, paths, sound, doubtful, exists),
-        others);
+        doubtful.isEmpty() ? doubtful : awaitedByAll(session, paths, sound, doubtful), others);
   }
 
-  private static List<Peer> staying(Coordinator session, List<Peer> peers) {
+  /** Those of some replicas whose tables are not dropped. */
+  static List<Peer> staying(Coordinator session, List<Peer> peers) {
     Iterator<Optional<Znode>> marks =
         session
             .read(peers.stream().map(peer -> Read.data(peer.paths().leaving())).toList())
@@ -95,11 +78,7 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
    * the parts are read in the order in which entries move, so that none is missed.
    */
   private static List<PartName> awaitedByAll(
-      Coordinator session,
-      TablePaths paths,
-      List<Peer> peers,
-      List<PartName> doubtful,
-      BiPredicate<TableName, PartName> exists) {
+      Coordinator session, TablePaths paths, List<Peer> peers, List<PartName> doubtful) {
     long from = peers.stream().mapToLong(Peer::logPointer).min().orElse(Long.MAX_VALUE);
     NavigableMap<String, Znode> log =
         Znodes.data(
@@ -122,7 +101,7 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
     VirtualParts held = held(session, peers);
     List<PartName> last = new ArrayList<>(doubtful);
     for (List<QueueEntry> entries : toDo) {
-      VirtualParts missing = missing(entries, held, exists);
+      VirtualParts missing = missing(entries, held);
       last.removeIf(
           part -> missing.within(part.partition(), part.minBlock(), part.maxBlock()).isEmpty());
     }
@@ -130,20 +109,14 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
   }
 
   /** The parts that some entries are to fetch, and that no staying replica has. */
-  private static VirtualParts missing(
-      List<QueueEntry> entries, VirtualParts held, BiPredicate<TableName, PartName> exists) {
+  private static VirtualParts missing(List<QueueEntry> entries, VirtualParts held) {
     VirtualParts dropped =
         VirtualParts.of(entries.stream().flatMap(entry -> entry.drops().stream()).toList());
     VirtualParts missing = new VirtualParts();
     for (QueueEntry entry : entries) {
       for (int i = 0; entry.sources().isEmpty() && i < entry.produces().size(); i++) {
         PartName part = entry.produces().get(i);
-        if (held.holding(part).isEmpty()
-            && dropped.holding(part).isEmpty()
-            && !(entry.action() instanceof Action.ReplaceRange copy
-                && exists.test(
-                    TableName.of(copy.fromDatabase(), copy.fromTable()),
-                    copy.sourceParts().get(i)))) {
+        if (held.holding(part).isEmpty() && dropped.holding(part).isEmpty()) {
           missing.add(part);
         }
       }

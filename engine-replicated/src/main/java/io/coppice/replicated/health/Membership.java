@@ -277,7 +277,7 @@ public final class Membership {
             "can't drop replica %s: it has %s. Start it until they have fetched"
                 .formatted(replica.root(), copies.text()));
       }
-      return List.of();
+      return requireSuccessor(session, paths, name);
     }
     List<Peer> peers = Peer.all(session, paths);
     Optional<Peer> other = peers.stream().filter(peer -> !peer.name().equals(name)).findFirst();
@@ -287,6 +287,28 @@ public final class Membership {
               .formatted(replica.root()));
     }
     return other.map(peer -> Op.check(peer.paths().host(), Op.ANY)).stream().toList();
+  }
+
+  /** The kept replicas of dropped tables are deleted with the last replica that stays. */
+  private static List<Op> requireSuccessor(Coordinator session, TablePaths paths, String name) {
+    List<Peer> all = Peer.all(session, paths);
+    List<Peer> others =
+        all.stream().filter(peer -> !peer.loader() && !peer.name().equals(name)).toList();
+    if (others.isEmpty() || all.stream().noneMatch(peer -> peer.name().equals(name))) {
+      return List.of();
+    }
+    Peer staying =
+        LastCopies.staying(session, others).stream()
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    LastCopies.refusal(
+                        "can't drop replica %s: the dropped replicas %s keep rows for it, and would be deleted too. First create the table with another replica name"
+                            .formatted(
+                                paths.replica(name).root(),
+                                others.stream().map(Peer::name).toList())));
+    return List.of(
+        Op.check(staying.paths().host(), Op.ANY), Op.checkAbsent(staying.paths().leaving()));
   }
 
   private static void requireValid(String name) {

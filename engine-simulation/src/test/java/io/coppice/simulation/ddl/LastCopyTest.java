@@ -536,4 +536,75 @@ class LastCopyTest {
 
     assertThat(cluster.sql(a, "SELECT k FROM copy ORDER BY k")).containsExactly("1", "2");
   }
+
+  @Test
+  void aCopiedPartitionIsALastCopyAlthoughItsSourceHasIt() throws IOException {
+    createTables();
+    cluster.sql(a, "DETACH TABLE d.t");
+    cluster.sql(
+        b,
+        "CREATE TABLE stage (k UInt8) ORDER BY k",
+        "INSERT INTO stage VALUES (1)",
+        "ALTER TABLE d.t REPLACE PARTITION tuple() FROM stage",
+        "DROP TABLE d.t",
+        "DROP TABLE stage");
+    cluster.sql(a, "ATTACH TABLE d.t");
+    assertThat(fetched("d.t")).containsExactly("1");
+    assertNothingKept(b);
+  }
+
+  @Test
+  void aDeadReplicaIsNotDroppedBeforeAKeptOneHasASuccessor() throws IOException {
+    lag("d.t");
+    db.takeAway(a);
+    cluster.sql(b, "DROP TABLE d.t");
+    String drop = "SYSTEM DROP REPLICA 'a' FROM ZKPATH '/t/1'";
+    assertRefused(() -> cluster.sql(b, drop), "the dropped replicas [b] keep rows");
+    SimReplica d = db.add("d", 1);
+    assertThat(
+            cluster.sql(
+                d,
+                "CREATE TABLE t " + AT_PATH,
+                drop,
+                "SYSTEM SYNC REPLICA t",
+                "SELECT k FROM t ORDER BY k"))
+        .containsExactly("1", "2");
+    assertNothingKept(b);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = ".*REPLICA(_.*)?")
+  void detachedPartsStayWhileTheTableHasOtherReplicas(Removal removal) throws IOException {
+    lag(removal.table);
+    cluster.sql(
+        b, "ALTER TABLE " + removal.table + " DETACH PARTITION ALL SETTINGS alter_sync = 2");
+    if (removal.way == Way.REFUSED) {
+      assertRefused(() -> cluster.sql(b, removal.statements()), "detached parts");
+      return;
+    }
+    cluster.sql(b, removal.statements());
+    b.crash();
+    cluster.restart(b);
+    world.run(Duration.ofSeconds(10));
+    assertThat(b.engine().leavingReplicas().statuses())
+        .singleElement()
+        .asString()
+        .contains("detached/all_");
+    cluster.sql(a, removal.statements());
+    assertNothingKept(b);
+  }
+
+  @Test
+  void aDropInAReplicatedDatabaseKeepsTheSpoolOfEachReplica() {
+    db.sql(
+        b, "CREATE TABLE t " + TABLE, "CREATE TABLE every AS t ENGINE = Distributed(r, r, t, 1)");
+    db.takeAway(db.c);
+    db.sql(b, "INSERT INTO every VALUES (5)");
+    assertRefused(() -> db.sql(b, "DROP TABLE every"), "1 files in its spool");
+    cluster.submit(a, "DROP TABLE r.every");
+    world.run(Duration.ofMinutes(5));
+    db.assertSame("after the drop");
+    world.run(Duration.ofMinutes(2));
+    assertThat(db.sql(db.c, "SELECT k FROM t")).containsExactly("5");
+  }
 }

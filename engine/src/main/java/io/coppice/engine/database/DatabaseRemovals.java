@@ -1,12 +1,10 @@
 package io.coppice.engine.database;
 
 import io.coppice.base.error.EngineException;
-import io.coppice.base.error.IoFailures;
 import io.coppice.coordination.Coordinator;
 import io.coppice.distributed.ddl.DatabaseNodes;
 import io.coppice.distributed.ddl.DatabaseReplica;
 import io.coppice.engine.Replication;
-import io.coppice.engine.Table;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.replicated.PartHandover;
@@ -18,7 +16,6 @@ import io.coppice.language.statement.DropDatabaseReplica;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.replicated.health.LastCopies;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -69,8 +66,17 @@ public record DatabaseRemovals(EngineResources resources, TableRegistry registry
                         .formatted(refused, table.name().text(), what, whole));
               }
             });
+    List<TableEntry> replicas =
+        registry.leaving().replicas(registry.leaving().namesIn(identity.name()));
+    for (TableEntry table : replicas) {
+      if (!registry.leaving().detachedForOthers(table).isEmpty()) {
+        throw LastCopies.refusal(
+            "%stable %s has detached parts that the other replicas may lack. Attach or drop them first.%s"
+                .formatted(refused, table.name().text(), whole));
+      }
+    }
     new PartHandover(replication(), resources.config().time())
-        .await(registry.leaving().replicas(registry.leaving().namesIn(identity.name())))
+        .await(replicas)
         .forEach(
             (table, copies) -> {
               throw LastCopies.refusal(
@@ -93,22 +99,11 @@ public record DatabaseRemovals(EngineResources resources, TableRegistry registry
         contents.put(entry, "data that cannot be read while it is detached or not available");
       } else if (table.get().rowCount() > 0) {
         contents.put(entry, table.get().contents());
-      } else if (table.get().table().filter(DatabaseRemovals::hasDetachedParts).isPresent()) {
+      } else if (!registry.leaving().detachedParts(entry).isEmpty()) {
         contents.put(entry, "detached parts");
       }
     }
     return contents;
-  }
-
-  /** Parts with a prefix do not count: they were never acknowledged, or have a finding. */
-  private static boolean hasDetachedParts(Table table) {
-    try {
-      return table.directory().exists("detached")
-          && table.directory().list("detached").stream()
-              .anyMatch(part -> part.name().matches("(all|[-0-9a-f]+)(_[0-9]+){3,4}(_try[0-9]+)?"));
-    } catch (IOException e) {
-      throw IoFailures.ofWrite("drop table " + table.name().text(), e);
-    }
   }
 
   /**

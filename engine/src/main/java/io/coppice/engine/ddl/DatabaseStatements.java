@@ -41,6 +41,7 @@ public record DatabaseStatements(
       // A stopped replica takes no rows, and has no cluster.
       waiting.change(tables, () -> waiting.send(table -> tables.test(table.name())));
     }
+    new UnsentRows(resources, registry).requireNone(registry.leaving().namesIn(name), settings);
     try (DiskSpace.Loan room = resources.space().lendIfFull()) {
       registry
           .ddl()

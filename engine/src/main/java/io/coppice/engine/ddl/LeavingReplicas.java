@@ -2,6 +2,7 @@ package io.coppice.engine.ddl;
 
 import io.coppice.base.check.Internal;
 import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.duty.Turn;
@@ -12,7 +13,6 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
-import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.replicated.KeptReplicas;
 import io.coppice.engine.replicated.PartHandover;
 import io.coppice.engine.resources.RunningEntry;
@@ -24,13 +24,14 @@ import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.name.PartName;
 import io.coppice.replicated.health.LastCopies;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +43,7 @@ import java.util.function.Function;
 
 /**
  * Keeps the replica of a dropped table running, without a name, while it has the {@link LastCopies}
- * of rows. Thread-safe.
+ * of rows, or detached parts, of which ZooKeeper does not tell who else has them. Thread-safe.
  *
  * <p>A DROP on one server may remove a replica, or be the first of the DROPs that remove the table.
  * A refusal would stop the second job, and deleting the parts would lose rows in the first. So the
@@ -169,13 +170,19 @@ public final class LeavingReplicas implements KeptReplicas {
     if (names.isEmpty() || context.resources().replication().isEmpty()) {
       return List.of();
     }
+    return holders(names).stream()
+        .filter(table -> replication().hasPlace(table) && !SharedTables.is(table.create()))
+        .toList();
+  }
+
+  /** The tables of some names, open or not. The inner table of a view stands for it. */
+  List<TableEntry> holders(List<TableName> names) {
     return reading(
         catalog ->
             names.stream()
                 .filter(name -> catalog.database(name.database().orElseThrow()).isPresent())
                 .flatMap(name -> catalog.table(name).stream())
                 .map(table -> ViewStorage.innerName(table).flatMap(catalog::table).orElse(table))
-                .filter(table -> replication().hasPlace(table) && !SharedTables.is(table.create()))
                 .distinct()
                 .toList());
   }
@@ -200,10 +207,13 @@ public final class LeavingReplicas implements KeptReplicas {
             : replicas(names).stream().filter(table -> !dropsAllReplicas(table)).toList();
     if (!tables.isEmpty()) {
       tables.forEach(table -> guard.tables.add(table.uuid()));
-      for (TableEntry table :
-          new PartHandover(replication(), context.resources().config().time())
-              .await(tables)
-              .keySet()) {
+      Set<TableEntry> kept =
+          new LinkedHashSet<>(
+              new PartHandover(replication(), context.resources().config().time())
+                  .await(tables)
+                  .keySet());
+      tables.stream().filter(table -> !detachedForOthers(table).isEmpty()).forEach(kept::add);
+      for (TableEntry table : kept) {
         try {
           mark(table);
         } catch (IOException e) {
@@ -284,16 +294,45 @@ public final class LeavingReplicas implements KeptReplicas {
     if (!replication().markLeaving(one.entry)) {
       return false;
     }
-    LastCopies copies = replication().lastCopies(one.entry, this::exists);
+    LastCopies copies = replication().lastCopies(one.entry);
+    List<String> reasons = new ArrayList<>();
     if (!copies.parts().isEmpty()) {
-      one.reason = "it has " + copies.text();
+      reasons.add(copies.text());
     }
-    return !copies.parts().isEmpty();
+    detachedForOthers(one.entry).stream()
+        .limit(1)
+        .forEach(
+            path ->
+                reasons.add("detached parts that the other replicas may lack, such as " + path));
+    if (!reasons.isEmpty()) {
+      one.reason = "it has " + String.join(", and ", reasons);
+    }
+    return !reasons.isEmpty();
   }
 
-  private boolean exists(TableName source, PartName part) {
-    return registry.findAnywhere(source).orElse(null) instanceof AbstractMergeTreeStorage table
-        && table.state().partSet().active().stream().anyMatch(one -> one.name().equals(part));
+  /** The paths of a replica's detached parts; none if the table ends with this replica. */
+  public List<String> detachedForOthers(TableEntry table) {
+    List<String> paths = detachedParts(table);
+    return paths.isEmpty() || replication().otherReplicas(table).isEmpty() ? List.of() : paths;
+  }
+
+  /**
+   * The paths of the detached parts of a table, open or not. Parts with a prefix do not count: they
+   * were never acknowledged, or have a finding.
+   */
+  public List<String> detachedParts(TableEntry table) {
+    try {
+      Disk directory = context.resources().disks().everywhere(table.uuid());
+      return directory.exists("detached")
+          ? directory
+              .list("detached", name -> name.matches("(all|[-0-9a-f]+)(_[0-9]+){3,4}(_try[0-9]+)?"))
+              .stream()
+              .map(part -> directory.describe("detached/" + part.name()))
+              .toList()
+          : List.of();
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("drop table " + table.name().text(), e);
+    }
   }
 
   private void checkAll() {

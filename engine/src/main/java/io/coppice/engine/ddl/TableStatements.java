@@ -14,6 +14,7 @@ import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Detach;
@@ -77,13 +78,16 @@ public record TableStatements(
   }
 
   private LeavingReplicas.Guard guardReplaced(CreateTable create, Map<String, Literal> allowing) {
-    return registry
-        .leaving()
-        .guard(
-            create.orReplace() && !create.ifNotExists()
-                ? List.of(Tables.inDefault(create.name()))
-                : List.of(),
+    List<TableName> replaced =
+        create.orReplace() && !create.ifNotExists()
+            ? List.of(Tables.inDefault(create.name()))
+            : List.of();
+    // TableCreation sends the spool of an open table.
+    new UnsentRows(resources, registry)
+        .requireNone(
+            replaced.stream().filter(name -> registry.findAnywhere(name).isEmpty()).toList(),
             allowing);
+    return registry.leaving().guard(replaced, allowing);
   }
 
   public void undrop(TableName name, Optional<String> uuid) {
@@ -104,9 +108,11 @@ public record TableStatements(
     String what =
         "drop table " + full.stream().map(TableName::text).collect(Collectors.joining(", "));
     resources.refuseIfReadOnly(what);
-    if (registry.ranThroughLog(new Drop(false, full, ifExists, ifEmpty, true), Map.of())) {
+    if (registry.ranThroughLog(
+        new Drop(false, full, ifExists, ifEmpty, true), allowingLoss(settings))) {
       return;
     }
+    new UnsentRows(resources, registry).requireNone(ifEmpty ? List.of() : full, settings);
     try (DiskSpace.Loan room = resources.space().lendIfFull();
         LeavingReplicas.Guard guard =
             registry.leaving().guard(ifEmpty ? List.of() : full, settings)) {
@@ -132,6 +138,12 @@ public record TableStatements(
                                   keep,
                                   !sync && !RunningEntry.isOfDatabase())));
     }
+  }
+
+  private static Map<String, Literal> allowingLoss(Map<String, Literal> settings) {
+    return ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings)
+        ? Map.of(ChangeKeys.COPPICE_ALLOW_ROW_LOSS.name(), Literal.IntegerLiteral.of(1))
+        : Map.of();
   }
 
   public void detach(TableName name, boolean ifExists, boolean permanently) {

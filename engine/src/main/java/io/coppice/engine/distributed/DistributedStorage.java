@@ -1,6 +1,7 @@
 package io.coppice.engine.distributed;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -78,8 +79,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   /** One for each of the disks. */
   private final List<Spool> spools = new ArrayList<>();
 
-  /** The paths of the broken files that the last query has seen. */
-  private volatile Optional<Set<String>> lastRead = Optional.empty();
+  private final SpoolRepair repair;
 
   // Written under the catalog lock.
   private volatile TableEntry entry;
@@ -112,6 +112,10 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
                 () -> definition.settings(),
                 distribution.services(),
                 !config.readOnly()));
+      }
+      repair = new SpoolRepair(directory);
+      if (!config.readOnly() && repair.resume()) {
+        spools.forEach(spool -> spool.setStopped(true));
       }
     } catch (IOException | RuntimeException e) {
       distribution.releaseSpool(entry.uuid());
@@ -342,10 +346,32 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     }
   }
 
+  /** Sends the waiting files as a DROP would, and tells why some are left. */
+  public Optional<String> sendBeforeDrop() {
+    if (!drains()) {
+      return Optional.of("flush_on_detach is 0");
+    }
+    try {
+      sendWaiting();
+    } catch (EngineException e) {
+      Cancellation.current().check();
+      return Optional.of(e.getMessage());
+    }
+    return Optional.of("see brokenRows").filter(any -> hasBrokenFiles());
+  }
+
+  private boolean hasBrokenFiles() {
+    return queues().stream().anyMatch(queue -> queue.broken().files() > 0);
+  }
+
   @Override
   public void stopSends(boolean stop) {
-    lastRead = Optional.empty();
     if (!config.readOnly()) {
+      try {
+        repair.setStopped(stop, hasBrokenFiles());
+      } catch (IOException e) {
+        throw SendErrors.typed(e);
+      }
       spools.forEach(spool -> spool.setStopped(stop));
     }
   }
@@ -355,10 +381,10 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     return spools.stream().flatMap(spool -> spool.status().stream()).toList();
   }
 
-  /** The {@link #brokenFiles} for a query. Until the next stop of sends, no others are dropped. */
+  /** The {@link #brokenFiles} for a query. While sends stay stopped, no others are dropped. */
   public List<BrokenFile> readBrokenFiles() throws IOException {
     List<BrokenFile> files = brokenFiles();
-    lastRead = Optional.of(paths(files));
+    repair.noteRead(paths(files));
     return files;
   }
 
@@ -379,9 +405,9 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
   public void dropBrokenRows() {
     requireWritable("drop the broken rows of");
     try {
-      Optional<Set<String>> read = lastRead;
+
       // A flush also sends while sends are stopped, and a cluster's BACKUP runs one.
-      if (read.isPresent() && !read.get().containsAll(paths(brokenFiles()))) {
+      if (repair.hasMissed(paths(brokenFiles()))) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
             "more files have broken since brokenRows has read them; read them too");
@@ -389,6 +415,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
       for (Spool spool : spools) {
         spool.dropBrokenRows();
       }
+      repair.end();
     } catch (IOException | EngineException e) {
       throw SendErrors.typed(e).within("can't drop the broken rows of " + name().text());
     }
@@ -442,6 +469,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     for (Spool spool : spools) {
       spool.truncate();
     }
+    repair.end();
   }
 
   /** The rows of waiting files are not counted; each file, broken ones too, has at least one. */

@@ -79,13 +79,13 @@ public final class LocalShardConnection implements ShardConnection {
         .map(
             found ->
                 ShardTable.of(
-                    found.uuid().toString(),
                     defined(found),
                     tables.open().stream().map(LocalShardConnection::defined).toList()));
   }
 
   private static ShardTable.Defined defined(ManagedStorage table) {
-    return new ShardTable.Defined(table.name().table(), table.create().text());
+    return new ShardTable.Defined(
+        table.name().table(), table.uuid().toString(), table.create().text(), table.removalMark());
   }
 
   private static boolean passesRowsOn(CreateTable table) {

@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.FeedingInsert;
 import io.coppice.engine.InsertRoute;
@@ -65,6 +66,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -87,11 +89,13 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   private final SnapshotReader reader;
   private final InsertPipeline inserts;
   private final TableUpdates updates;
+  private final RemovalMark removals;
   private final Table facade = new Table(this);
 
   public AbstractMergeTreeStorage(TableState table, StorageContext context) {
     this.table = table;
     this.context = context;
+    this.removals = new RemovalMark(table);
     this.partLog = new PartLog(table);
     this.merges = new TableMerges(table, partLog, this::lookForWork, this::moving);
     this.mutating = new TableMutations(table, merges, this::lookForWork);
@@ -300,6 +304,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   }
 
   @Override
+  public OptionalLong removalMark() {
+    return removals.read();
+  }
+
+  @Override
   public TableEntry entry() {
     return table.entry();
   }
@@ -328,6 +337,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public void truncate(Map<String, Literal> settings) throws IOException {
     table.refuseIfReadOnly("truncate");
     try (DiskSpace.Loan room = context.resources().space().lendIfFull()) {
+      table.using(removals::change);
       dropAllParts(settings);
       deleteDropped();
     }
@@ -369,6 +379,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     context.alters().check(this, alter.commands());
     boolean frees = alter.commands().stream().allMatch(AbstractMergeTreeStorage::freesSpace);
     try (DiskSpace.Loan room = frees ? context.resources().space().lendIfFull() : () -> {}) {
+      if (!table.readOnly() && alter.commands().stream().anyMatch(DdlStatements::removesRows)) {
+        table.using(removals::change);
+      }
       run(alter, changed);
     }
   }
@@ -587,6 +600,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public void deleteRows(DeleteRows delete, ChangedRows changed) throws IOException {
     TableProtection.requireWritable(table, "delete from");
     requireMode("DELETE FROM", DeclaredProjections.DELETING, DeclaredProjections::afterDelete);
+    if (!table.readOnly()) {
+      table.using(removals::change);
+    }
     dropIgnoredRows();
     Alter.Update update =
         new Alter.Update(

@@ -60,7 +60,7 @@ public record PartHandover(Replication replication, TimeSource time) {
   private Map<TableEntry, LastCopies> lastCopies(List<TableEntry> tables) {
     Map<TableEntry, LastCopies> found = new LinkedHashMap<>();
     for (TableEntry table : tables) {
-      LastCopies copies = replication.lastCopies(table, (source, part) -> false);
+      LastCopies copies = replication.lastCopies(table);
       if (!copies.parts().isEmpty()) {
         found.put(table, copies);
       }

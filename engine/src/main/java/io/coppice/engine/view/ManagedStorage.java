@@ -19,6 +19,7 @@ import io.coppice.replicated.producer.PositionKey;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
 
 /**
@@ -156,5 +157,13 @@ public interface ManagedStorage extends Storage, WorkSource {
   /** Runs a step when no insert, merge or statement changes the files of a retired table. */
   default void whenUnwritten(Runnable then) {
     then.run();
+  }
+
+  /**
+   * A number that changes when a statement on this server removes rows; empty if the table has rows
+   * and keeps no such number.
+   */
+  default OptionalLong removalMark() {
+    return OptionalLong.of(0);
   }
 }

@@ -25,6 +25,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -184,5 +185,10 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
       taken.clear();
       super.closeOwn();
     }
+  }
+
+  @Override
+  public OptionalLong removalMark() {
+    return OptionalLong.empty();
   }
 }
