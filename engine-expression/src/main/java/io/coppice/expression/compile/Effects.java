@@ -2,6 +2,7 @@ package io.coppice.expression.compile;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import java.util.function.Predicate;
 
@@ -49,11 +50,7 @@ public final class Effects {
   }
 
   private static boolean calls(Expression expression, Predicate<String> function) {
-    return any(expression, part -> part instanceof FunctionCall call && function.test(call.name()));
-  }
-
-  static boolean any(Expression expression, Predicate<Expression> test) {
-    return test.test(expression)
-        || expression.children().stream().anyMatch(child -> any(child, test));
+    return ExpressionRewriter.any(
+        expression, part -> part instanceof FunctionCall call && function.test(call.name()));
   }
 }

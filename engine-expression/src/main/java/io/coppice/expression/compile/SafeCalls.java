@@ -7,6 +7,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -171,7 +172,7 @@ public final class SafeCalls {
   }
 
   private static boolean isConstant(Expression expression) {
-    return !Effects.any(expression, Identifier.class::isInstance)
+    return !ExpressionRewriter.any(expression, Identifier.class::isInstance)
         && Effects.isRepeatable(expression);
   }
 
@@ -185,7 +186,7 @@ public final class SafeCalls {
       return columns.get(name.name());
     }
     // A set keeps what a compiler converts its members to, and this one lacks the statement's zone.
-    return Effects.any(value, Expression.Subquery.class::isInstance)
+    return ExpressionRewriter.any(value, Expression.Subquery.class::isInstance)
         ? Parser.type("Dynamic")
         : ExpressionCompiler.of(columns).typeOf(value);
   }

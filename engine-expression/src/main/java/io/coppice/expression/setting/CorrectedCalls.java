@@ -181,8 +181,8 @@ public final class CorrectedCalls {
   }
 
   private static boolean occurs(Expression expression, Predicate<FunctionCall> wanted) {
-    return (expression instanceof FunctionCall call && wanted.test(call))
-        || expression.children().stream().anyMatch(child -> occurs(child, wanted));
+    return ExpressionRewriter.any(
+        expression, part -> part instanceof FunctionCall call && wanted.test(call));
   }
 
   /** An expression with the wanted calls corrected, at any depth. */

@@ -82,9 +82,11 @@ public final class SettingEffects {
 
   /** Whether an expression may tell two names of one zone apart. */
   public static boolean showsZoneName(Expression expression) {
-    return (expression instanceof FunctionCall call
-            && SHOW_ZONE_NAME.contains(ExpressionCompiler.canonicalName(call.name())))
-        || expression.children().stream().anyMatch(SettingEffects::showsZoneName);
+    return ExpressionRewriter.any(
+        expression,
+        part ->
+            part instanceof FunctionCall call
+                && SHOW_ZONE_NAME.contains(ExpressionCompiler.canonicalName(call.name())));
   }
 
   /** Whether an expression has the same values as it stands. */

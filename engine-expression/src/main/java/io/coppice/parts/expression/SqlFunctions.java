@@ -8,7 +8,6 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.NameScope;
-import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
@@ -85,37 +84,9 @@ public final class SqlFunctions {
       return Optional.empty();
     }
     List<Expression> arguments = new ArrayList<>(call.arguments());
-    arguments.set(0, renamed(lambda, free));
+    arguments.set(0, ExpressionRewriter.withUnusedParameters(lambda, free, tables));
     return Optional.of(
         new FunctionCall(call.name(), call.parameters(), arguments, call.operator()));
-  }
-
-  /** A lambda whose parameters are none of some names, also in its subqueries. */
-  private Expression renamed(Expression.Lambda lambda, Set<String> taken) {
-    String text = lambda.text();
-    Map<String, String> names = new HashMap<>();
-    for (String parameter : lambda.parameters()) {
-      String free = parameter;
-      while (taken.contains(free) || text.contains(free) || names.containsValue(free)) {
-        free += "_";
-      }
-      names.put(parameter, free);
-    }
-    Expression body =
-        new QueryRewriter() {
-          @Override
-          public Expression expression(Expression part, NameScope scope) {
-            if (part instanceof Expression.Identifier name
-                && names.containsKey(name.parts().get(0))
-                && !scope.binds(name)) {
-              List<String> parts = new ArrayList<>(name.parts());
-              parts.set(0, names.get(parts.get(0)));
-              return new Expression.Identifier(parts);
-            }
-            return super.expression(part, scope);
-          }
-        }.expression(lambda.body(), NameScope.of(tables));
-    return new Expression.Lambda(lambda.parameters().stream().map(names::get).toList(), body);
   }
 
   /** Collects the names that the SQL functions in an expression use beside their parameters. */
@@ -297,10 +268,8 @@ public final class SqlFunctions {
     Map<String, Expression> inner = new HashMap<>(values);
     List<String> parameters = new ArrayList<>();
     for (String parameter : lambda.parameters()) {
-      String free = parameter;
-      while (!taken.add(free)) {
-        free += "_";
-      }
+      String free = ExpressionRewriter.unused(parameter, taken::contains);
+      taken.add(free);
       parameters.add(free);
       inner.put(parameter, Expression.Identifier.of(free));
     }

@@ -10,8 +10,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -110,6 +112,52 @@ public final class ExpressionRewriter {
     return rebound(lambda, lambda.parameters().stream().map(naming).toList(), Map.of());
   }
 
+  /** A lambda whose parameters occur neither in it nor among some names. It enters subqueries. */
+  public static Lambda withUnusedParameters(
+      Lambda lambda, Set<String> taken, NameScope.Tables tables) {
+    String text = lambda.text();
+    Map<String, String> names = new HashMap<>();
+    for (String parameter : lambda.parameters()) {
+      names.put(
+          parameter,
+          unused(
+              parameter,
+              name -> taken.contains(name) || text.contains(name) || names.containsValue(name)));
+    }
+    Expression body =
+        new QueryRewriter() {
+          @Override
+          public Expression expression(Expression part, NameScope scope) {
+            return part instanceof Identifier name && !scope.binds(name)
+                ? renamedHead(name, names)
+                : super.expression(part, scope);
+          }
+        }.expression(lambda.body(), NameScope.of(tables));
+    return new Lambda(lambda.parameters().stream().map(names::get).toList(), body);
+  }
+
+  /** A name with as many underscores as make it free. */
+  public static String unused(String name, Predicate<String> taken) {
+    String free = name;
+    while (taken.test(free)) {
+      free += "_";
+    }
+    return free;
+  }
+
+  /** Whether an expression or one of its parts passes a test. */
+  public static boolean any(Expression expression, Predicate<Expression> test) {
+    if (test.test(expression)) {
+      return true;
+    }
+    for (Expression child : expression.children()) {
+      if (any(child, test)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** The names in an expression that none of its lambdas binds. */
   public static List<Identifier> freeNames(Expression expression) {
     if (expression instanceof Identifier name) {
@@ -138,10 +186,7 @@ public final class ExpressionRewriter {
     Map<String, String> inner = new HashMap<>(outer);
     List<String> parameters = new ArrayList<>();
     for (String name : wanted) {
-      String free = name;
-      while (hides(free, taken) || parameters.contains(free)) {
-        free += "_";
-      }
+      String free = unused(name, one -> hides(one, taken) || parameters.contains(one));
       inner.put(lambda.parameters().get(parameters.size()), free);
       parameters.add(free);
     }

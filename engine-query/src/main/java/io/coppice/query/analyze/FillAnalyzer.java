@@ -190,17 +190,10 @@ final class FillAnalyzer {
     }
     BigDecimal exact =
         value instanceof BigInteger whole
-            ? new BigDecimal(whole, scale(given))
+            ? new BigDecimal(whole, given.scale())
             : BigDecimal.valueOf(value.doubleValue())
                 .round(given == PlainType.FLOAT64 ? MathContext.DECIMAL64 : MathContext.DECIMAL32);
-    return exact.movePointRight(scale(type));
-  }
-
-  private static int scale(DataType type) {
-    if (type instanceof DataType.DecimalType decimal) {
-      return decimal.scale();
-    }
-    return type instanceof DataType.DateTime64Type precise ? precise.scale() : 0;
+    return exact.movePointRight(type.scale());
   }
 
   private Number value(Expression constant, DataType type) {
@@ -262,7 +255,7 @@ final class FillAnalyzer {
 
     BigInteger count = (BigInteger) value(interval, PlainType.INT64);
     return new FillAxis.Stride(
-        count.multiply(BigInteger.valueOf(units)).multiply(BigInteger.TEN.pow(scale(type))));
+        count.multiply(BigInteger.valueOf(units)).multiply(BigInteger.TEN.pow(type.scale())));
   }
 
   private UnaryOperator<Number> byInterval(Expression interval, DataType type) {

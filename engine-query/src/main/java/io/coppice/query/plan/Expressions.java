@@ -36,8 +36,7 @@ public final class Expressions {
 
   /** Whether some part of an expression passes a test. */
   public static boolean any(Expression expression, Predicate<Expression> test) {
-    return test.test(expression)
-        || expression.children().stream().anyMatch(child -> any(child, test));
+    return ExpressionRewriter.any(expression, test);
   }
 
   /**

@@ -180,7 +180,7 @@ public final class LambdaRewrites {
   private static String unused(String name, Lambda lambda) {
     List<String> used =
         ExpressionRewriter.freeNames(lambda.body()).stream().map(Identifier::name).toList();
-    return ExpressionRewriter.hides(name, used) ? unused(name + "_", lambda) : name;
+    return ExpressionRewriter.unused(name, one -> ExpressionRewriter.hides(one, used));
   }
 
   private static Expression apply(Lambda lambda, Expression keys, Expression values) {
