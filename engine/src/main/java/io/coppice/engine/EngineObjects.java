@@ -241,6 +241,11 @@ public final class EngineObjects {
 
   /** As the other {@code bound}, with a scope that {@link #fixed} has given. */
   public FunctionCall bound(FunctionCall call, TableName name, StoredObjects scope) {
+    return inScope(call, name, scope);
+  }
+
+  /** A call that looks its dictionary up in a scope of its own. */
+  public static FunctionCall inScope(FunctionCall call, TableName name, StoredObjects scope) {
     List<Expression> arguments = new ArrayList<>(call.arguments());
     arguments.set(0, new Literal.StringLiteral(name.text(), Optional.of(scope)));
     return new FunctionCall(call.name(), call.parameters(), arguments, false);

@@ -14,6 +14,7 @@ import io.coppice.language.text.FloatText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.CommonType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.LeafTypes;
 import io.coppice.parts.expression.RefusedValue;
@@ -38,6 +39,26 @@ public final class ValueLoss {
   /** For conversions in the zone and under the settings of a call. */
   public ValueLoss(Call call) {
     this.call = call.named(ExpressionCompiler.STORING_CAST);
+  }
+
+  /** Whether some value of a type may change or be refused. In doubt it says so. */
+  public static boolean isPossible(DataType source, DataType target) {
+    DataType from = source.bare();
+    DataType to = target.bare();
+    if (source.holdsNull() && !target.holdsNull()) {
+      return true;
+    }
+    if (from.isArray() && to.isArray()) {
+      return isPossible(from.children().get(0), to.children().get(0));
+    }
+    boolean widens =
+        from.isNumber()
+            && to.isNumber()
+            && !(from.isDecimal() && to.isFloat())
+            && CommonType.find(from, to).filter(common -> common.type().equals(to)).isPresent();
+    return !(from.equals(to)
+        || to == PlainType.STRING
+        || (widens && from.widthBytes() < to.widthBytes() && from.scale() == to.scale()));
   }
 
   /**

@@ -430,4 +430,18 @@ class StatementSnapshotTest {
       }
     }
   }
+
+  @ParameterizedTest
+  @EnumSource
+  void aConversionChecksTheRowsThatCameDuringItsCheck(Kind kind) throws Exception {
+    open(kind);
+    world.run("SYSTEM STOP MERGES t", "ALTER TABLE t ADD COLUMN c Int64 DEFAULT k + beside()");
+    assertThatThrownBy(
+            () ->
+                during(
+                    "ALTER TABLE t MODIFY COLUMN c Int32 SETTINGS alter_sync = 0",
+                    "INSERT INTO t (k, c) VALUES (2, 5000000000)"))
+        .hasMessageContaining("would lose a value");
+    assertThat(world.run("SELECT max(c) FROM t")).isEqualTo("5000000000");
+  }
 }

@@ -206,18 +206,20 @@ final class MergeExecutor {
     List<Command> commands = new ArrayList<>();
     for (MutationEntry mutation :
         tenure.log().mutations().pending(source).headMap(result.mutation(), true).values()) {
-      mutation
-          .parsedCommands()
-          .filter(all -> all.stream().allMatch(MutationTask::serves))
-          .orElseThrow(
-              () ->
-                  replica.error(
-                      ErrorCode.NOT_IMPLEMENTED,
-                      "%s is not supported here; a ClickHouse replica has to do it",
-                      mutation.commands()))
-          .stream()
-          .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))
-          .forEach(commands::add);
+      List<Command> own =
+          mutation
+              .parsedCommands()
+              .filter(all -> all.stream().allMatch(MutationTask::serves))
+              .orElseThrow(
+                  () ->
+                      replica.error(
+                          ErrorCode.NOT_IMPLEMENTED,
+                          "%s is not supported here; a ClickHouse replica has to do it",
+                          mutation.commands()))
+              .stream()
+              .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))
+              .toList();
+      commands.addAll(replica.local().withOwnLookups(mutation, own));
     }
     return replica.local().mutate(source, result, commands, seconds, between);
   }

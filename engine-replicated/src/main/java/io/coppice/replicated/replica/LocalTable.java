@@ -19,6 +19,7 @@ import io.coppice.parts.write.Placement;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.shared.SharedUploads;
 import java.io.IOException;
 import java.util.List;
@@ -170,4 +171,9 @@ public interface LocalTable {
    * @param progress run again and again; what it throws is thrown here
    */
   Optional<String> damage(String directory, PartName part, Runnable progress);
+
+  /** Commands of a mutation whose dictionaries give all its parts the same rows. */
+  default List<Command> withOwnLookups(MutationEntry mutation, List<Command> commands) {
+    return commands;
+  }
 }

@@ -692,17 +692,6 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     }
   }
 
-  /** Refuses an ALTER that a part could not follow, or that would change its values. */
-  public void requireConvertible(Alteration alteration, Map<String, Literal> settings)
-      throws IOException {
-    AlterPreflight preflight = new AlterPreflight(table);
-    TableDefinition after = table.definition(alteration.create());
-    preflight.checkAlter(alteration, after);
-    if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
-      preflight.checkValuesKept(alteration, after);
-    }
-  }
-
   /** Refuses to leave a part without columns. */
   public void requireColumnsLeft(Alteration alteration) {
     try (PartSnapshot snapshot = table.partSet().snapshot()) {

@@ -303,7 +303,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       throws IOException {
     Alteration planned = Alteration.of(create(), commands, table.profile(), settings);
     mutating.finishAffected(commands);
-    requireConvertible(planned, settings);
+    AlterPreflight preflight = new AlterPreflight(table);
+    preflight.checkAlter(planned, settings);
     TableDefinition after = table.definition(planned.create());
     PartFileRules.check(after, table.directory().nameRules());
     List<Alter.Command> pinned =
@@ -314,13 +315,13 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       table.refuseIfReadOnly("change rows of");
       TableProtection.requireFewMutations(this, settings);
       checkRows(after, pinned);
-      new AlterPreflight(table).checkMutation(planned, after, pinned);
+      preflight.checkMutation(planned, after, pinned);
     }
     Cancellation.current().check();
     List<Mutation> stored;
     table.commits().writeLock().lock();
     try {
-      stored = alterExclusively(commands, pinned, settings);
+      stored = alterExclusively(commands, pinned, settings, preflight);
     } finally {
       table.commits().writeLock().unlock();
     }
@@ -334,10 +335,15 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   private List<Mutation> alterExclusively(
-      List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
+      List<Alter.Command> commands,
+      List<Alter.Command> rows,
+      Map<String, Literal> settings,
+      AlterPreflight preflight)
       throws IOException {
     Alteration alteration = Alteration.of(create(), commands, table.profile(), settings);
     mutating.refuseAffected(commands);
+    preflight.checkAlter(alteration, settings); // inserts went on during the first check
+
     List<List<Alter.Command>> mutations = new ArrayList<>();
     Map<String, String> missed = Map.of();
     if (!alteration.mutation().isEmpty()) {

@@ -17,6 +17,7 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.DetachedHistory;
+import io.coppice.engine.table.MutationLookups;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
@@ -53,6 +54,8 @@ import io.coppice.parts.write.Placement;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.PartForms;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -79,6 +82,7 @@ final class ReplicaStore implements LocalTable {
   private final ReplicatedStorage storage;
   private final EngineResources engine;
   private final Random chance;
+  private final MutationLookups lookups;
   private final Map<PartName, Supplier<MergeInfo>> running = new ConcurrentSkipListMap<>();
 
   private volatile Map.Entry<CreateTable, ReplicaSettings> settings;
@@ -88,6 +92,7 @@ final class ReplicaStore implements LocalTable {
     this.table = storage.state();
     this.engine = table.resources();
     this.chance = new Random(seed);
+    this.lookups = new MutationLookups(table);
     this.settings = parsed(table.entry().create());
   }
 
@@ -363,6 +368,11 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
+  public List<Command> withOwnLookups(MutationEntry mutation, List<Command> commands) {
+    return lookups.bound(mutation, part -> MutationList.awaits(mutation, part), commands);
+  }
+
+  @Override
   public String mutate(
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException {
@@ -399,6 +409,7 @@ final class ReplicaStore implements LocalTable {
               between.run();
               return task.advance();
             });
+        lookups.release(source);
         return stamped(task.take(), shape);
       }
     }

@@ -87,6 +87,11 @@ import java.util.stream.IntStream;
  * ZooKeeper. No lock is held during that wait. Thread-safe.
  */
 public final class ReplicatedStorage extends AbstractMergeTreeStorage implements ReplicaHooks {
+  /** An ALTER checks the parts that came during its last check so often at most. */
+  private static final int MAX_CHECK_ROUNDS = 8;
+
+  private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(10);
+
   private final Replication replication;
   private final SharedDrops sharedDrops;
   private final KeptReplicas kept;
@@ -618,13 +623,35 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                   (id, mutation) ->
                       mutating.refuseAffected(
                           atOnce, id, mutation.parsedCommands().orElse(List.of())));
-              requireConvertible(alteration, settings);
+              requireConvertible(alteration, settings, awaited.limit());
               requireColumnsLeft(alteration);
               PartFileRules.check(
                   table.definition(alteration.create()), table.directory().nameRules());
               return new Alters.Change(alteration.create(), alteration.mutation());
             },
             awaited);
+  }
+
+  /** Checks the parts of all replicas if values can be lost, and else those of this one. */
+  private void requireConvertible(
+      Alteration alteration, Map<String, Literal> settings, Duration limit) throws IOException {
+    AlterPreflight preflight = new AlterPreflight(table);
+    preflight.checkAlter(alteration, settings);
+    boolean more =
+        preflight.narrows(alteration) && !ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings);
+    for (int round = 0; more && round < MAX_CHECK_ROUNDS; round++) {
+      try {
+        protocol.sync(SyncMode.LIGHTWEIGHT, Collections.min(List.of(limit, FETCH_TIMEOUT)));
+      } catch (EngineException e) {
+        throw e.code() == ErrorCode.TIMEOUT_EXCEEDED
+            ? e.within(
+                "can't check the values of parts that this replica lacks; run SYSTEM SYNC REPLICA first, or set "
+                    + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS
+                    + " = 1")
+            : e;
+      }
+      more = preflight.checkAlter(alteration, settings);
+    }
   }
 
   /** Begins a mutation of rows. */

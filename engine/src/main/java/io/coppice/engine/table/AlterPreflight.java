@@ -6,7 +6,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.EnumChanges;
+import io.coppice.expression.convert.ValueLoss;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.type.DataType;
@@ -49,6 +52,9 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 public final class AlterPreflight {
   private final TableState table;
   private final TableDefinition before;
+
+  /** The parts that have passed {@link #checkAlter}. */
+  private final Set<PartName> checked = new HashSet<>();
 
   public AlterPreflight(TableState table) {
     this.table = table;
@@ -102,53 +108,83 @@ public final class AlterPreflight {
   }
 
   /**
-   * Refuses an ALTER that a part could not follow. Reads the columns whose values it changes.
+   * Refuses an ALTER that a part could not follow, or whose conversions would change a value. It
+   * reads the columns that change. A further call for the same ALTER checks only the parts that
+   * have come since.
    *
-   * @param after the definition that it leads to
+   * @return whether there was a part to check
    */
-  public void checkAlter(Alteration alteration, TableDefinition after) throws IOException {
+  public boolean checkAlter(Alteration alteration, Map<String, Literal> settings)
+      throws IOException {
+    if (!before.equals(table.definition())) {
+      return new AlterPreflight(table).checkAlter(alteration, settings);
+    }
+    TableDefinition after = table.definition(alteration.create());
     try (PartSnapshot snapshot = table.partSet().snapshot()) {
-      for (Part part : withRows(snapshot)) {
-        List<Command> commands = concerning(alteration.mutation(), part);
-        LoadedPart old = seen(part, List.of(), before);
-        LoadedPart seen = seen(part, commands, after);
-        if (!part.name().patch()) {
-          requireSupported(
-              old, commands.stream().filter(AlterPreflight::changesColumn).toList(), before);
-          requireSupported(seen, commands.stream().filter(c -> !changesColumn(c)).toList(), after);
-          requireSameKeys(old, after);
-        }
-        requireConvertible(seen, alteration.converted());
-        if (!part.name().patch()) {
-          requireComputable(seen, commands, after);
-        }
+      List<Part> parts =
+          withRows(snapshot).stream().filter(part -> !checked.contains(part.name())).toList();
+      for (Part part : parts) {
+        requireFollows(part, alteration, after);
       }
+      for (Part part : parts) {
+        if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
+          requireValuesKept(part, alteration.converted(), after);
+        }
+        checked.add(part.name());
+      }
+      return !parts.isEmpty();
     }
   }
 
-  /** Refuses an ALTER whose conversions would change a value. */
-  public void checkValuesKept(Alteration alteration, TableDefinition after) throws IOException {
-    if (alteration.converted().isEmpty()) {
-      return;
+  /** Whether an ALTER converts a column to a type that may not hold all of its values. */
+  public boolean narrows(Alteration alteration) {
+    TableDefinition after = table.definition(alteration.create());
+    return alteration.converted().stream()
+        .anyMatch(
+            name ->
+                before
+                    .column(name)
+                    .flatMap(
+                        from ->
+                            after
+                                .column(name)
+                                .filter(to -> ValueLoss.isPossible(from.type(), to.type())))
+                    .isPresent());
+  }
+
+  private void requireFollows(Part part, Alteration alteration, TableDefinition after)
+      throws IOException {
+    List<Command> commands = concerning(alteration.mutation(), part);
+    LoadedPart old = seen(part, List.of(), before);
+    LoadedPart seen = seen(part, commands, after);
+    if (!part.name().patch()) {
+      requireSupported(
+          old, commands.stream().filter(AlterPreflight::changesColumn).toList(), before);
+      requireSupported(seen, commands.stream().filter(c -> !changesColumn(c)).toList(), after);
+      requireSameKeys(old, after);
     }
-    try (PartSnapshot snapshot = table.partSet().snapshot()) {
-      for (Part part : withRows(snapshot)) {
-        LoadedPart old = seen(part, List.of(), before);
-        ConversionCheck check = new ConversionCheck(old, table.allocator());
-        for (String name : alteration.converted()) {
-          ColumnDefinition from = before.column(name).orElse(null);
-          ColumnDefinition to = after.column(name).orElse(null);
-          if (from == null || to == null) {
-            continue;
-          }
-          if (old.holds(name)) {
-            check.stored(name, to.type());
-          } else if (!part.name().patch()
-              && from.expression().isPresent()
-              && from.expression().equals(to.expression())) {
-            check.computed(before, from, to.type());
-          }
-        }
+    requireConvertible(seen, alteration.converted());
+    if (!part.name().patch()) {
+      requireComputable(seen, commands, after);
+    }
+  }
+
+  private void requireValuesKept(Part part, List<String> converted, TableDefinition after)
+      throws IOException {
+    for (String name : converted) {
+      ColumnDefinition from = before.column(name).orElse(null);
+      ColumnDefinition to = after.column(name).orElse(null);
+      if (from == null || to == null) {
+        continue;
+      }
+      LoadedPart old = seen(part, List.of(), before);
+      ConversionCheck check = new ConversionCheck(old, table.allocator());
+      if (old.holds(name)) {
+        check.stored(name, to.type());
+      } else if (!part.name().patch()
+          && from.expression().isPresent()
+          && from.expression().equals(to.expression())) {
+        check.computed(before, from, to.type());
       }
     }
   }

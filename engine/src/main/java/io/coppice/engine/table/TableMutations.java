@@ -78,6 +78,7 @@ public final class TableMutations {
   private record Start(long millis, long nanos) {}
 
   private final PartBackoff backoffs;
+  private final MutationLookups lookups;
 
   /** The highest mutation that a part has gone through since the table was opened. */
   private final AtomicLong lastApplied = new AtomicLong();
@@ -93,6 +94,7 @@ public final class TableMutations {
     this.pool = table.resources().background();
     this.time = table.resources().config().time();
     this.backoffs = new PartBackoff(time);
+    this.lookups = new MutationLookups(table);
   }
 
   // Choosing
@@ -300,7 +302,16 @@ public final class TableMutations {
 
   private List<Command> commands(List<Mutation> of, PartName part, TableState.Present present) {
     return of.stream()
-        .flatMap(mutation -> mutation.commands().orElseThrow().stream())
+        .flatMap(
+            mutation ->
+                lookups
+                    .bound(
+                        mutation.number(),
+                        one ->
+                            one.dataVersion() < mutation.number()
+                                && mutations.has(List.of(mutation.number())),
+                        mutation.commands().orElseThrow())
+                    .stream())
         .filter(command -> table.concerns(command, part, present.definition()))
         .toList();
   }
@@ -343,6 +354,7 @@ public final class TableMutations {
       }
     }
     mutations.succeeded(run.source());
+    lookups.release(run.source());
     backoffs.keepOnly(parts());
     long done = parts().stream().mapToLong(PartName::dataVersion).min().orElse(0);
     Cleanup.run("delete finished mutations", () -> mutations.forgetOld(done));

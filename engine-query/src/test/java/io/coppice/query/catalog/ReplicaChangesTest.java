@@ -1,0 +1,66 @@
+package io.coppice.query.catalog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.fixture.TestReplica;
+import io.coppice.replicated.exchange.InProcessTransport;
+import io.coppice.replicated.exchange.PartTransport;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Changes of a table whose result must not depend on which parts they meet, or when. */
+class ReplicaChangesTest {
+  private static final String REPLICATED = "ReplicatedMergeTree('/t', '{replica}')";
+
+  private final SimKeeper keeper = new SimKeeper(TimeSource.system());
+  private final PartTransport transport = new InProcessTransport();
+
+  private TestReplica open(String name, String engine) throws IOException {
+    TestReplica replica =
+        new TestReplica(name, EngineConfig.on(new SimDisk(1)), keeper.connect(), transport);
+    replica.run(
+        "CREATE TABLE t (k UInt64, n Int64) ENGINE = " + engine + " PARTITION BY k ORDER BY k");
+    return replica;
+  }
+
+  @Test
+  void aConversionChecksThePartsOfOtherReplicas() throws IOException {
+    try (TestReplica a = open("a", REPLICATED);
+        TestReplica b = open("b", REPLICATED)) {
+      a.run("SYSTEM STOP FETCHES t");
+      b.run("INSERT INTO t VALUES (1, 5000000000)");
+      a.refuses(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "ALTER TABLE t MODIFY COLUMN n Int32 SETTINGS replication_wait_for_inactive_replica_timeout = 1");
+      a.run(
+          "ALTER TABLE t MODIFY COLUMN n Int128 SETTINGS alter_sync = 0", "SYSTEM START FETCHES t");
+      a.refuses(
+          ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, "ALTER TABLE t MODIFY COLUMN n Int32");
+      assertThat(b.tsv("SELECT n FROM t")).isEqualTo("5000000000");
+    }
+  }
+
+  /** The dictionary reads the table itself, so each rewritten part changes it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", REPLICATED})
+  void allPartsOfAMutationSeeTheSameDictionary(String engine) throws IOException {
+    try (TestReplica a = open("a", engine)) {
+      a.run(
+          "INSERT INTO t SELECT number, 1 FROM numbers(20)",
+          "CREATE DICTIONARY total (id UInt64, n Int64) PRIMARY KEY id SOURCE(CLICKHOUSE(QUERY 'SELECT 0 AS id, sum(n) AS n FROM default.t')) LAYOUT(DIRECT())");
+      for (String expected : List.of("20", "400")) {
+        a.run(
+            "ALTER TABLE t UPDATE n = dictGet('total', 'n', k * 0) WHERE 1 SETTINGS mutations_sync = 1");
+        assertThat(a.tsv("SELECT DISTINCT n FROM t")).isEqualTo(expected);
+      }
+    }
+  }
+}
