@@ -104,6 +104,7 @@ final class LocalLocation implements FileLocation {
       throw EngineException.of(
           ErrorCode.INCORRECT_FILE_NAME, "%s is a directory or a device, expected a file", path);
     }
+    StagedLocalFile.recover(file);
     if (FileKeys.ENGINE_FILE_TRUNCATE_ON_INSERT.in(settings)) {
       return new StagedLocalFile(file, StagedLocalFile.Mode.REPLACE, rows);
     }

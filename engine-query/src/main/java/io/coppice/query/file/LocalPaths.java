@@ -155,6 +155,9 @@ public final class LocalPaths {
     } else if (isConfined() ? Files.isRegularFile(named(path)) : Files.exists(named(path))) {
       found.add(named(path)); // a program may also read a pipe
     }
+    for (Path file : found) {
+      StagedLocalFile.recover(file);
+    }
     return List.copyOf(found);
   }
 

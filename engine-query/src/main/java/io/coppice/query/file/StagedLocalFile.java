@@ -6,7 +6,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -23,8 +23,6 @@ import java.util.stream.Stream;
 final class StagedLocalFile implements StagedFile {
   /** Keeps the inserts of this process from publishing one file at the same time. */
   private static final List<Object> LOCKS = Stream.generate(Object::new).limit(64).toList();
-
-  private static final int CHUNK_BYTES = 256 << 10;
 
   /** What happens to a file that has bytes. */
   enum Mode {
@@ -90,7 +88,17 @@ final class StagedLocalFile implements StagedFile {
     return stream || (mode == Mode.REPLACE && hadBytes);
   }
 
-  private Object lock() {
+  /** Completes an append to a file that a crash has cut short. */
+  static void recover(Path named) throws IOException {
+    Path file = Files.isSymbolicLink(named) ? LocalPaths.real(named).orElse(named) : named;
+    if (PendingAppend.isRecorded(file)) {
+      synchronized (lock(LocalPaths.real(file).orElse(file))) {
+        PendingAppend.complete(file);
+      }
+    }
+  }
+
+  private static Object lock(Path file) {
     return LOCKS.get(Math.floorMod(file.hashCode(), LOCKS.size()));
   }
 
@@ -102,14 +110,19 @@ final class StagedLocalFile implements StagedFile {
       }
       return;
     }
-    synchronized (lock()) {
+    synchronized (lock(file)) {
       sizeBefore = Files.exists(file) ? Files.size(file) : -1;
       if (sizeBefore > 0 && mode == Mode.CREATE) {
         throw EngineException.of(
             ErrorCode.CANNOT_APPEND_TO_FILE, "another insert has written %s meanwhile", file);
       }
       if (sizeBefore >= 0 && mode == Mode.APPEND) {
-        append();
+        new PendingAppend(
+                file,
+                sizeBefore,
+                sizeBefore > 0 ? HexFormat.of().formatHex(rows.joint(file)) : "",
+                content)
+            .run();
       } else {
         rename();
       }
@@ -131,38 +144,16 @@ final class StagedLocalFile implements StagedFile {
       made.add(above);
     }
     Files.createDirectories(file.getParent());
+    PendingAppend.forget(file);
     Files.move(content, file, StandardCopyOption.ATOMIC_MOVE);
     for (Path added : Stream.concat(Stream.of(file), made.stream()).toList()) {
       new LocalDisk(added.getParent()).syncDirectory("");
     }
   }
 
-  private void append() throws IOException {
-    ByteBuffer joint = ByteBuffer.wrap(sizeBefore > 0 ? rows.joint(file) : new byte[0]);
-    long start = sizeBefore + joint.remaining();
-    try (UninterruptibleFile from = UninterruptibleFile.open(content, StandardOpenOption.READ);
-        UninterruptibleFile to = UninterruptibleFile.open(file, StandardOpenOption.WRITE)) {
-      try {
-        while (joint.hasRemaining()) {
-          to.write(joint, start - joint.remaining());
-        }
-        ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
-        for (long done = 0; from.read(chunk.clear(), done) >= 0; ) {
-          for (chunk.flip(); chunk.hasRemaining(); ) {
-            done += to.write(chunk, start + done);
-          }
-        }
-        to.sync();
-      } catch (IOException e) {
-        to.truncate(sizeBefore);
-        throw e;
-      }
-    }
-  }
-
   @Override
   public void takeBack() throws IOException {
-    synchronized (lock()) {
+    synchronized (lock(file)) {
       if (replaces() || Files.size(file) != sizeAfter) {
         throw new IOException(file + " keeps the rows of the insert");
       }

@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -237,5 +238,31 @@ class FileInsertTest extends FileStatements {
     String tuples = "INSERT INTO FUNCTION file('DIR/t.csv', CSVWithNames) SELECT (1, 2) AS t";
     run(tuples, tuples);
     assertThat(text("t.csv")).endsWith("|1,2|1,2|");
+  }
+
+  /** Leaves what a crash leaves after so many bytes of an append. */
+  private void crashAmidAppend(int written) throws IOException {
+    Path file = write("a.csv", "1" + "\n250\n3\n".substring(0, written));
+    new PendingAppend(file, 1, "0a", write(LocalPaths.STAGED_PREFIX + "rows", "250\n3\n")).store();
+  }
+
+  @Test
+  void anAppendThatACrashHasCutIsWholeOrAbsent() throws IOException {
+    for (int written = 0; written <= 7; written++) {
+      String rows = written == 0 ? "1" : "1|250|3";
+      crashAmidAppend(written);
+      assertThat(rows("SELECT * FROM file('DIR/*')")).isEqualTo(rows);
+      crashAmidAppend(written);
+      run("INSERT INTO FUNCTION file('DIR/a.csv') SELECT 4");
+      assertThat(text("a.csv")).isEqualTo(rows + "|4|");
+    }
+    assertThat(listing()).containsExactly("a.csv");
+  }
+
+  @Test
+  void aFileThatWasEditedAfterACrashStaysAsItIs() throws IOException {
+    crashAmidAppend(3);
+    write("a.csv", "1\n7\n");
+    assertThat(rows("SELECT * FROM file('DIR/a.csv')")).isEqualTo("1|7");
   }
 }
