@@ -22,7 +22,16 @@ public final class Logarithms {
   private static final Twofold LN2 = Twofold.of(Series.LN2);
   private static final Twofold PER_LN2 =
       Twofold.of(BigDecimal.ONE.divide(Series.LN2, Series.DIGITS));
+  private static final Twofold PER_LN10 =
+      Twofold.of(
+          BigDecimal.ONE.divide(
+              Series.ln(new BigDecimal("1.25")).add(Series.LN2.multiply(BigDecimal.valueOf(3))),
+              Series.DIGITS));
   private static final Twofold THIRD = Series.quotient(1, 3);
+
+  /** On other processors, one in fifty of the JVM's logarithms is off in its last bit. */
+  private static final boolean JVM_ROUNDS_WELL =
+      System.getProperty("os.arch").matches("amd64|x86_64");
 
   static {
     for (int i = FIRST; i <= LAST; i++) {
@@ -54,12 +63,24 @@ public final class Logarithms {
 
   /** The natural logarithm; of numbers below zero the NaN without sign. */
   public static double ln(double x) {
-    return x < 0 ? Double.NaN : Math.log(x);
+    return x < 0 ? Double.NaN : JVM_ROUNDS_WELL ? Math.log(x) : roundedLn(x);
+  }
+
+  static double roundedLn(double x) {
+    if (special(x)) {
+      return atSpecial(x);
+    }
+    double quick = quick(x, 0, false);
+    return Double.isNaN(quick) ? natural(new Twofold(x, 0)).sum().rounded() : quick;
   }
 
   /** The logarithm to base 10; of numbers below zero the NaN without sign. */
   public static double log10(double x) {
-    return x < 0 ? Double.NaN : Math.log10(x);
+    return x < 0 ? Double.NaN : JVM_ROUNDS_WELL ? Math.log10(x) : roundedLog10(x);
+  }
+
+  static double roundedLog10(double x) {
+    return special(x) ? atSpecial(x) : natural(new Twofold(x, 0)).sum().times(PER_LN10).rounded();
   }
 
   public static double log2(double x) {

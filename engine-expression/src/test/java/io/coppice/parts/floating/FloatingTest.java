@@ -92,4 +92,17 @@ class FloatingTest {
       }
     }
   }
+
+  /** Processors that use the JVM's logarithms agree with those that use the rounded ones. */
+  @Test
+  void logarithmsAreTheSameOnEveryProcessor() {
+    for (int i = -1; i < 20_000; i++) {
+      assertThat(Double.valueOf(Logarithms.ln(i / 4.0)))
+          .as("ln of %d / 4", i)
+          .isEqualTo(Double.valueOf(Logarithms.roundedLn(i / 4.0)));
+      assertThat(Double.valueOf(Logarithms.log10(i / 4.0)))
+          .as("log10 of %d / 4", i)
+          .isEqualTo(Double.valueOf(Logarithms.roundedLog10(i / 4.0)));
+    }
+  }
 }
