@@ -80,3 +80,8 @@ SELECT quantileTDigestMerge(s) FROM (SELECT number % 3 AS g, quantileTDigestStat
 SELECT medianTimingWeighted(5, 18446744073709551615), medianTimingWeighted(5, toUInt64(9223372036854775808));
 -- expect:
 -- 5	5
+
+-- case funnel_keeps_an_earlier_chain: a step at the time of the next one does not hide its earlier occurrence
+SELECT windowFunnel(9, 'strict_increase')(t, e = 1, e = 2), windowFunnel(3, 'strict_increase')(t, e = 1, e = 2) FROM values('t UInt32, e UInt8', (1, 1), (5, 1), (5, 1), (5, 2));
+-- expect:
+-- 2	1

@@ -32,7 +32,7 @@ SELECT (SELECT count() FROM t WHERE x = CAST(toFixedString('a', 2), 'Dynamic'));
 
 -- case float_among_integers: the index finds what the search does
 CREATE TABLE t (x Array(Int64), INDEX i x TYPE bloom_filter GRANULARITY 1) ENGINE = MergeTree ORDER BY tuple() SETTINGS index_granularity = 1;
-INSERT INTO t VALUES ([1]), ([9007199254740993]);
+INSERT INTO t VALUES ([1]), ([9007199254740993]), ([9007199254740992]);
 SELECT (SELECT count() FROM t WHERE has(x, 9007199254740992.0));
 -- expect:
 -- 1

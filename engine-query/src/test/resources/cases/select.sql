@@ -68,7 +68,7 @@ SELECT sold FROM stock ORDER BY sold WITH FILL INTERPOLATE (sold AS 1);
 -- a	2025-03-03	38
 -- a	2025-03-04	35
 -- a	2025-03-05	34
--- b	2025-03-02	33
+-- b	2025-03-02	255
 -- b	2025-03-03	9
 -- b	2025-03-04	8
 -- b	2025-03-05	7
@@ -345,3 +345,13 @@ INSERT INTO t VALUES (1), (2);
 SELECT groupArray(k) FROM t WHERE indexHint(0) AND k < 9 AND 1 = 1;
 -- expect:
 -- []
+
+-- case random_constant_is_one_value: equal calls of randConstant have one value in a statement
+SELECT (randConstant() AS r) = r, r = (SELECT r), arrayMap(x -> r, [1]) = [r], toTypeName(r), length(arrayDistinct([r, randConstant(1), randConstant(2)])) > 1;
+-- expect:
+-- 1	1	1	UInt32	1
+
+-- case interpolate_within_a_series: a series takes no value from the one before it
+SELECT groupArray(v) FROM (SELECT * FROM values('s String, n UInt8, v UInt8', ('a', 1, 7), ('b', 1, 9)) ORDER BY s, n WITH FILL FROM 0 TO 3 INTERPOLATE (v));
+-- expect:
+-- [0,7,7,0,9,9]

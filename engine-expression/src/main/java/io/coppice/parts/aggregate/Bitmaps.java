@@ -3,12 +3,15 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.set.Bitmap;
 import io.coppice.parts.aggregate.set.PendingHashes;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.RowsByGroup;
+import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
@@ -147,8 +150,16 @@ final class Bitmaps extends Aggregator {
   @Override
   Values results(int groups) {
     long[] counts = Heap.longs(groups);
+    int bits = Byte.SIZE * argument.widthBytes() - (TypePredicates.signed(argument) ? 1 : 0);
     for (int i = 0; i < groups; i++) {
       counts[i] = numbers[i] == null ? pending.count(i) : numbers[i].size();
+      if (bits < Long.SIZE && counts[i] >>> bits != 0) {
+        throw EngineException.of(
+            ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+            "groupBitmap: %s cannot hold the count %d; use bitmapCardinality of the state, or a wider argument",
+            argument.text(),
+            counts[i]);
+      }
     }
     return Results.of(counts, groups, type());
   }

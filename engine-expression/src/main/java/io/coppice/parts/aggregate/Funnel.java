@@ -12,6 +12,10 @@ final class Funnel implements Events.Measure {
   private final long[] began;
   private final long[] came;
 
+  // For each step: whether it was reached before that time too, and when that chain began.
+  private final boolean[] cameBefore;
+  private final long[] beganBefore;
+
   /**
    * @param noRepeats whether a step that comes a second time ends the search
    * @param noOthers whether any event out of turn ends it
@@ -25,6 +29,8 @@ final class Funnel implements Events.Measure {
     this.increasing = increasing;
     this.began = new long[steps + 1];
     this.came = new long[steps + 1];
+    this.cameBefore = new boolean[steps + 1];
+    this.beganBefore = new long[steps + 1];
   }
 
   @Override
@@ -36,13 +42,17 @@ final class Funnel implements Events.Measure {
       if (noOthers && outOfTurn && reached > 0 || noRepeats && step > 1 && step <= reached) {
         break;
       }
-      boolean follows =
-          step == 1
-              || !outOfTurn
-                  && Long.compareUnsigned(times[i] - began[step - 1], window) <= 0
-                  && !(increasing && times[i] == came[step - 1]);
-      if (follows) {
-        began[step] = step == 1 ? times[i] : began[step - 1];
+      if (outOfTurn) {
+        continue;
+      }
+      boolean tied = increasing && step > 1 && times[i] == came[step - 1];
+      long start = step == 1 ? times[i] : tied ? beganBefore[step - 1] : began[step - 1];
+      if ((!tied || cameBefore[step - 1]) && Long.compareUnsigned(times[i] - start, window) <= 0) {
+        if (step > reached || times[i] != came[step]) {
+          cameBefore[step] = step <= reached;
+          beganBefore[step] = began[step];
+        }
+        began[step] = start;
         came[step] = times[i];
         reached = Math.max(reached, step);
       }

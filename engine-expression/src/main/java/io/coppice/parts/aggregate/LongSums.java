@@ -4,6 +4,7 @@ import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.language.type.DataType;
@@ -16,15 +17,25 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * {@code sum} and {@code avg} of integers of up to 64 bits, {@code avg} of dates and times; sums
- * wrap round as in ClickHouse.
+ * {@code sum} and {@code avg} of integers of up to 64 bits, {@code avg} of dates and times. Sums
+ * wrap round as in ClickHouse, also in a written state. Averages do not.
  */
 final class LongSums extends BlockAggregator {
 
+  /** A sum of such values cannot wrap before 2^31 rows. */
+  private static final Bounds SMALL_SIGNED = new Bounds(-1L << 32, 1L << 32);
+
+  private static final Bounds SMALL_UNSIGNED = new Bounds(0, 1L << 32);
+
   private final DataType argument;
+  private final boolean signed;
   private final boolean average;
   private long[] sums = new long[1];
   private long[] counts = new long[1];
+
+  /** Rounded sums of large values, which tell how often an exact sum has wrapped. */
+  private double[] roughSums = new double[0];
+
   private final long[] values = new long[NumberVectors.BLOCK];
 
   /** The column of the present block, and the block's first row. */
@@ -36,6 +47,7 @@ final class LongSums extends BlockAggregator {
     super(result);
     this.argument = argument;
     this.average = average;
+    this.signed = TypePredicates.signed(argument);
   }
 
   static LongSums sum(DataType argument) {
@@ -74,6 +86,14 @@ final class LongSums extends BlockAggregator {
     if (average) {
       counts[group] += to - from;
     }
+    if (averagesLargeValues()) {
+      numbers.read(start + from, values, to - from);
+      long high = 0;
+      for (int i = 0; i < to - from; i++) {
+        high += signed ? values[i] >> 16 : values[i] >>> 16;
+      }
+      roughSums()[group] += high * 0x1p16;
+    }
   }
 
   @Override
@@ -83,6 +103,33 @@ final class LongSums extends BlockAggregator {
     if (average) {
       Counts.countEach(groups, first + from, first + to, counts);
     }
+    if (averagesLargeValues()) {
+      double[] rough = roughSums();
+      for (int i = from; i < to; i++) {
+        if (groups[first + i] >= 0) {
+          rough[groups[first + i]] += number(values[i - from]);
+        }
+      }
+    }
+  }
+
+  private boolean averagesLargeValues() {
+    Bounds small = signed ? SMALL_SIGNED : SMALL_UNSIGNED;
+    return average
+        && argument.widthBytes() == Long.BYTES
+        && !small.contains(numbers.knownBounds())
+        && !small.contains(numbers.bounds());
+  }
+
+  private double[] roughSums() {
+    if (roughSums.length < sums.length) {
+      roughSums = Heap.copyOf(roughSums, sums.length);
+    }
+    return roughSums;
+  }
+
+  private double number(long value) {
+    return signed ? (double) value : NumberVectors.unsigned(value);
   }
 
   /** Adds each value {@code i} to the sum of {@code groups[first + i]}, unless that is -1. */
@@ -106,6 +153,7 @@ final class LongSums extends BlockAggregator {
     if (other instanceof LongSums theirs && (theirs.average || !average)) {
       sums = theirs.sums;
       counts = theirs.counts;
+      roughSums = theirs.roughSums;
       return true;
     }
     return false;
@@ -125,6 +173,9 @@ final class LongSums extends BlockAggregator {
         if (average) {
           counts[groups[i]] += theirs.counts[i];
         }
+        if (i < theirs.roughSums.length) {
+          roughSums()[groups[i]] += theirs.roughSums[i];
+        }
       }
     }
   }
@@ -139,8 +190,10 @@ final class LongSums extends BlockAggregator {
 
   @Override
   void load(int group, ByteReader from) {
-    sums[group] += from.u64();
+    long sum = from.u64();
+    sums[group] += sum;
     if (average) {
+      roughSums()[group] += number(sum);
       counts[group] += from.varUInt();
     }
   }
@@ -149,6 +202,7 @@ final class LongSums extends BlockAggregator {
   public boolean clear() {
     Arrays.fill(sums, 0);
     Arrays.fill(counts, 0);
+    Arrays.fill(roughSums, 0);
     return true;
   }
 
@@ -159,7 +213,7 @@ final class LongSums extends BlockAggregator {
 
   @Override
   public long heapBytes() {
-    return 8L * sums.length + 8L * counts.length;
+    return 8L * sums.length + 8L * counts.length + 8L * roughSums.length;
   }
 
   @Override
@@ -168,9 +222,11 @@ final class LongSums extends BlockAggregator {
       return Results.of(sums, groups, type());
     }
     double[] averages = Heap.doubles(groups);
-    boolean signed = TypePredicates.signed(argument);
     for (int i = 0; i < groups; i++) {
-      averages[i] = (signed ? sums[i] : NumberVectors.unsigned(sums[i])) / counts[i];
+      double sum = number(sums[i]);
+      double rough = i < roughSums.length ? roughSums[i] : 0;
+      double wraps = rough == 0 ? 0 : Math.rint((rough - sum) / 0x1p64);
+      averages[i] = (sum + wraps * 0x1p64) / counts[i];
     }
     return Results.ofAverages(averages, groups, type());
   }

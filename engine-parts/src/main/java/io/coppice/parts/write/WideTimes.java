@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A TTL expression computed in Date32 and DateTime64. Date ends in 2149 and DateTime in 2106, and
@@ -29,6 +31,10 @@ final class WideTimes {
           "toStartOfHour", "hour",
           "toStartOfMinute", "minute");
 
+  private static final Set<String> SECONDS = Set.of("toUnixTimestamp", "toRelativeSecondNum");
+  private static final Set<String> ARITHMETIC =
+      Set.of("plus", "minus", "multiply", "divide", "intDiv");
+
   private WideTimes() {}
 
   /** The wide form; empty if it would be the same, or its functions do not take the wide types. */
@@ -45,6 +51,9 @@ final class WideTimes {
 
   private static Expression widened(Expression given, ExpressionCompiler compiler) {
     Expression expression = given.bare();
+    if (expression instanceof FunctionCall call && compiler.typeOf(call).bare().isNumber()) {
+      return withWideSeconds(call, compiler);
+    }
     if (expression instanceof Expression.Lambda
         || !compiler.typeOf(expression).bare().isDateOrInstant()) {
       return expression;
@@ -64,6 +73,23 @@ final class WideTimes {
         : FunctionCall.of("toDateTime64", expression, Literal.IntegerLiteral.of(0));
   }
 
+  /** Arithmetic in which the seconds of times have 64 bits. */
+  private static Expression withWideSeconds(FunctionCall call, ExpressionCompiler compiler) {
+    String name = ExpressionCompiler.canonicalName(call.name());
+    if (SECONDS.contains(name) && call.arguments().size() == 1) {
+      return FunctionCall.of(
+          "toUnixTimestamp64Second",
+          FunctionCall.of(
+              "toDateTime64",
+              widened(call.arguments().get(0), compiler),
+              Literal.IntegerLiteral.of(0)));
+    }
+    return ARITHMETIC.contains(name)
+            && call.arguments().stream().allMatch(one -> compiler.typeOf(one).bare().isNumber())
+        ? ExpressionRewriter.withChildren(call, one -> widened(one, compiler))
+        : call;
+  }
+
   private static Expression wideCall(
       FunctionCall call, List<Expression> arguments, ExpressionCompiler compiler) {
     String name = ExpressionCompiler.canonicalName(call.name());
@@ -75,7 +101,7 @@ final class WideTimes {
     if (name.equals("toDate")) {
       return new FunctionCall("toDate32", List.of(), changed, false);
     }
-    if (name.equals("toDateTime")) {
+    if (name.equals("toDateTime") || name.equals("fromUnixTimestamp")) {
       changed.add(1, Literal.IntegerLiteral.of(0));
       return new FunctionCall("toDateTime64", List.of(), changed, false);
     }

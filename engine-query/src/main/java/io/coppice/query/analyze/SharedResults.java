@@ -36,6 +36,7 @@ final class SharedResults implements AutoCloseable {
   private final Set<Query.Body> uncounted = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
   private final Set<String> repeatedNames = new HashSet<>();
+  private final Map<Expression, Expression> drawn = new HashMap<>();
 
   /**
    * The value of a scalar subquery.
@@ -43,6 +44,11 @@ final class SharedResults implements AutoCloseable {
    * @param tables the names behind IN in it. The value holds where no outer name hides them
    */
   record Scalar(Expression value, List<Identifier> tables) {}
+
+  /** The value of each call such as {@code randConstant()}. */
+  Map<Expression, Expression> drawn() {
+    return drawn;
+  }
 
   KeptGroups groups() {
     return groups;

@@ -63,6 +63,7 @@ public final class Subqueries implements AutoCloseable {
   private final Context context;
   private QueryPlanner planner;
   private final Map<Map.Entry<Expression, SubqueryScope>, Expression> done = new HashMap<>();
+  private final Map<Expression, Expression> drawn = new HashMap<>();
 
   /** Told apart by identity: two queries may give equal sets. */
   private final List<Expression> sets = new ArrayList<>();
@@ -319,7 +320,7 @@ public final class Subqueries implements AutoCloseable {
     return type.canBecomeNullable() || point ? new NullableType(type) : type;
   }
 
-  /** The value of a call, if its function describes the session. */
+  /** The value of a call, if its function describes the session or draws once for the statement. */
   Optional<Expression> ofSession(FunctionCall call) {
     if (left == Left.FOR_STAGE) {
       return Optional.empty();
@@ -328,6 +329,14 @@ public final class Subqueries implements AutoCloseable {
         && call.arguments().size() == 1
         && call.arguments().get(0) instanceof Literal.StringLiteral name) {
       return sentScalar(name.value());
+    }
+    if (Functions.has(call.name(), Trait.RANDOM_ONCE) && call.arguments().size() < 2) {
+      return Optional.of(
+          owner
+              .map(analysis -> analysis.shared().drawn())
+              .orElse(drawn)
+              .computeIfAbsent(
+                  call, any -> context.surroundings().fixed(FunctionCall.of(call.name()))));
     }
     if (!Functions.has(call.name(), Trait.SERVER)) {
       return Optional.empty();

@@ -48,7 +48,7 @@ public final class FillRows extends BlockRows {
 
   private RowKeys series;
 
-  /** The row that was given last, for INTERPOLATE; before the first, one of default values. */
+  /** The last row of the series, for INTERPOLATE; before its first, one of default values. */
   private Block previous;
 
   private int previousRow;
@@ -203,6 +203,8 @@ public final class FillRows extends BlockRows {
   }
 
   private void begin() {
+    previous = defaults;
+    previousRow = 0;
     sample = input.take(new int[] {row}, 0, 1);
     series = new RowKeys(sample, spec.prefix());
     cursor = new FillCursor(spec.axes(), key());

@@ -6,9 +6,12 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ArrowMapping;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -61,6 +64,18 @@ public record PartialAggregate(
     } catch (EngineException e) {
       return Optional.empty(); // if the call itself is wrong, planning it says so
     }
+  }
+
+  /** An average of 64-bit integers in a form whose state cannot wrap; empty for other calls. */
+  static Optional<FunctionCall> withWideSum(FunctionCall call, ExpressionCompiler compiler) {
+    if (!call.name().matches("(?i)avg(If|OrNull|OrDefault)*")
+        || !Set.of(PlainType.INT64, PlainType.UINT64)
+            .contains(compiler.typeOf(call.arguments().get(0)).bare())) {
+      return Optional.empty();
+    }
+    List<Expression> arguments = new ArrayList<>(call.arguments());
+    arguments.set(0, FunctionCall.of("toInt128", arguments.get(0)));
+    return Optional.of(new FunctionCall(call.name(), call.parameters(), arguments, false));
   }
 
   private static boolean sameInClassic(String name, List<DataType> types) {

@@ -63,6 +63,10 @@ record ShardPushdown(
         compilers.apply(exchange.types()));
   }
 
+  private static boolean areCurrent(List<ShardValues> parts) {
+    return parts.stream().allMatch(rows -> rows.exchange().shards().areCurrent());
+  }
+
   private static Optional<PlanNode> split(
       PlanNode.Aggregate groups,
       List<Expression> keys,
@@ -70,13 +74,14 @@ record ShardPushdown(
       ExpressionCompiler compiler) {
     List<Expression> operands = new ArrayList<>(keys);
     List<PartialAggregate> partials = new ArrayList<>();
-    for (FunctionCall call : groups.calls()) {
+    for (FunctionCall written : groups.calls()) {
+      FunctionCall call =
+          PartialAggregate.withWideSum(written, compiler)
+              .filter(wide -> areCurrent(parts))
+              .orElse(written);
       operands.addAll(call.arguments());
       PartialAggregate.of(call, call.arguments().stream().map(compiler::typeOf).toList())
-          .filter(
-              steps ->
-                  steps.classic()
-                      || parts.stream().allMatch(rows -> rows.exchange().shards().areCurrent()))
+          .filter(steps -> steps.classic() || areCurrent(parts))
           .ifPresent(partials::add);
     }
     if (partials.size() < groups.calls().size() || keys.isEmpty() && partials.isEmpty()) {

@@ -58,8 +58,13 @@ class SelectFormsPeerTest {
           case 2 -> fill("b", true).replaceAll(" (TO|STALENESS) \\S+", "");
           default -> fill("a", true);
         };
+    // Before the first row of a series, 26.7 interpolates from the series before it.
+    boolean crossesSeries = order.startsWith("c, ") && order.contains("FROM");
     return "SELECT id * 10 AS v, a, b, c FROM %s ORDER BY %s, id %s"
-        .formatted(rows(), order, pick("", "", "INTERPOLATE (v)", "INTERPOLATE (v AS v + 1)"));
+        .formatted(
+            rows(),
+            order,
+            crossesSeries ? "" : pick("", "", "INTERPOLATE (v)", "INTERPOLATE (v AS v + 1)"));
   }
 
   private String sets() {

@@ -22,7 +22,7 @@ class AggregateRunsPeerTest {
   /** The first of equal rows wins here. For 26.7 the id decides, beside what is in braces. */
   private static final List<String> CALLS =
       List.of(
-          "count(), sum(i), avg(u), sum(d), avg(d), sum(toDecimal32(i, 1)), avg(toInt128(i)),"
+          "count(), sum(i), toFloat32(avg(u)), sum(d), avg(d), sum(toDecimal32(i, 1)), avg(toInt128(i)),"
               + " sum(toUInt128(u)), sum(w), sum(f), avg(f), groupBitAnd(u), groupBitOr(i),"
               + " groupBitXor(u), sumWithOverflow(i)",
           "min(i), max(i), min(u), max(u), min(d), max(d), min(w), max(day), min(f), max(f),"
@@ -45,7 +45,7 @@ class AggregateRunsPeerTest {
               + " quantileTimingWeighted(u % 33000, c), sumKahan(f), round(avgWeighted(i, id / 2),"
               + " 6), round(kurtPop(f), 6), round(entropy(g), 6)",
           "windowFunnel(9)(day, c = 0, i > 50, s = '7'), windowFunnel(50, 'strict_increase')(u %"
-              + " 9999, c = 1, i > 0, i > 90), sequenceCount('(?1)(?t>2)(?2).(?1)')(toUInt64(50000"
+              + " 9999, c = 0, c = 1, c = 2), sequenceCount('(?1)(?t>2)(?2).(?1)')(toUInt64(50000"
               + " - id), c = 1, i > 0), retention(i = 7, c = 2, z = 1), groupArraySorted(3)(d),"
               + " groupArraySorted(4)(s), cityHash64(groupArrayMovingSum(5)(i)),"
               + " singleValueOrNull(name), singleValueOrNull(f * 0), singleValueOrNull(g * nan)");
@@ -85,7 +85,15 @@ class AggregateRunsPeerTest {
                   + " FROM t"
                   + (key.isEmpty() ? "" : " GROUP BY " + key + " ORDER BY " + key)
                   + " SETTINGS max_threads = 1, compile_aggregate_expressions = 0";
-          String there = query.replaceAll("\\{(-?)(.*?)}", "($2, $1id)");
+          String there =
+              query
+                  .replaceAll("\\{(-?)(.*?)}", "($2, $1id)")
+                  .replace("avg(u)", "avg(toInt128(u))") // its sum wraps
+                  // It loses a chain where two steps have one time.
+                  .replace(
+                      "(50, 'strict_increase')(u % 9999,",
+                      "(500)(toUInt32(u % 9999 * 10 + 2 - c),");
+
           assertThat(sql(query.replaceAll("\\{-?(.*?)}", "$1")).lines())
               .as(query)
               .containsExactlyElementsOf(peer.text(there).lines().toList());

@@ -112,7 +112,7 @@ class AggregatesPeerTest {
       for (long seed = first; seed < first + (long) Seeds.count(20, 200) * CALLS.size(); seed++) {
         random = new Random(seed * 0x9E3779B97F4A7C15L);
         String sql = query(CALLS.get((int) (seed % CALLS.size())));
-        ChdbPeer.Answer answer = peer.ask(sql, "TSV");
+        ChdbPeer.Answer answer = peer.ask(withoutTies(sql), "TSV");
         String theirs = answer.ok() ? ByteText.of(answer.bytes()).strip() : answer.error();
         String ours = ours(session, engine, sql + pick("", " SETTINGS max_block_size = 5"));
         if (!ours.equals(theirs)) {
@@ -133,5 +133,13 @@ class AggregatesPeerTest {
     } catch (EngineException e) {
       return "our error: " + e.getMessage();
     }
+  }
+
+  /**
+   * 26.7 loses a chain where two steps have one time. So it gets the later step slightly earlier.
+   */
+  private static String withoutTies(String sql) {
+    return sql.replace(
+        "(3, 'strict_increase')(intDiv(id, 2),", "(30)(toUInt32(intDiv(id, 2) * 10 + 4 - x),");
   }
 }

@@ -165,6 +165,7 @@ class ShardPushdownTest {
         "CREATE TABLE wider (k UInt64, v Nullable(UInt8)) ENGINE = Distributed(twice, default, t)");
     for (String from : List.of("(SELECT * FROM wider)", "merge('^wider$')", "wider")) {
       assertRowsOfOneTable("SELECT sum(k), max(v), uniqExact(k), count(v), avg(k) FROM @", from);
+      assertRowsOfOneTable("SELECT avg(k * 0 + 4611686018427387904) FROM @", from);
     }
   }
 

@@ -95,19 +95,14 @@ final class ArraySearch {
     DataType element = call.type(0).children().get(0);
     Values converted = common.ofLeft(raw, element, call);
     return new Values.Lists(
-        lists.offsets,
-        values.constant() ? unrounded(raw, element, converted) : converted,
-        values.constant(),
-        null);
+        lists.offsets, unrounded(raw, element, converted), values.constant(), null);
   }
 
-  /**
-   * Integers as floats, with NaN for each that was rounded, so that it equals no float. ClickHouse
-   * is exact with a constant array too.
-   */
+  /** Integers as floats, with NaN for each that was rounded, so that it equals no float. */
   private static Values unrounded(Values raw, DataType type, Values converted) {
     if (!(raw instanceof Values.Longs integers && converted instanceof Values.Doubles floats)
-        || !type.bare().isNativeInteger()) {
+        || !type.bare().isNativeInteger()
+        || type.bare().widthBytes() < Long.BYTES) {
       return converted;
     }
     boolean unsigned = type.bare() == PlainType.UINT64;
@@ -139,8 +134,7 @@ final class ArraySearch {
         question == Question.ANY ? PlainType.UINT8 : PlainType.UINT64,
         (args, rows) -> {
           Values converted = common.ofRight(args[1], call.type(1), call);
-          Values wanted =
-              args[0].constant() ? unrounded(args[1], call.type(1), converted) : converted;
+          Values wanted = unrounded(args[1], call.type(1), converted);
           Values answer =
               answer(
                   question,
@@ -281,7 +275,8 @@ final class ArraySearch {
           int count = Kernel.rows(args, rows);
           Values.Lists lists = arrays(call, args[0], common);
           Values.Lists second = ((Values.Lists) args[1]).packed(args[1].size());
-          Values wanted = common.ofRight(second.elements, other, call);
+          Values wanted =
+              unrounded(second.elements, other, common.ofRight(second.elements, other, call));
           Values answer =
               args[1].constant()
                   ? hasConstants(lists, wanted, common.type(), all, count)
@@ -383,7 +378,7 @@ final class ArraySearch {
           found(
               arrays(search, others, common),
               lists.offsets,
-              common.ofRight(keys, key, search),
+              unrounded(keys, key, common.ofRight(keys, key, search)),
               common.type());
       return new ElementMatches(lists, NullFlags.not(found)).kept();
     }

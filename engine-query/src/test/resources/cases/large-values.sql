@@ -1,0 +1,36 @@
+-- case avg_beyond_64_bits: an average does not wrap where the sum does
+CREATE TABLE t (k UInt8, u UInt64, i Int64) ORDER BY k;
+INSERT INTO t SELECT number, 4611686018427387904, -4611686018427387904 FROM numbers(40);
+SELECT log2(avg(u)), log2(-avg(i)), sum(u), log2(avgIf(u, k > 2)), log2(avg(toNullable(u))), avg(if(k < 20, i, -i)) FROM t;
+SELECT DISTINCT log2(avg(u)), log2(-avg(i)) FROM t GROUP BY ROLLUP(k % 3);
+SELECT DISTINCT log2(avg(u) OVER (ORDER BY k ROWS 15 PRECEDING)) FROM t;
+SELECT log2(avgMerge(s)) FROM (SELECT avgState(u) AS s FROM t GROUP BY k);
+-- expect:
+-- 62	62	0	62	62	0
+-- 62	62
+-- 62
+-- 62
+
+-- case bitmap_count_beyond_its_type: groupBitmap has the type of its argument, and refuses a count that does not fit
+SELECT groupBitmap(toUInt8(number)) FROM numbers(255);
+SELECT groupBitmap(toUInt8(number)) FROM numbers(256);
+SELECT groupBitmap(toInt8(number)) FROM numbers(128);
+SELECT bitmapCardinality(groupBitmapState(toUInt8(number))) FROM numbers(256);
+-- expect:
+-- 255
+-- error 321
+-- error 321
+-- 256
+
+-- case search_does_not_round: a float is found only among the integers that equal it
+SELECT has(a, f), indexOf(a, f), hasAny([f], a), has([f], a[1]), has([f], a[1] - 1) FROM (SELECT materialize([9007199254740993]) AS a, materialize(9007199254740992.) AS f);
+-- expect:
+-- 0	0	0	0	1
+
+-- case ttl_by_seconds: a time after 2106 does not expire because its seconds wrap
+CREATE TABLE t (at DateTime64(3), a UInt8 TTL fromUnixTimestamp(toUnixTimestamp(at) + 60)) ORDER BY at TTL toDateTime(toUnixTimestamp(at)) + INTERVAL 1 DAY;
+INSERT INTO t VALUES ('2110-01-01 00:00:00', 1), ('1980-01-01 00:00:00', 2);
+OPTIMIZE TABLE t FINAL;
+SELECT toYear(at), a FROM t;
+-- expect:
+-- 2110	1
