@@ -9,6 +9,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.backup.EngineBackupHost;
+import io.coppice.engine.backup.UnfinishedRestores;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
@@ -83,6 +84,12 @@ public final class Backups {
   /** The last thousand operations that were started here, oldest first. */
   public List<BackupState> list() {
     return operations.list();
+  }
+
+  /** The restores that are neither finished nor abandoned. */
+  @Internal
+  public UnfinishedRestores unfinishedRestores() {
+    return host.unfinishedRestores();
   }
 
   private static Request embedded(Backup statement, Optional<String> cluster, Cancellation stop) {

@@ -69,6 +69,10 @@ public final class TableProtection {
       if (!LEAVING_DATA.contains(command.getClass())) {
         requireWritable(table, "alter");
       }
+      if (disturbsRestore(command)) {
+        // A code that is retried would hold up the DDL queue, which a cluster's RESTORE needs.
+        table.refuseIfClosedByRestore(ErrorCode.CANNOT_RESTORE_TABLE, "change the parts of");
+      }
       if (command instanceof Alter.ModifySetting modify) {
         checkSettings(modify.settings(), Replication.of(table.create()));
         requireCompactParts(table, modify.settings());
@@ -76,6 +80,18 @@ public final class TableProtection {
         requireSmallPartition(table, drop.partition(), alter.settings());
       }
     }
+  }
+
+  /** A resumed RESTORE adds a dropped partition again, but a merge can hide the gap of one part. */
+  private static boolean disturbsRestore(Alter.Command command) {
+    return command instanceof Alter.AttachPartition
+        || command instanceof Alter.DetachPartition
+        || command instanceof Alter.ReplacePartition
+        || command instanceof Alter.MovePartitionToTable
+        || command instanceof Alter.MovePartitionToShard
+        || (command instanceof Alter.DropPartition drop
+            && !drop.detached()
+            && drop.partition() instanceof PartitionId.Part);
   }
 
   /** With granules of a fixed number of rows all parts are Wide, so thresholds would do nothing. */

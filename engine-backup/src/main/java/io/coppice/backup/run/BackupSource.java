@@ -96,7 +96,7 @@ public interface BackupSource {
       return Map.of();
     }
 
-    /** What is missing from the {@link #systemFiles}, or may be out of date. */
+    /** Says which rows and {@link #systemFiles} may be missing or out of date. */
     default List<String> warnings() {
       return List.of();
     }

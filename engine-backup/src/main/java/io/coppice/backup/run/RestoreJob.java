@@ -14,7 +14,9 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.object.ObjectDisk;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
+import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.TtlFile;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -41,7 +44,7 @@ import java.util.stream.Stream;
  * checking files             the host has staged its parts; one elected replica stages a table's
  * creating tables
  * inserting data to tables
- * finalizing tables          each replica has fetched the parts
+ * finalizing tables          each replica has fetched the parts, and has ended the durable record
  * completed
  * </pre>
  *
@@ -52,6 +55,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   private static final String FINDING = "finding tables in backup";
   private static final String COMPLETED = "completed";
   private static final String BACKUP = "the backup";
+  private static final int MAX_RECORDED_CHARS = 1000;
 
   @Override
   public void runAlone() throws IOException {
@@ -99,6 +103,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   private void restore(Optional<StageSync> sync, RestoreTarget.Staging staging) throws IOException {
     Consumer<String> barrier = stage -> sync.ifPresent(hosts -> hosts.barrier(stage, ""));
     RestorePlan plan;
+    UUID backup;
     Map<TableName, List<RestoreTarget.StagedPart>> staged;
     try (BackupChain chain = open()) {
       operation.totals(chain.filesBelow(""));
@@ -106,6 +111,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         warnOfGaps(chain);
       }
       plan = plan(chain, sync);
+      backup = chain.manifest().uuid();
       if (sync.isPresent()) {
         volunteer(plan, sync.get(), staging);
       }
@@ -114,24 +120,68 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     }
     barrier.accept("checking files");
     operation.cancellation().check();
-    try (Cancellation.Binding finishing = Cancellation.finishing()) {
-      create(plan, staged, barrier);
+    RestoreTarget.Statement statement = recorded(backup, plan, staged.keySet(), sync.isPresent());
+    try (Cancellation.Binding finishing = Cancellation.finishing();
+        RestoreTarget.Progress progress = target.begin(statement)) {
+      create(plan, statement, progress);
+      barrier.accept("creating tables");
+      fill(plan, staged);
+      barrier.accept("inserting data to tables");
+      awaitReplicas(plan);
+      progress.complete();
+      barrier.accept("finalizing tables");
+      progress.cleanUp();
       plan.tables.stream()
           .filter(one -> !one.parts().isEmpty())
           .forEach(one -> staging.forget(one.table()));
     }
   }
 
+  private RestoreTarget.Statement recorded(
+      UUID backup, RestorePlan plan, Set<TableName> filledHere, boolean onCluster) {
+    Backup given = operation.statement();
+    Map<String, Literal> settings = operation.settings().ofHosts(true);
+    settings.remove("id");
+    String text =
+        new Backup(
+                true,
+                given.elements(),
+                given.location().withoutKeys(),
+                given.base().map(BackupLocation::withoutKeys),
+                settings,
+                false,
+                Optional.empty())
+            .text(onCluster ? " ON CLUSTER …" : "");
+    boolean withData = operation.settings().withData();
+    return new RestoreTarget.Statement(
+        Votes.hash(
+            backup
+                + " "
+                + withData
+                + " "
+                + given.elements().stream().map(Backup.Element::text).toList()),
+        given.location().toString(),
+        text.length() > MAX_RECORDED_CHARS ? text.substring(0, MAX_RECORDED_CHARS) + "…" : text,
+        withData,
+        plan.tables.stream().map(one -> one.share(filledHere.contains(one.source()))).toList());
+  }
+
   private void create(
-      RestorePlan plan,
-      Map<TableName, List<RestoreTarget.StagedPart>> staged,
-      Consumer<String> barrier)
+      RestorePlan plan, RestoreTarget.Statement statement, RestoreTarget.Progress progress)
       throws IOException {
     plan.systemSteps.forEach(Runnable::run); // so that no table is there without its policies
     target.copyRestrictions(plan.newNames());
     plan.databases.forEach(target::createDatabase);
-    plan.tables.forEach(one -> target.createTable(one.table().create()));
-    barrier.accept("creating tables");
+    for (RestoreTarget.Share one : statement.tables()) {
+      target.createTable(one.table().create());
+      progress.created(one);
+    }
+    plan.others.forEach(target::keepDefinition);
+    progress.createdAll();
+  }
+
+  private void fill(RestorePlan plan, Map<TableName, List<RestoreTarget.StagedPart>> staged)
+      throws IOException {
     for (RestorePlan.TablePlan one : plan.tables) {
       operation.cancellation().check();
       boolean filling = staged.containsKey(one.source());
@@ -141,23 +191,32 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         target.beginProducers(one.table(), producers.get(), filling);
       }
       if (filling) {
+        requireSkipped(one, staged.get(one.source()));
         target.fill(one.table(), staged.get(one.source()), operation.locations().scratch());
       }
       if (producers.isPresent()) {
         target.restoreProducers(one.table(), producers.get());
       }
     }
-    plan.others.forEach(target::keepDefinition);
-    barrier.accept("inserting data to tables");
+  }
+
+  /** The parts that were not staged because the table had them may have been dropped since. */
+  private void requireSkipped(RestorePlan.TablePlan one, List<RestoreTarget.StagedPart> staged)
+      throws IOException {
+    Set<String> skipped = new HashSet<>(one.partNames());
+    staged.forEach(part -> skipped.remove(part.name().text()));
+    if (!skipped.isEmpty() && !target.added(one.table()).containsAll(skipped)) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "table %s has lost parts of an earlier run meanwhile; run the statement again",
+          one.table().create().name().text());
+    }
+  }
+
+  private void awaitReplicas(RestorePlan plan) {
     for (RestorePlan.TablePlan one : plan.tables) {
       if (one.replicaOf().isPresent() && !one.parts().isEmpty()) {
         target.awaitReplica(one.table().create().name());
-      }
-    }
-    barrier.accept("finalizing tables");
-    for (RestorePlan.TablePlan one : plan.tables) {
-      if (staged.containsKey(one.source())) {
-        target.finish(one.table());
       }
     }
   }

@@ -56,7 +56,19 @@ final class RestorePlan {
       RestoreTarget.Wanted table,
       Optional<String> replicaOf,
       List<Part> parts,
-      Optional<RestoreTarget.Producers> producers) {}
+      Optional<RestoreTarget.Producers> producers) {
+    Set<String> partNames() {
+      return parts.stream().map(part -> part.name().text()).collect(Collectors.toSet());
+    }
+
+    RestoreTarget.Share share(boolean filledHere) {
+      return new RestoreTarget.Share(
+          table,
+          partNames(),
+          producers.filter(one -> one.partitions().isEmpty()).isPresent(),
+          filledHere);
+    }
+  }
 
   /**
    * A part of the backup.

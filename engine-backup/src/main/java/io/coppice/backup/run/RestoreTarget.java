@@ -163,6 +163,45 @@ public interface RestoreTarget {
    */
   default void copyRestrictions(Map<TableName, TableName> names) {}
 
+  /**
+   * A statement as its durable record has it.
+   *
+   * @param id is the same in each run
+   */
+  record Statement(String id, String location, String text, boolean withData, List<Share> tables) {}
+
+  /**
+   * The parts that a statement restores of one table.
+   *
+   * @param parts their names in the backup
+   * @param whole whether the backup has no others
+   * @param filledHere whether this host adds them
+   */
+  record Share(Wanted table, Set<String> parts, boolean whole, boolean filledHere) {}
+
+  /** One run's changes of the durable record. The record outlasts a run that is closed early. */
+  interface Progress extends AutoCloseable {
+    /** Records a table that now exists. */
+    default void created(Share table) throws IOException {}
+
+    /** Records that all tables exist. */
+    default void createdAll() throws IOException {}
+
+    /** Ends the record, once the tables of all hosts have their parts. */
+    default void complete() throws IOException {}
+
+    /** Deletes the receipts of the parts, once no host has the record. */
+    default void cleanUp() throws IOException {}
+
+    @Override
+    default void close() {}
+  }
+
+  /** Checks the tables again, and records a statement before its first change. */
+  default Progress begin(Statement statement) throws IOException {
+    return new Progress() {};
+  }
+
   /** Creates a table unless it exists. */
   void createTable(CreateTable create);
 

@@ -52,6 +52,7 @@ public record SystemCommand(
     RESTORE_REPLICA(Argument.NAME),
     SYNC_REPLICA(Argument.NONE),
     ACKNOWLEDGE_LOST_ROWS(Argument.NAME),
+    ABANDON_RESTORE(Argument.NAME),
     STOP_DISTRIBUTED_SENDS(Argument.NAME),
     START_DISTRIBUTED_SENDS(Argument.NAME),
     FLUSH_DISTRIBUTED(Argument.NAME),

@@ -79,6 +79,8 @@ final class SystemCommands {
       case RESTORE_REPLICA -> command("SYSTEM RESTORE REPLICA", c -> c.replica().restore());
       // With the name that it needs, the parser makes it a SyncReplica.
       case SYNC_REPLICA -> command("SYSTEM SYNC REPLICA", SystemCommands::requireName);
+      case ABANDON_RESTORE ->
+          command("SYSTEM", c -> c.engine.backups().unfinishedRestores().abandon(c.name()));
       case ACKNOWLEDGE_LOST_ROWS ->
           command("SYSTEM", c -> new ReplicaCommands(c.context).acknowledgeLostRows(c.name()));
 

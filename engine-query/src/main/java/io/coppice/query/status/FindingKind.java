@@ -34,6 +34,7 @@ public enum FindingKind {
   SLOW_SPOOLS("slow spools"),
   INCOMPLETE_BACKUPS("incomplete backups"),
   FAILED_BACKUPS("failed backups"),
+  UNFINISHED_RESTORES("unfinished restores"),
   CONFIGURATION("problems with the configuration");
 
   private final String plural;

@@ -10,6 +10,7 @@ import io.coppice.engine.ReplicatedDatabases;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.ViewRefresh;
+import io.coppice.engine.backup.UnfinishedRestores;
 import io.coppice.engine.batch.InsertRefusals;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.ddl.CatchUpGate;
@@ -28,13 +29,17 @@ import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Says what is wrong on one server, each with the next step. Confined to one thread. */
 final class Findings {
@@ -467,6 +472,38 @@ final class Findings {
 
   private static String count(long count, String noun) {
     return count + " " + noun + (count == 1 ? "" : "s");
+  }
+
+  void ofRestores(List<UnfinishedRestores.Status> entries) {
+    entries.stream()
+        .collect(
+            Collectors.groupingBy(
+                one -> one.entry().operation(), TreeMap::new, Collectors.toList()))
+        .values()
+        .forEach(this::ofRestore);
+  }
+
+  private void ofRestore(List<UnfinishedRestores.Status> entries) {
+    UnfinishedRestores.Status first =
+        Collections.min(entries, Comparator.comparing(UnfinishedRestores.Status::state));
+    String problem =
+        "The RESTORE of %s, such as %s, is unfinished, so rows may be missing: %s."
+            .formatted(
+                count(entries.stream().map(one -> one.entry().table()).distinct().count(), "table"),
+                first.table().text(),
+                first.entry().statement());
+    String next = "Run it again, or give it up with SYSTEM ABANDON RESTORE.";
+    add(
+        FindingKind.UNFINISHED_RESTORES,
+        switch (first.state()) {
+          case RUNNING -> Fact.warning(problem, "It is running. Wait for it.");
+          case INTERRUPTED -> Fact.error(problem, next);
+          case ELSEWHERE ->
+              Fact.warning(
+                  problem,
+                  "Replica %s may still be running it. If not: %s"
+                      .formatted(first.entry().replica(), next));
+        });
   }
 
   void ofLastBackup(BackupState last) {

@@ -112,6 +112,7 @@ public final class ServerStatus {
     engine.leavingReplicas().statuses().forEach(findings::ofLeaving);
     engine.asyncInserts().lostRows().forEach(findings::ofLostAsyncInserts);
     spools.addAll(spools(engine, findings));
+    findings.ofRestores(engine.backups().unfinishedRestores().list());
     List<BackupState> backups = engine.backups().list();
     if (!backups.isEmpty()) {
       findings.ofLastBackup(backups.get(backups.size() - 1));

@@ -1,15 +1,52 @@
 package io.coppice.query.system;
 
 import io.coppice.backup.BackupState;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.backup.UnfinishedRestores;
+import io.coppice.engine.store.UnfinishedRestore;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The table backups: a row for each BACKUP and RESTORE that was started here. Stateless. */
 final class BackupsTable {
   private BackupsTable() {}
 
   static List<SystemRow> rows(SystemTables.Asked asked) {
-    return asked.engine().backups().list().stream().map(BackupsTable::row).toList();
+    List<BackupState> started = asked.engine().backups().list();
+    Map<String, BackupState> earlier = new TreeMap<>();
+    for (UnfinishedRestores.Status one : asked.engine().backups().unfinishedRestores().list()) {
+      if (one.state() == UnfinishedRestores.State.INTERRUPTED
+          && started.stream()
+              .noneMatch(
+                  state ->
+                      state.error().isPresent() && state.name().equals(one.entry().location()))) {
+        earlier.putIfAbsent(one.entry().operation(), interrupted(one.entry()));
+      }
+    }
+    return Stream.concat(earlier.values().stream(), started.stream())
+        .map(BackupsTable::row)
+        .toList();
+  }
+
+  /** The state of a RESTORE that only its durable record shows. */
+  private static BackupState interrupted(UnfinishedRestore entry) {
+    return new BackupState(
+        entry.operation(),
+        entry.location(),
+        "",
+        "",
+        BackupState.Status.RESTORE_FAILED,
+        Optional.of(new EngineException(ErrorCode.UNFINISHED, "interrupted: " + entry.statement())),
+        entry.started(),
+        Optional.empty(),
+        BackupState.Totals.NONE,
+        0,
+        0,
+        0);
   }
 
   private static SystemRow row(BackupState state) {

@@ -237,6 +237,8 @@ class BackupStatementsTest {
     assertThatThrownBy(() -> engine.restoreTable(interrupting, name, name, false))
         .hasMessageContaining("has 10 rows");
     assertThat(sql("SELECT min(k) FROM d.t")).isEqualTo("100");
+    assertThat(engine.backups().unfinishedRestores().list()).isEmpty();
+    engine.restoreTable(interrupting, name, name, true); // takes the copies that were kept
   }
 
   private interface Action {

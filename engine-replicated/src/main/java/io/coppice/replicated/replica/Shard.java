@@ -26,6 +26,7 @@ public final class Shard {
   private final EntryTimes times = new EntryTimes(this);
 
   private final LostPartCount lostParts = new LostPartCount();
+  private final RestoresZnode restores = new RestoresZnode();
 
   /** The newest forms among the parts that each server was seen to have. */
   private final Map<String, PartForms> shown = new ConcurrentHashMap<>();
@@ -68,7 +69,12 @@ public final class Shard {
               reads.add(Read.data(paths.replica(name).host()).watched(watch));
               reads.add(Read.data(paths.replica(name).active()).watched(watch));
             }
-            lostParts.update(tenure.session().read(reads));
+            // No watch stays on a znode that is not there yet, so its parent is watched too.
+            reads.add(Read.children(paths.root()).watched(watch));
+            reads.add(RestoresZnode.read(paths).watched(watch));
+            List<Optional<Znode>> nodes = tenure.session().read(reads);
+            lostParts.update(nodes);
+            restores.update(tenure, nodes.get(nodes.size() - 1));
             Map<String, Peer> now = new TreeMap<>();
             tenure.peers().forEach(peer -> now.put(peer.name(), peer));
             List<String> candidates =
@@ -99,6 +105,11 @@ public final class Shard {
   /** The parts that no replica had. */
   public LostPartCount lostParts() {
     return lostParts;
+  }
+
+  /** The RESTORE statements that have not finished with the table. */
+  public RestoresZnode restores() {
+    return restores;
   }
 
   boolean allCurrent() {

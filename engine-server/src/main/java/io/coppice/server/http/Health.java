@@ -5,6 +5,7 @@ import io.coppice.engine.DiskUsage;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
+import io.coppice.engine.backup.UnfinishedRestores;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.ddl.CatchUpGate;
 import io.coppice.engine.storage.DiskConfig;
@@ -48,6 +49,11 @@ final class Health {
                   .orElse("ON CLUSTER"))
           .append(":\thas not caught up.\n");
     }
+    engine.backups().unfinishedRestores().list().stream()
+        .filter(one -> one.state() == UnfinishedRestores.State.INTERRUPTED && one.entry().closed())
+        .map(one -> named.test(one.table()) ? one.table().text() : "A table")
+        .distinct()
+        .forEach(table -> out.append(table).append(":\tits RESTORE was interrupted.\n"));
     for (TableName table : unavailableReplicas(engine)) {
       out.append(named.test(table) ? table.text() : "A replica").append(":\tis not available.\n");
     }

@@ -225,6 +225,9 @@ class BackupFaultsTest {
         }
         cluster.requireRows(rows, when);
         cluster.world.check();
+        cluster.machines.forEach(
+            one ->
+                assertThat(one.engine().backups().unfinishedRestores().list()).as(when).isEmpty());
       }
     }
   }

@@ -58,6 +58,7 @@ public final class EngineBackupHost implements BackupHost {
   private final TableRegistry registry;
   private final ThreadScheduler threads;
   private final KeptParts kept;
+  private final UnfinishedRestores unfinished;
 
   /** Deletes the temporary files of operations that a crash has ended. */
   public EngineBackupHost(Engine engine, EngineResources resources, TableRegistry registry)
@@ -66,6 +67,7 @@ public final class EngineBackupHost implements BackupHost {
     this.resources = resources;
     this.registry = registry;
     this.kept = new KeptParts(resources);
+    this.unfinished = new UnfinishedRestores(resources, registry, kept);
     this.threads =
         new ThreadScheduler(
             time(),
@@ -162,7 +164,11 @@ public final class EngineBackupHost implements BackupHost {
       throw new EngineException(
           ErrorCode.READONLY, "can't restore: the engine was opened read-only");
     }
-    return new TableRestores(engine, resources, registry, kept);
+    return new TableRestores(engine, resources, registry, kept, unfinished);
+  }
+
+  public UnfinishedRestores unfinishedRestores() {
+    return unfinished;
   }
 
   @Override

@@ -22,6 +22,7 @@ import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.Tables;
@@ -42,6 +43,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -112,10 +114,15 @@ record TableBackups(
             .map(Table::storage)
             .toList();
     Map<ReplicatedStorage, Integer> synced = new LinkedHashMap<>();
+    // A RESTORE may end or begin while the replicas catch up, so it is looked for before and after.
+    Set<TableName> restoring = new LinkedHashSet<>();
     for (AbstractMergeTreeStorage table : withData ? tables : List.<AbstractMergeTreeStorage>of()) {
       try {
         if (replicaWait.isPresent() && table instanceof ReplicatedStorage replica) {
           synced.put(replica, partitionVersion(replica));
+          if (!table.state().restores().current().isEmpty()) {
+            restoring.add(table.name());
+          }
           ReplicaWaits.sync(replica.protocol(), replicaWait.get());
         }
         table.writePatches();
@@ -133,7 +140,15 @@ record TableBackups(
           .forEach(replica -> positions.add(replica, replicaWait.orElseThrow()));
       Taken taken = new Taken(elements, replicaWait.map(any -> synced), positions);
       try {
+        restoring.addAll(beingRestored(elements, withData ? tables : List.of()));
         registry.lock().reading(() -> taken.take(withData));
+        restoring.addAll(beingRestored(elements, withData ? tables : List.of()));
+        restoring.forEach(
+            name ->
+                taken.warnings.add(
+                    "the RESTORE of table "
+                        + name.text()
+                        + " is unfinished, so the backup may lack its rows"));
         taken.unsynced = taken.unsynced.or(positions::obstacle);
         return taken;
       } catch (IOException | RuntimeException e) {
@@ -141,6 +156,32 @@ record TableBackups(
         throw e;
       }
     }
+  }
+
+  /** The selected tables that a RESTORE has yet to create or to fill. */
+  private List<TableName> beingRestored(
+      List<Backup.Element> elements, List<AbstractMergeTreeStorage> tables) {
+    List<TableName> names = new ArrayList<>();
+    for (UnfinishedRestore entry : resources.creatingRestores().known()) {
+      if (elements.stream().anyMatch(element -> selects(element, entry.table()))
+          || tables.stream().anyMatch(table -> table.uuid().equals(entry.uuid()))) {
+        names.add(entry.table());
+      }
+    }
+    tables.stream()
+        .filter(table -> !table.state().restores().known().isEmpty())
+        .forEach(table -> names.add(table.name()));
+    return names;
+  }
+
+  private static boolean selects(Backup.Element element, TableName table) {
+    String database = table.database().orElseThrow();
+    if (element instanceof Backup.OfAll all) {
+      return !all.exceptDatabases().contains(database) && !all.exceptTables().contains(table);
+    }
+    return element instanceof Backup.OfDatabase one
+        && one.name().equals(database)
+        && one.exceptTables().stream().noneMatch(name -> name.in(database).equals(table));
   }
 
   /** A replica of a database that is behind would leave out tables that the others have. */

@@ -42,9 +42,12 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.protocol.Progress;
+import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +61,11 @@ import java.util.stream.LongStream;
 
 /** Creates and fills the tables of a RESTORE. Thread-safe. */
 record TableRestores(
-    Engine engine, EngineResources resources, TableRegistry registry, KeptParts kept)
+    Engine engine,
+    EngineResources resources,
+    TableRegistry registry,
+    KeptParts kept,
+    UnfinishedRestores unfinished)
     implements RestoreTarget {
   private static final int CREATE_ATTEMPTS = 5;
 
@@ -153,8 +160,8 @@ record TableRestores(
       if (storage.table().isPresent()) {
         AbstractMergeTreeStorage table = AbstractMergeTreeStorage.of(storage);
         table.state().refuseIfReadOnly("restore");
-        if (wanted.mustBeEmpty() && !table.restored(wanted.key()).any()) {
-          requireEmpty(table);
+        if (wanted.mustBeEmpty()) {
+          requireFillable(table, wanted);
         }
       }
       return replicated(create.name()).map(one -> place(one.state().entry()).id());
@@ -223,6 +230,38 @@ record TableRestores(
         inBackup.named(false, inBackup.name(), Optional.empty()).text());
   }
 
+  /** Refuses a table with other rows, or whose parts of an earlier run were changed since. */
+  static void requireFillable(AbstractMergeTreeStorage table, Wanted wanted) throws IOException {
+    Collection<PartName> added = table.restored(wanted.key()).added().values();
+    if (added.isEmpty() && wanted.mustBeEmpty()) {
+      requireEmpty(table);
+    }
+    if (added.stream().anyMatch(mutated(table))) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "table %s has rows of an interrupted RESTORE of this backup, and was mutated since. TRUNCATE it, restore AS another table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
+          table.name().text(),
+          table.name().text());
+    }
+  }
+
+  /** Tells the parts that a mutation or a patch has changed or will change. */
+  private static Predicate<PartName> mutated(AbstractMergeTreeStorage table) {
+    VirtualParts pending =
+        VirtualParts.of(
+            table.mutations().stream().flatMap(one -> one.toDo().stream()).distinct().toList());
+    List<PartName> names = table.state().partSet().active().stream().map(Part::name).toList();
+    Set<String> patched =
+        names.stream()
+            .flatMap(name -> name.patchedPartition().stream())
+            .collect(Collectors.toSet());
+    VirtualParts active = VirtualParts.of(names);
+    return part ->
+        pending.holding(part).isPresent()
+            || patched.contains(part.partition())
+            || active.holding(part).filter(now -> now.mutation() > part.maxBlock()).isPresent();
+  }
+
   private static void requireEmpty(AbstractMergeTreeStorage storage) throws IOException {
     TableState table = storage.state();
     try (PartSnapshot snapshot = table.completeSnapshot()) {
@@ -252,7 +291,12 @@ record TableRestores(
     return new RestoreStaging(this, resources, own, kept);
   }
 
-  private Optional<Table> existing(Wanted wanted) {
+  @Override
+  public Progress begin(RestoreTarget.Statement statement) throws IOException {
+    return RestoreProgress.begin(this, statement);
+  }
+
+  Optional<Table> existing(Wanted wanted) {
     return find(wanted.create().name()).map(Tables::holder).flatMap(Storage::table);
   }
 
@@ -359,7 +403,9 @@ record TableRestores(
   @Override
   public Set<String> added(Wanted wanted) throws IOException {
     Optional<Table> table = existing(wanted);
-    return table.isPresent() ? table.get().storage().restored(wanted.key()).added() : Set.of();
+    return table.isPresent()
+        ? table.get().storage().restored(wanted.key()).added().keySet()
+        : Set.of();
   }
 
   @Override
@@ -374,6 +420,9 @@ record TableRestores(
       throws IOException {
     TableState table = storage.state();
     table.refuseIfReadOnly("restore");
+    if (wanted.mustBeEmpty()) {
+      requireFillable(storage, wanted); // while a refusal still leaves the staged parts
+    }
     table.using(
         () -> {
           Map<PartName, String> ready = new LinkedHashMap<>();
@@ -390,7 +439,6 @@ record TableRestores(
                 .restored(wanted.key())
                 .add(
                     ready,
-                    scratch,
                     resuming -> {
                       requireAlike(table.create(), wanted.create());
                       if (wanted.mustBeEmpty() && !resuming) {

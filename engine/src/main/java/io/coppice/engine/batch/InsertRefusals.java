@@ -31,7 +31,8 @@ public final class InsertRefusals {
     }
     try {
       if (table instanceof AbstractMergeTreeStorage mergeTree
-          && !TableProtection.readOnly(mergeTree.state())) {
+          && !TableProtection.readOnly(mergeTree.state())
+          && !mergeTree.state().isClosedByRestore()) {
         mergeTree.state().using(mergeTree.inserts()::probe);
       }
       Optional<TableName> target = route.version().target();

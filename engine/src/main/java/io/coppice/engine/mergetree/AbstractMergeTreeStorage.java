@@ -30,7 +30,6 @@ import io.coppice.engine.table.AlterSteps;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.PartLog;
 import io.coppice.engine.table.PartitionCommands;
-import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.SnapshotReader;
 import io.coppice.engine.table.TableCleaner;
@@ -345,7 +344,6 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     try {
       if (table.partSet().active().isEmpty()) {
         Cleanup.run("delete finished mutations", table.mutations()::forgetAll);
-        Cleanup.run("delete the receipts of restores", () -> RestoreReceipts.forgetAll(table));
       }
     } finally {
       table.commits().writeLock().unlock();
@@ -557,6 +555,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     PartitionCommands.refuseAll(move.partition(), "MOVE");
     AbstractMergeTreeStorage to = AbstractMergeTreeStorage.of(context.tables().storage(move.to()));
     to.table.refuseIfReadOnly("move a partition to");
+    to.table.refuseIfClosedByRestore(ErrorCode.CANNOT_RESTORE_TABLE, "move a partition to");
     if (!kind.isInstance(to)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,

@@ -83,6 +83,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     if (!table.readOnly()) {
       // The power failed between the record and its part, or the part was dropped.
       localInserts.forgetDropped();
+      RestoreReceipts.reserveBlocks(table);
     }
   }
 

@@ -492,6 +492,7 @@ final class ReplicaStore implements LocalTable {
   @Override
   public void requireWritable() {
     TableProtection.requireWritable(table, "move a partition to");
+    table.refuseIfClosedByRestore(ErrorCode.CANNOT_RESTORE_TABLE, "move a partition to");
   }
 
   @Override

@@ -205,10 +205,14 @@ public final class ReplicatedPartitions {
   }
 
   /** Commits a part that lies in a directory of the table, unless its id exists. */
-  void adopt(PartName old, String directory, String id) throws IOException {
+  void adopt(PartName old, String directory, String id, int schemaVersion) throws IOException {
     PartName like =
         new PartName(old.partition(), 0, 0, PartitionCommands.attachedLevel(table, old));
     NewPart part = taken(directory, like, false);
+    if (store.history().version() != schemaVersion) {
+      throw replica.error(
+          ErrorCode.CANNOT_RESTORE_TABLE, "it was altered during its RESTORE, which is unfinished");
+    }
     new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
         .run(
             List.of(

@@ -22,6 +22,7 @@ import io.coppice.engine.insert.InsertGroups;
 import io.coppice.engine.insert.PartitionDedupIds;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.PartFileRules;
@@ -236,6 +237,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   @Override
   public TableDefinition forWriting(TableDefinition definition) {
     return store.forWriting(definition);
+  }
+
+  @Override
+  public Optional<RestoreList> sharedRestores() {
+    return Optional.of(new SharedRestoreList(protocol));
   }
 
   @Override

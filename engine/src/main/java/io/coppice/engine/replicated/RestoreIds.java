@@ -1,6 +1,5 @@
 package io.coppice.engine.replicated;
 
-import io.coppice.backup.io.Scratch;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.coordination.Coordinator;
@@ -9,6 +8,7 @@ import io.coppice.coordination.Znode;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -30,7 +30,7 @@ public record RestoreIds(
   private static final String ALL = "coppice_restores_v1";
 
   private static String directory(TablePaths paths, String key) {
-    return paths.of(ALL + "/" + key);
+    return paths.of(key.isEmpty() ? ALL : ALL + "/" + key);
   }
 
   /** Whether a restore has begun to fill the table at a path, and has not finished. */
@@ -42,8 +42,8 @@ public record RestoreIds(
     return directory(protocol.tenures().replica().paths(), key);
   }
 
-  /** Whether the table has each recorded part, by its name in the backup. */
-  private Map<String, Boolean> recorded() {
+  /** The new name of each recorded part, by its name in the backup; empty if the table lacks it. */
+  private Map<String, Optional<PartName>> recorded() {
     Map<String, Znode> ids =
         ReplicaWaits.ask(
             protocol,
@@ -54,41 +54,42 @@ public record RestoreIds(
     // After the ids were read, so that this replica has their parts.
     ReplicaWaits.sync(protocol, ReplicaWaits.FETCH_LIMIT);
     Predicate<String> present = RestoredParts.present(table);
-    Map<String, Boolean> recorded = new TreeMap<>();
-    ids.forEach((part, node) -> recorded.put(part, present.test(node.text())));
+    Map<String, Optional<PartName>> recorded = new TreeMap<>();
+    ids.forEach(
+        (part, node) ->
+            recorded.put(part, Optional.of(node.text()).filter(present).map(PartName::parse)));
     return recorded;
   }
 
   @Override
-  public boolean any() {
-    return recorded().containsValue(true);
+  public Map<String, PartName> added() {
+    Map<String, PartName> added = new TreeMap<>();
+    recorded().forEach((part, name) -> name.ifPresent(one -> added.put(part, one)));
+    return added;
   }
 
   @Override
-  public Set<String> added() {
-    Map<String, Boolean> recorded = recorded();
-    recorded.values().removeIf(present -> !present);
-    return recorded.keySet();
-  }
-
-  @Override
-  public void add(Map<PartName, String> parts, Scratch scratch, Admission admission)
-      throws IOException {
-    Map<String, Boolean> recorded = recorded();
-    admission.check(recorded.containsValue(true));
+  public void add(Map<PartName, String> parts, Admission admission) throws IOException {
+    Map<String, Optional<PartName>> recorded = recorded();
+    SchemaHistory admitted = table.present().history().orElseThrow();
+    admission.check(recorded.values().stream().anyMatch(Optional::isPresent));
     List<Op> ops = new ArrayList<>();
     ops.add(Op.create(DiskPath.parent(directory()), ""));
     ops.add(Op.create(directory(), ""));
     recorded.forEach(
-        (part, present) -> {
-          if (!present) {
+        (part, name) -> {
+          if (name.isEmpty()) {
             ops.add(Op.delete(directory() + "/" + part));
           }
         });
     change(ops);
     for (Map.Entry<PartName, String> part : parts.entrySet()) {
       Cancellation.current().check();
-      partitions.adopt(part.getKey(), part.getValue(), ALL + "/" + key + "/" + part.getKey());
+      partitions.adopt(
+          part.getKey(),
+          part.getValue(),
+          ALL + "/" + key + "/" + part.getKey(),
+          admitted.version());
     }
   }
 

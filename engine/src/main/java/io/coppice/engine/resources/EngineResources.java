@@ -19,6 +19,8 @@ import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.DirectoryLock;
 import io.coppice.engine.runtime.WorkerPool;
+import io.coppice.engine.store.RestoreFile;
+import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.scan.ConditionCache;
@@ -55,6 +57,7 @@ public final class EngineResources {
   private final Disk disk;
   private final Disks disks;
   private final DiskSpace space;
+  private final RestoreList creatingRestores;
   private final ViewCommitGate viewCommits;
   private final VersionStore versions = new VersionStore();
   private final AtomicLong temporaries = new AtomicLong();
@@ -116,7 +119,15 @@ public final class EngineResources {
       directoryLock = Optional.empty();
     }
 
-    disks = openDisks();
+    try {
+      creatingRestores = new RestoreFile(disk);
+      disks = new Disks(config.storage(), config.disk(), config.readOnly(), config.time());
+    } catch (IOException | RuntimeException e) {
+      if (directoryLock.isPresent()) {
+        directoryLock.get().close();
+      }
+      throw e;
+    }
     space = new DiskSpace(disk, config);
     viewCommits = new ViewCommitGate(config.time());
     BufferPool.Pooled pooled = BufferPool.allocator(config.memoryBytes());
@@ -161,17 +172,6 @@ public final class EngineResources {
     Heap.add(columns);
   }
 
-  private Disks openDisks() throws IOException {
-    try {
-      return new Disks(config.storage(), config.disk(), config.readOnly(), config.time());
-    } catch (IOException | RuntimeException e) {
-      if (directoryLock.isPresent()) {
-        directoryLock.get().close();
-      }
-      throw e;
-    }
-  }
-
   private static Thread thread(Runnable task, String name) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
@@ -199,6 +199,11 @@ public final class EngineResources {
   /** A number for the scratch directory of a backup or restore. */
   public long nextScratch() {
     return scratches.incrementAndGet();
+  }
+
+  /** The entries of the restores that have not yet created all their tables. */
+  public RestoreList creatingRestores() {
+    return creatingRestores;
   }
 
   public ViewCommitGate viewCommits() {

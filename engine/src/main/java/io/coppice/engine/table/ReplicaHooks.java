@@ -1,9 +1,11 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.store.RestoreList;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The calls that readers and writers of parts make to a replica. The defaults suit a table without
@@ -23,6 +25,11 @@ public interface ReplicaHooks {
   /** Whether an unfinished SYSTEM RESTORE REPLICA has taken rows out. */
   default boolean restoring() {
     return false;
+  }
+
+  /** The unfinished RESTORE statements, if all replicas share their list. */
+  default Optional<RestoreList> sharedRestores() {
+    return Optional.empty();
   }
 
   /** DROP DETACHED, if the detached parts belong to all replicas; false if they do not. */

@@ -1,6 +1,5 @@
 package io.coppice.engine.table;
 
-import io.coppice.backup.io.Scratch;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -9,7 +8,7 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +36,8 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
   }
 
   @Override
-  public Set<String> added() throws IOException {
-    Set<String> added = new HashSet<>();
+  public Map<String, PartName> added() throws IOException {
+    Map<String, PartName> added = new HashMap<>();
     for (String file : files(table, PREFIX + key)) {
       List<String> lines =
           ByteText.of(table.directory().readAll(file, LIMIT_BYTES)).lines().toList();
@@ -54,22 +53,16 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
           .skip(1)
           .map(line -> line.split(" ", 2))
           .filter(names -> present.test(names[1]))
-          .forEach(names -> added.add(names[0]));
+          .forEach(names -> added.put(names[0], PartName.parse(names[1])));
     }
     return added;
   }
 
   @Override
-  public boolean any() throws IOException {
-    return !added().isEmpty();
-  }
-
-  @Override
-  public void add(Map<PartName, String> parts, Scratch scratch, Admission admission)
-      throws IOException {
+  public void add(Map<PartName, String> parts, Admission admission) throws IOException {
     table.exclusively(
         () -> {
-          Set<String> added = added();
+          Set<String> added = added().keySet();
           admission.check(!added.isEmpty());
           Map<PartName, String> missing = new LinkedHashMap<>(parts);
           missing.keySet().removeIf(part -> added.contains(part.text()));
@@ -88,18 +81,19 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
 
   @Override
   public void forget() throws IOException {
-    delete(table, PREFIX + key);
-  }
-
-  /** Deletes the receipts of a table that has no parts. */
-  public static void forgetAll(TableState table) throws IOException {
-    delete(table, PREFIX);
-  }
-
-  private static void delete(TableState table, String prefix) throws IOException {
-    for (String file : files(table, prefix)) {
+    for (String file : files(table, PREFIX + key)) {
       table.directory().delete(file);
       Cleanup.run("sync the deletion of " + file, () -> table.directory().syncDirectory(""));
+    }
+  }
+
+  /** Keeps new parts from getting the name of a dropped part that has a receipt. */
+  public static void reserveBlocks(TableState table) throws IOException {
+    for (String file : files(table, PREFIX)) {
+      ByteText.of(table.directory().readAll(file, LIMIT_BYTES))
+          .lines()
+          .flatMap(line -> PartName.tryParse(line.substring(line.indexOf(' ') + 1)).stream())
+          .forEach(part -> table.skipBlocksUpTo(part.maxBlock()));
     }
   }
 }

@@ -1,12 +1,10 @@
 package io.coppice.engine.table;
 
-import io.coppice.backup.io.Scratch;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -20,22 +18,19 @@ public interface RestoredParts {
     void check(boolean resuming) throws IOException;
   }
 
-  /** Whether the table has parts of an earlier run. */
-  boolean any() throws IOException;
-
-  /** The names in the backup of the parts that an earlier run has added, and that the table has. */
-  default Set<String> added() throws IOException {
-    return Set.of();
-  }
+  /**
+   * The parts of earlier runs that the table has: the names that they got, by those in the backup.
+   */
+  Map<String, PartName> added() throws IOException;
 
   /**
    * Adds the parts that no earlier run has added.
    *
    * @param parts directories of the table, by the parts' names in the backup, in order
    */
-  void add(Map<PartName, String> parts, Scratch scratch, Admission admission) throws IOException;
+  void add(Map<PartName, String> parts, Admission admission) throws IOException;
 
-  /** Deletes the record. */
+  /** Deletes the receipts; those of all backups if the key is empty. */
   void forget() throws IOException;
 
   /** Tells whether the table still has the rows of a part that it got. */
@@ -44,6 +39,7 @@ public interface RestoredParts {
         VirtualParts.of(
             table.partSet().active().stream()
                 .filter(part -> !part.ofDrop())
+                .filter(part -> part.loaded().filter(one -> one.rowCount() == 0).isEmpty())
                 .map(Part::name)
                 .toList());
     return name -> PartName.tryParse(name).flatMap(active::holding).isPresent();

@@ -19,6 +19,9 @@ import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.store.ReplicaSchema;
+import io.coppice.engine.store.RestoreFile;
+import io.coppice.engine.store.RestoreList;
+import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
@@ -67,6 +70,7 @@ public final class TableState {
   private final PartSet parts;
   private final LinkedFiles linkedFiles;
   private final Mutations mutations;
+  private final RestoreList ownRestores;
   private final TablePublisher publisher;
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
@@ -197,6 +201,7 @@ public final class TableState {
     this.linkedFiles = new LinkedFiles(parts, disks, config.time());
     this.mutations =
         Mutations.read(directory, (command, part) -> concerns(command, part, definition()));
+    this.ownRestores = new RestoreFile(directory);
     lastBlock.set(mutations.last());
     for (Part part : parts.parts()) {
       long block = Math.max(part.name().maxBlock(), part.name().mutation());
@@ -482,6 +487,33 @@ public final class TableState {
             name().text(),
             source);
       }
+    }
+  }
+
+  /** The RESTORE statements that have not finished with this table. */
+  public RestoreList restores() {
+    return hooks.sharedRestores().orElse(ownRestores);
+  }
+
+  /** Whether the table takes only the rows of an unfinished RESTORE. */
+  public boolean isClosedByRestore() {
+    // An entry is in the table's list before it leaves that of the engine.
+    for (UnfinishedRestore entry : resources.creatingRestores().known()) {
+      if (entry.closed() && entry.uuid().equals(uuid())) {
+        return true;
+      }
+    }
+    List<UnfinishedRestore> own = restores().known();
+    return !own.isEmpty() && own.stream().anyMatch(UnfinishedRestore::closed);
+  }
+
+  public void refuseIfClosedByRestore(ErrorCode code, String what) {
+    if (isClosedByRestore()) {
+      throw EngineException.of(
+          code,
+          "can't %s %s: its RESTORE is unfinished. Wait for it, run it again, or give it up with SYSTEM ABANDON RESTORE; system.coppice_status has the statement",
+          what,
+          name().text());
     }
   }
 

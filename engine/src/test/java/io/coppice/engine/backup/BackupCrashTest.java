@@ -65,6 +65,7 @@ class BackupCrashTest {
     assertThat(engine.tables().stream().map(Table::rowCount))
         .as("point %d", point)
         .containsExactly(3L, 3L);
+    assertThat(engine.backups().unfinishedRestores().list()).as("point %d", point).isEmpty();
   }
 
   private static boolean isBackup(BackupLocation location, Disk disk, int point)
@@ -140,6 +141,11 @@ class BackupCrashTest {
           requireRestored(engine, point);
           assertThat(resumed).as("restores that found one table filled").isPositive();
           return;
+        }
+        if (!rows.isEmpty() && !rows.equals(List.of(3L, 3L))) {
+          assertThat(engine.backups().unfinishedRestores().list())
+              .as("point %d", point)
+              .isNotEmpty();
         }
         resumed += rows.equals(List.of(3L, 0L)) ? 1 : 0;
         try {

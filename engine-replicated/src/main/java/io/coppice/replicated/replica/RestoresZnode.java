@@ -1,0 +1,58 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * The znode {@code coppice_unfinished_restores} of a table, whose text the engine defines. It is
+ * never deleted, so its version orders the answers of concurrent reads. Thread-safe.
+ */
+public final class RestoresZnode {
+  private static final String NAME = "coppice_unfinished_restores";
+
+  private volatile Optional<Seen> seen = Optional.empty();
+
+  private record Seen(Tenure tenure, int version, String text) {}
+
+  /** The text as it was read last. It makes no request. */
+  public String text() {
+    return seen.map(Seen::text).orElse("");
+  }
+
+  static Read read(TablePaths paths) {
+    return Read.data(paths.of(NAME));
+  }
+
+  synchronized void update(Tenure tenure, Optional<Znode> node) {
+    int version = node.map(Znode::version).orElse(-1);
+    if (seen.filter(last -> last.tenure().equals(tenure) && last.version() > version).isEmpty()) {
+      seen = Optional.of(new Seen(tenure, version, Znodes.text(node)));
+    }
+  }
+
+  /** Applies an idempotent edit to the current text, and returns the result. */
+  public String edit(Tenure tenure, UnaryOperator<String> edit) {
+    String path = tenure.paths().of(NAME);
+    tenure.session().sync();
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      Optional<Znode> node = tenure.session().get(path);
+      update(tenure, node);
+      String text = edit.apply(Znodes.text(node));
+      if (text.equals(Znodes.text(node))) {
+        return text;
+      }
+      Op write =
+          node.map(old -> Op.set(path, text, old.version())).orElseGet(() -> Op.create(path, text));
+      if (tenure.multi(List.of(write)) instanceof MultiResult.Committed) {
+        update(tenure, tenure.session().get(path));
+        return text;
+      }
+    }
+    throw Znodes.overtaken("change " + path);
+  }
+}

@@ -1,0 +1,273 @@
+package io.coppice.simulation.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.Table;
+import io.coppice.query.status.FindingKind;
+import io.coppice.query.status.ServerStatus;
+import io.coppice.simulation.SimReplica;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A RESTORE of the plain tables a and c and the replicated b, which is interrupted within b. */
+class UnfinishedRestoreTest {
+  private static final String FROM = " FROM Disk('b', 'one')";
+  private static final String RESTORE = "RESTORE DATABASE d" + FROM;
+  private static final String COUNTS =
+      "SELECT (SELECT count() FROM d.a), (SELECT count() FROM d.b), (SELECT count() FROM d.c)";
+
+  private final BackupWorld cluster =
+      new BackupWorld(Seeds.seed(), new SimDisk(0), session -> session, 2);
+  private final SimReplica first = cluster.first();
+  private final SimReplica last = cluster.last();
+
+  @BeforeEach
+  void backUpAndDrop() {
+    first.sql("CREATE DATABASE d");
+    first.sql(
+        "CREATE TABLE d.a (k Int64) ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+    first.sql(
+        "CREATE TABLE d.b (k Int64) ENGINE = ReplicatedMergeTree('/b', '{replica}') PARTITION BY k ORDER BY k");
+    first.sql("CREATE TABLE d.c AS d.a");
+    Stream.of("a", "b", "c")
+        .forEach(table -> first.sql("INSERT INTO d." + table + " SELECT * FROM numbers(6)"));
+    first.sql("BACKUP DATABASE d TO Disk('b', 'one')");
+    first.sql("DROP DATABASE d SYNC");
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  private static String refused(ErrorCode code, SimReplica machine, String statement) {
+    EngineException e =
+        Assertions.assertThrows(EngineException.class, () -> machine.sql(statement));
+    assertThat(e.code()).as(e.getMessage()).isEqualTo(code);
+    return e.getMessage();
+  }
+
+  private static boolean addsThirdPart(List<Op> ops) {
+    return ops.stream().anyMatch(op -> op.path().contains("/parts/2_"));
+  }
+
+  private void interrupt(String statement, Predicate<List<Op>> after) {
+    boolean[] struck = {false};
+    for (SimReplica machine : cluster.machines) {
+      machine
+          .ensemble()
+          .afterNext(
+              after,
+              () -> {
+                if (!struck[0]) {
+                  struck[0] = true;
+                  machine.disk().crash();
+                }
+              });
+    }
+    Assertions.assertThrows(EngineException.class, () -> first.sql(statement));
+    cluster.restart();
+    cluster.requireQuiet(statement);
+    cluster.world.settle();
+  }
+
+  private void interrupt() {
+    interrupt(RESTORE, UnfinishedRestoreTest::addsThirdPart);
+    assertThat(first.sql(COUNTS)).containsExactly("6\t3\t0");
+  }
+
+  private static List<String> findings(SimReplica machine) {
+    return machine
+        .call(Duration.ofMinutes(1), ServerStatus::findings)
+        .get(FindingKind.UNFINISHED_RESTORES)
+        .stream()
+        .map(fact -> fact.fields().get("severity"))
+        .toList();
+  }
+
+  private void requireEnded(String counts) {
+    cluster.world.settle();
+    assertThat(first.sql(COUNTS)).containsExactly(counts);
+    cluster.machines.forEach(machine -> assertThat(findings(machine)).isEmpty());
+    Stream.of("a", "b", "c").forEach(table -> first.sql("INSERT INTO d." + table + " VALUES (9)"));
+    assertThat(first.sql("BACKUP ALL TO Disk('b', 'end')").get(0)).endsWith("BACKUP_CREATED");
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theStatusInsertsAndBackupsOfAllReplicasSeeIt(boolean onCluster) {
+    String statement = onCluster ? BackupWorld.RESTORE : RESTORE;
+    last.sql(RESTORE + " SETTINGS structure_only = 1");
+    interrupt(statement, UnfinishedRestoreTest::addsThirdPart);
+    assertThat(findings(first)).containsExactly("error");
+    assertThat(findings(last)).containsExactly(onCluster ? "error" : "warning");
+    assertThat(first.sql("SELECT count() FROM system.backups WHERE status = 'RESTORE_FAILED'"))
+        .containsExactly("1");
+    for (SimReplica machine : cluster.machines) {
+      refused(ErrorCode.TABLE_IS_READ_ONLY, machine, "INSERT INTO d.b VALUES (9)");
+      refused(ErrorCode.CANNOT_RESTORE_TABLE, machine, "ALTER TABLE d.b DETACH PARTITION 0");
+      assertThat(machine.sql("BACKUP ALL TO Disk('b', '" + machine + "')").get(0))
+          .contains("RESTORE of table d.b is unfinished");
+    }
+    first.sql(statement);
+    requireEnded("6\t6\t6");
+  }
+
+  @Test
+  void itIsSeenBeforeItsTablesExist() {
+    interrupt(RESTORE, SimEnsemble.touching("/b/replicas"));
+    assertThat(findings(first)).containsExactly("error");
+    assertThat(first.sql("BACKUP DATABASE d TO Disk('b', 'two')").get(0))
+        .contains("d.c is unfinished");
+    first.sql("RESTORE TABLE d.c" + FROM);
+    first.sql(RESTORE);
+    requireEnded("6\t6\t6");
+  }
+
+  /** Release c3a5bef4 leaves the same receipts, and no record. */
+  private void forgetTheRecord() {
+    first.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          for (Table table : engine.tables()) {
+            table.storage().state().restores().edit(List::clear);
+          }
+          return engine;
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "d.b PARTITION 5, false",
+    "d.b PARTITION 1, false",
+    "d.b, false",
+    "d.c, false",
+    "d.b PARTITION 5, true"
+  })
+  void anUrgentRestoreComesBetween(String urgent, boolean released) {
+    interrupt();
+    if (released) {
+      forgetTheRecord();
+    }
+    first.sql("RESTORE TABLE " + urgent + FROM);
+    assertThat(findings(first).isEmpty()).isEqualTo(released);
+    first.sql(RESTORE);
+    requireEnded("6\t6\t6");
+    assertThat(cluster.world.keeper().paths())
+        .noneMatch(path -> path.contains("coppice_restores_v1/"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "d.a, DELETE FROM %s WHERE k > 0, false",
+    "d.a, DELETE FROM %s WHERE k > 0, true",
+    "d.a, DELETE FROM %s WHERE k > 0 SETTINGS lightweight_delete_mode = 'lightweight_update_force', false",
+    "d.a, ALTER TABLE %s DELETE WHERE k > 0 SETTINGS mutations_sync = 0, false",
+    "d.b, DELETE FROM %s WHERE k > 0, false"
+  })
+  void aMutatedPartIsNotTakenForTheRestoredOne(String table, String mutation, boolean released) {
+    interrupt();
+    if (released) {
+      forgetTheRecord();
+    }
+    first.sql(mutation.formatted(table));
+    for (String statement : List.of(RESTORE, "RESTORE TABLE " + table + FROM)) {
+      refused(ErrorCode.CANNOT_RESTORE_TABLE, first, statement);
+      refused(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          first,
+          statement + " SETTINGS allow_non_empty_tables = 1");
+    }
+    first.sql("TRUNCATE TABLE " + table);
+    first.sql(RESTORE);
+    requireEnded("6\t6\t6");
+  }
+
+  @Test
+  void aNewPartIsNotTakenForADroppedOne() {
+    interrupt();
+    forgetTheRecord();
+    first.sql("ALTER TABLE d.a DROP PARTITION ALL");
+    first.stop();
+    cluster.restart();
+    first.sql("INSERT INTO d.a VALUES (9)");
+    first.sql("OPTIMIZE TABLE d.a FINAL");
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE);
+  }
+
+  @Test
+  void whileItRunsItsTablesTakeNoRows() {
+    first
+        .ensemble()
+        .afterNext(
+            UnfinishedRestoreTest::addsThirdPart,
+            () -> {
+              refused(ErrorCode.TABLE_IS_READ_ONLY, first, "INSERT INTO d.c VALUES (9)");
+              refused(ErrorCode.CONCURRENT_ACCESS_NOT_SUPPORTED, first, "SYSTEM ABANDON RESTORE");
+              assertThat(findings(first)).containsExactly("warning");
+            });
+    first.sql(RESTORE);
+    requireEnded("6\t6\t6");
+  }
+
+  @Test
+  void anAlterStopsIt() {
+    first
+        .ensemble()
+        .afterNext(
+            UnfinishedRestoreTest::addsThirdPart,
+            () -> first.sql("ALTER TABLE d.b ADD COLUMN v Int8"));
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE)).contains("was altered");
+  }
+
+  @Test
+  void aTableThatIsAddedToStaysInUse() {
+    first.sql(RESTORE + " SETTINGS structure_only = 1");
+    String adding = RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    interrupt(adding, UnfinishedRestoreTest::addsThirdPart);
+    first.sql("INSERT INTO d.b VALUES (7), (8)");
+    first.sql("DELETE FROM d.b WHERE k = 7");
+    first.sql(adding);
+    requireEnded("6\t7\t6");
+  }
+
+  @Test
+  void itIsGivenUpForATableOrForAll() throws IOException {
+    interrupt();
+    first.sql("RENAME TABLE d.c TO d.x");
+    refused(ErrorCode.TABLE_IS_READ_ONLY, first, "INSERT INTO d.x VALUES (7)");
+    first.sql("SYSTEM ABANDON RESTORE d.x");
+    first.sql("INSERT INTO d.x VALUES (7)");
+    first.sql("RENAME TABLE d.x TO d.c");
+    assertThat(findings(first)).hasSize(1);
+    first.sql("SYSTEM ABANDON RESTORE ON CLUSTER grid");
+    assertThat(first.disk().list("tmp")).isEmpty();
+    first.crash();
+    cluster.restart();
+    requireEnded("6\t3\t1");
+  }
+
+  @Test
+  void itEndsWithItsTables() {
+    interrupt();
+    first.sql("DROP DATABASE d");
+    assertThat(findings(first)).isEmpty();
+  }
+}

@@ -1,0 +1,199 @@
+package io.coppice.engine.backup;
+
+import io.coppice.backup.run.RestoreTarget;
+import io.coppice.engine.Storage;
+import io.coppice.engine.Table;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.store.RestoreList;
+import io.coppice.engine.store.UnfinishedRestore;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * Keeps the durable record of one RESTORE, which has an entry for each table. The entries begin in
+ * the engine's list, and move to the lists of the tables once those exist. There they follow a
+ * RENAME, go with a DROP, and reach all replicas. Confined to one thread.
+ */
+final class RestoreProgress implements RestoreTarget.Progress {
+  private final TableRestores restores;
+  private final RestoreTarget.Statement statement;
+  private final Instant started;
+  private final Set<TableName> names = new HashSet<>();
+  private final Set<TableName> closed = new HashSet<>();
+  private final List<Entered> entered = new ArrayList<>();
+
+  /**
+   * A table whose list has the entry.
+   *
+   * @param operations those that had entries with the same key before
+   */
+  private record Entered(
+      RestoreTarget.Share share, AbstractMergeTreeStorage table, Set<String> operations) {}
+
+  private RestoreProgress(TableRestores restores, RestoreTarget.Statement statement) {
+    this.restores = restores;
+    this.statement = statement;
+    this.started = Instant.ofEpochMilli(restores.resources().config().time().wallMillis());
+  }
+
+  static RestoreProgress begin(TableRestores restores, RestoreTarget.Statement statement)
+      throws IOException {
+    RestoreProgress progress = new RestoreProgress(restores, statement);
+    restores.unfinished().beginRun(statement.id());
+    try {
+      progress.record();
+      return progress;
+    } catch (IOException | RuntimeException e) {
+      progress.close();
+      throw e;
+    }
+  }
+
+  private void record() throws IOException {
+    List<UnfinishedRestore> entries = new ArrayList<>();
+    for (RestoreTarget.Share share : statement.tables()) {
+      RestoreTarget.Wanted wanted = share.table();
+      CreateTable create = wanted.create();
+      Optional<AbstractMergeTreeStorage> table = restores.existing(wanted).map(Table::storage);
+      // A table that stays in use may be mutated between two runs of one statement.
+      if (table.isPresent()
+          && !share.parts().isEmpty()
+          && (wanted.mustBeEmpty()
+              || table.get().state().restores().current().stream()
+                  .noneMatch(one -> isOwn(one, share) && !one.closed()))) {
+        TableRestores.requireFillable(table.get(), wanted);
+      }
+      names.add(create.name());
+      if (wanted.mustBeEmpty() || (statement.withData() && table.isEmpty())) {
+        closed.add(create.name());
+      }
+      String planned =
+          create.view().flatMap(CreateTable.Source.View::innerUuid).or(create::uuid).orElseThrow();
+      entries.add(
+          entry(wanted, table.map(Storage::uuid).orElseGet(() -> UUID.fromString(planned)), ""));
+    }
+    restores
+        .resources()
+        .creatingRestores()
+        .edit(
+            list -> {
+              list.removeIf(
+                  one -> one.operation().equals(statement.id()) && names.contains(one.table()));
+              list.addAll(entries);
+            });
+  }
+
+  private UnfinishedRestore entry(RestoreTarget.Wanted wanted, UUID uuid, String replica) {
+    TableName name = wanted.create().name();
+    return new UnfinishedRestore(
+        statement.id(),
+        wanted.key(),
+        name,
+        uuid,
+        replica,
+        closed.contains(name),
+        started,
+        statement.location(),
+        statement.text());
+  }
+
+  private boolean isOwn(UnfinishedRestore entry, RestoreTarget.Share share) {
+    return entry.operation().equals(statement.id()) && entry.key().equals(share.table().key());
+  }
+
+  @Override
+  public void created(RestoreTarget.Share share) throws IOException {
+    Optional<AbstractMergeTreeStorage> table = restores.existing(share.table()).map(Table::storage);
+    if (table.isEmpty() || !statement.withData()) {
+      return;
+    }
+    RestoreList own = table.get().state().restores();
+    Set<String> operations = new HashSet<>();
+    UnfinishedRestores.edit(
+        table.get(),
+        list -> {
+          list.stream()
+              .filter(one -> one.key().equals(share.table().key()))
+              .forEach(one -> operations.add(one.operation()));
+          if (list.stream()
+              .noneMatch(one -> isOwn(one, share) && one.replica().equals(own.replica()))) {
+            list.add(entry(share.table(), table.get().uuid(), own.replica()));
+          }
+        });
+    entered.add(new Entered(share, table.get(), operations));
+  }
+
+  @Override
+  public void createdAll() throws IOException {
+    Set<TableName> whole =
+        statement.tables().stream()
+            .filter(RestoreTarget.Share::whole)
+            .map(share -> share.table().create().name())
+            .collect(Collectors.toSet());
+    RestoreList creating = restores.resources().creatingRestores();
+    for (Entered one : entered) {
+      creating.known().stream()
+          .filter(entry -> entry.key().equals(one.share().table().key()))
+          .forEach(entry -> one.operations().add(entry.operation()));
+    }
+    creating.edit(
+        list ->
+            list.removeIf(
+                one ->
+                    (one.operation().equals(statement.id()) ? names : whole)
+                        .contains(one.table())));
+  }
+
+  @Override
+  public void complete() throws IOException {
+    for (Entered one : entered) {
+      UnfinishedRestores.edit(
+          one.table(), list -> list.removeIf(entry -> ends(one.share(), entry)));
+    }
+  }
+
+  /** A whole table also ends the other restores of the same rows, and those that it replaces. */
+  private boolean ends(RestoreTarget.Share share, UnfinishedRestore entry) {
+    return isOwn(entry, share)
+        || (share.whole()
+            && (entry.key().equals(share.table().key())
+                || (share.table().mustBeEmpty() && entry.closed())));
+  }
+
+  /** Receipts stay while another statement may be run again that has the same parts. */
+  @Override
+  public void cleanUp() throws IOException {
+    Set<String> unfinished =
+        restores.unfinished().list().stream()
+            .map(one -> one.entry().operation())
+            .filter(one -> !one.equals(statement.id()))
+            .collect(Collectors.toSet());
+    for (Entered one : entered) {
+      RestoreTarget.Wanted wanted = one.share().table();
+      // Release c3a5bef4 has no entries, so only its other receipts show its statement.
+      if (one.share().filledHere()
+          && one.table().state().isOpen()
+          && Collections.disjoint(one.operations(), unfinished)
+          && one.table().state().restores().known().stream()
+              .noneMatch(entry -> entry.key().equals(wanted.key()))
+          && (one.share().whole() || one.share().parts().containsAll(restores.added(wanted)))) {
+        restores.finish(wanted);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    restores.unfinished().endRun(statement.id());
+  }
+}
