@@ -36,11 +36,16 @@ import java.util.UUID;
  *
  * <p>The empty file {@code removing} lies there during a removal. An increment writes its note and
  * then looks for that file, and a removal does the opposite. So at least one sees the other.
+ *
+ * <p>An increment in another directory may be on a file system that is not mounted. So it also
+ * leaves the empty file {@code .increment-HASH} beside itself, and counts as deleted only where
+ * that witness is seen.
  */
 public final class IncrementNotes implements Closeable {
   static final String DIRECTORY = ".increments";
   private static final String HEADER = "coppice increment 1";
   private static final String REMOVING = "removing";
+  private static final String NOTE_SUFFIX = ".txt";
   private static final int LIMIT_BYTES = 1 << 16;
 
   private final Locations locations;
@@ -85,7 +90,13 @@ public final class IncrementNotes implements Closeable {
                 "")
             .getBytes(StandardCharsets.UTF_8);
     try {
-      write(SipHash.hash128(text).numberHex() + ".txt", text);
+      String note = SipHash.hash128(text).numberHex() + NOTE_SUFFIX;
+      write(store, note, text);
+      if (needsWitness(increment)) {
+        try (FileStore parent = locations.parent(increment)) {
+          write(parent, witness(note), new byte[0]);
+        }
+      }
     } catch (IOException | EngineException e) {
       Cancellation.current().check();
       System.getLogger(IncrementNotes.class.getName())
@@ -104,7 +115,38 @@ public final class IncrementNotes implements Closeable {
     }
   }
 
-  private void write(String name, byte[] text) throws IOException {
+  private static String witness(String note) {
+    return ".increment-" + note.replace(NOTE_SUFFIX, "");
+  }
+
+  /** An object store that cannot be reached fails, and the directory of the base is there. */
+  private boolean needsWitness(BackupLocation increment) throws IOException {
+    return !increment.engine().equals("S3")
+        && !locations.parentOf(increment).equals(locations.parentOf(base));
+  }
+
+  /** Whether an increment would be seen at one of its locations, if it were there. */
+  private boolean isInSight(String note, Set<BackupLocation> candidates) throws IOException {
+    for (BackupLocation location : candidates) {
+      if (!needsWitness(location)) {
+        return true;
+      }
+      try (FileStore parent = locations.parent(location)) {
+        if (parent.size(witness(note)).isPresent()) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private List<String> notes() throws IOException {
+    List<String> names = new ArrayList<>();
+    store.forEachFile(names::add);
+    return names.stream().filter(one -> one.endsWith(NOTE_SUFFIX)).sorted().toList();
+  }
+
+  private static void write(FileStore store, String name, byte[] text) throws IOException {
     if (store.size(name).isEmpty()) {
       BackupOutput.write(store.createAtomically(name, text.length), out -> out.write(text));
     }
@@ -117,12 +159,19 @@ public final class IncrementNotes implements Closeable {
    * @throws EngineException if a note or its location cannot be read
    */
   public List<Increment> list() throws IOException {
-    List<String> names = new ArrayList<>();
-    store.forEachFile(names::add);
     List<Increment> found = new ArrayList<>();
-    for (String name : names.stream().filter(one -> one.endsWith(".txt")).sorted().toList()) {
-      for (BackupLocation location : candidates(name)) {
+    for (String note : notes()) {
+      Set<BackupLocation> candidates = candidates(note);
+      int before = found.size();
+      for (BackupLocation location : candidates) {
         at(location).ifPresent(found::add);
+      }
+      if (found.size() == before && !isInSight(note, candidates)) {
+        throw EngineException.of(
+            ErrorCode.BACKUP_NOT_FOUND,
+            "the directory of %s is not mounted, or is gone; if it is gone for good, delete %s",
+            candidates.iterator().next(),
+            store.describe(note));
       }
     }
     return found;
@@ -187,7 +236,7 @@ public final class IncrementNotes implements Closeable {
   /** Refuses new increments of the base, or allows them again. */
   public void removing(boolean begun) throws IOException {
     if (begun) {
-      write(REMOVING, new byte[0]);
+      write(store, REMOVING, new byte[0]);
     } else {
       store.delete(REMOVING);
       store.syncNames();
@@ -196,7 +245,30 @@ public final class IncrementNotes implements Closeable {
 
   /** Deletes the notes of a base that is gone. */
   void delete() throws IOException {
+    for (String note : notes()) {
+      try {
+        deleteWitnesses(note);
+      } catch (IOException | EngineException e) {
+        Cancellation.current().check();
+        System.getLogger(IncrementNotes.class.getName())
+            .log(
+                System.Logger.Level.WARNING,
+                "the empty file {0} stays: {1}",
+                witness(note),
+                e.getMessage());
+      }
+    }
     store.deleteFiles(any -> true);
+  }
+
+  private void deleteWitnesses(String note) throws IOException {
+    for (BackupLocation location : candidates(note)) {
+      if (needsWitness(location) && at(location).isEmpty()) {
+        try (FileStore parent = locations.parent(location)) {
+          parent.delete(witness(note));
+        }
+      }
+    }
   }
 
   @Override

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.TreeSet;
@@ -123,6 +124,23 @@ public record Locations(
           ErrorCode.BAD_ARGUMENTS, "%s names an archive, and not a directory", location);
     }
     return place(location, true).store();
+  }
+
+  /** The location of the directory that has a backup. */
+  BackupLocation parentOf(BackupLocation backup) throws IOException {
+    if (!backup.engine().equals("File")) {
+      return withPath(backup, DiskPath.parent(pathOf(backup)));
+    }
+    Path path = real(file(pathOf(backup)));
+    return BackupLocation.file(Objects.requireNonNullElse(path.getParent(), path).toString());
+  }
+
+  /**
+   * Opens the directory that has a backup, which may be an allowed path itself. The caller closes
+   * it.
+   */
+  FileStore parent(BackupLocation backup) throws IOException {
+    return new Locations(known, false, scratch, retries).directory(parentOf(backup));
   }
 
   static String pathOf(BackupLocation location) {

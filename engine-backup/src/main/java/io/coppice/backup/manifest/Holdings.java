@@ -4,9 +4,12 @@ import io.coppice.backup.io.Locations;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.FileNames;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.ActiveParts;
 import java.io.IOException;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -14,7 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The tables, partitions and system objects that one backup has. Immutable. */
-record Holdings(Manifest manifest, Set<Item> items) {
+record Holdings(Manifest manifest, Map<Item, Set<PartName>> parts) {
   private static final Pattern FILE =
       Pattern.compile(
           "(?<host>shards/\\d+/replicas/\\d+/)?(?:metadata|data)/(?<database>[^/]+)/(?<table>[^/.]+)(?:\\.sql|/(?<plain>[^/]+)|/(?<part>[^/]+)/.*)");
@@ -30,41 +33,54 @@ record Holdings(Manifest manifest, Set<Item> items) {
     }
   }
 
-  static Holdings read(Locations locations, BackupLocation location) throws IOException {
-    Set<Item> items = new LinkedHashSet<>();
-    Manifest manifest =
-        BackupChain.header(
-            locations,
-            location,
-            content -> true,
-            file -> itemOf(file.name()).ifPresent(items::add));
-    return new Holdings(manifest, items);
+  Set<Item> items() {
+    return parts.keySet();
   }
 
-  private static Optional<Item> itemOf(String file) {
+  static Holdings read(Locations locations, BackupLocation location) throws IOException {
+    Map<Item, Set<PartName>> parts = new LinkedHashMap<>();
+    Manifest manifest =
+        BackupChain.header(locations, location, content -> true, file -> add(file.name(), parts));
+    return new Holdings(manifest, parts);
+  }
+
+  private static void add(String file, Map<Item, Set<PartName>> parts) {
     Matcher path = FILE.matcher(file);
     if (!path.matches()) {
-      return Optional.empty();
+      return;
     }
     TableName table =
         TableName.of(
             FileNames.unescape(path.group("database")), FileNames.unescape(path.group("table")));
-    return Optional.of(
+    Optional<PartName> part =
+        Optional.ofNullable(path.group("part"))
+            .flatMap(name -> ActiveParts.name(name, Optional.empty()));
+    Item item =
         new Item(
             Objects.requireNonNullElse(path.group("host"), "") + table.text(),
-            Optional.ofNullable(path.group("part"))
-                .flatMap(part -> ActiveParts.name(part, Optional.empty()))
-                .map(part -> part.patchedPartition().orElse(part.partition()))
-                .or(() -> Optional.ofNullable(path.group("plain")).map(any -> "all"))));
+            part.map(one -> one.patchedPartition().orElse(one.partition()))
+                .or(() -> Optional.ofNullable(path.group("plain")).map(any -> "all")));
+    part.filter(one -> !one.patch())
+        .ifPresent(parts.computeIfAbsent(item, any -> new HashSet<>())::add);
   }
 
-  /** Whether this backup has an item of an older one, or shows that its table had lost it. */
+  /**
+   * Whether this backup has all of an item of an older one, or shows that its table had lost it.
+   */
   boolean supersedes(Holdings older, Item item) {
     String origin = manifest.scope().origin();
     String other = older.manifest.scope().origin();
     return (origin.isEmpty() || other.isEmpty() || origin.equals(other))
-        && (items.contains(item)
+        && (covers(older, item)
             || (manifest.scope().wholeTables()
-                && items.contains(new Item(item.table(), Optional.empty()))));
+                && parts.containsKey(new Item(item.table(), Optional.empty()))));
+  }
+
+  /** A replica that lags has only some parts of a partition. */
+  private boolean covers(Holdings older, Item item) {
+    Set<PartName> own = parts.get(item);
+    return own != null
+        && older.parts.get(item).stream()
+            .allMatch(part -> own.contains(part) || own.stream().anyMatch(one -> one.covers(part)));
   }
 }

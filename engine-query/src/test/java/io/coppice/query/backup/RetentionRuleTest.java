@@ -198,8 +198,15 @@ class RetentionRuleTest {
     root = "new/full";
     assertThat(prune(1, Instant.MAX)).containsExactly(base, "2");
 
+    disk.rename("new/daily", "unmounted");
+    add("new/daily/2"); // lands in the mount point
+    assertThat(prune(1, Instant.MAX)).containsExactly(base, "2");
     disk.deleteRecursively("new/daily");
+    assertThat(prune(1, Instant.MAX)).containsExactly(base, "2");
+    disk.rename("unmounted", "new/daily");
+    disk.deleteRecursively("new/daily/1");
     prune(1, Instant.MAX);
+    assertThat(disk.list("new/daily")).isEmpty();
 
     assertThat(disk.list(root)).extracting(Disk.Entry::name).containsExactly("2");
   }
@@ -242,6 +249,17 @@ class RetentionRuleTest {
     make("1");
     run("TRUNCATE TABLE t", "BACKUP ALL TO Disk('b', '2') SETTINGS coppice_wait_for_rows = 0");
     assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
+  }
+
+  @Test
+  void aBackupThatDidNotWaitForRowsNeedsAllPartsOfAPartition() throws IOException {
+    String backup = "BACKUP ALL TO Disk('b', '%d') SETTINGS coppice_wait_for_rows = 0";
+    run("INSERT INTO t VALUES (20)");
+    make("1");
+    run("ALTER TABLE t DROP PART 'all_1_1_0'", backup.formatted(2));
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
+    run("INSERT INTO t VALUES (21)", "OPTIMIZE TABLE t FINAL", backup.formatted(3));
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "3");
   }
 
   private void ofClickHouse(int day, String... files) throws IOException {
