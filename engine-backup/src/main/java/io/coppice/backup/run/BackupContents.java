@@ -180,7 +180,7 @@ final class BackupContents implements Selection.Listing {
     String pattern = table.kind().isPresent() ? "access.*\\.txt" : ".*\\.sql";
     List<String> texts = new ArrayList<>();
     for (FileInfo file : chain.filesIn(paths.data(table.table()))) {
-      if (file.file().matches(pattern)) {
+      if (file.file().matches(pattern) || file.file().equals(SystemTable.RESTRICTED_TABLES)) {
         texts.add(ByteText.of(bytes(file)));
       }
     }

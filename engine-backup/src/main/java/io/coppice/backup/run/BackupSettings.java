@@ -50,6 +50,9 @@ public final class BackupSettings {
   /** The setting for SQL functions. */
   public static final String FUNCTION = "create_function";
 
+  /** Lets a restored table or database not be a replica of the one that other servers have. */
+  public static final String ALLOW_SEPARATE = "coppice_allow_separate_replica";
+
   private static final String RESUMABLE = "coppice_resumable";
   private static final String TAKE_OVER = "coppice_take_over";
   private static final String NAME_GENERATOR = "data_file_name_generator";
@@ -86,6 +89,7 @@ public final class BackupSettings {
           WITHHELD,
           "shard_num_in_backup",
           "replica_num_in_backup",
+          ALLOW_SEPARATE,
           "coppice_keep_replica_path",
           "coppice_skip_mutations",
           TableKeys.STORAGE_POLICY.name());
@@ -309,6 +313,14 @@ public final class BackupSettings {
 
   boolean allowNonEmpty() {
     return flag("allow_non_empty_tables", false);
+  }
+
+  boolean allowSeparate() {
+    return flag(ALLOW_SEPARATE, false);
+  }
+
+  boolean oneReplica() {
+    return number("replica_num") > 0;
   }
 
   boolean keepReplicaPath() {

@@ -86,6 +86,11 @@ public interface BackupSource {
     /** Why another attempt is needed, if one is. Once the tables have changed, it always is. */
     Optional<String> obstacle() throws IOException;
 
+    /** As {@link #obstacle()}. Among shards, a move of rows to or from another shard is one too. */
+    default Optional<String> obstacle(boolean amongShards) throws IOException {
+      return obstacle();
+    }
+
     /** The schema version of each replicated table, by its place in ZooKeeper. */
     Map<String, Integer> schemaVersions();
 

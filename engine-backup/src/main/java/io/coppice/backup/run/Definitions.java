@@ -63,6 +63,16 @@ public final class Definitions {
     return outline.toString();
   }
 
+  /**
+   * Whether the engine of a table or database has the macro {@code {uuid}} in its ZooKeeper path.
+   */
+  public static boolean pathHasUuid(Definition engine) {
+    return engine.name().startsWith("Replicated")
+        && (engine.arguments().isEmpty()
+            || !(engine.arguments().get(0) instanceof Literal.StringLiteral path)
+            || path.value().contains("{uuid}"));
+  }
+
   /** The UUID in a definition. */
   public static Optional<UUID> uuid(String text) {
     return Optional.ofNullable(head(text).group("uuid")).map(UUID::fromString);

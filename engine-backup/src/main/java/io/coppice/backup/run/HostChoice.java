@@ -82,6 +82,15 @@ final class HostChoice {
       if (failure == null || !offline && wanted.contains(one)) {
         continue; // a host that takes part sends again, and reports that itself
       }
+      if (offline
+          && !settings.allowIncomplete()
+          && host.source().routes(statement.elements()).spoolDepth() > 0) {
+        throw EngineException.of(
+            ErrorCode.NO_ACTIVE_REPLICAS,
+            "%s, and its spools may have rows of these tables; start it, or back up without them by %s = 1",
+            failure.getMessage(),
+            BackupSettings.ALLOW_INCOMPLETE);
+      }
       if (offline) {
         chosen.remove(one);
         operation.warn(

@@ -252,7 +252,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         }
       }
     }
-    plan.check(name -> votes.stream().flatMap(vote -> vote.apply(name).stream()).findFirst());
+    plan.check(
+        name -> votes.stream().flatMap(vote -> vote.apply(name).stream()).findFirst(),
+        sync.isPresent() && !operation.settings().oneReplica());
     plan.systemSteps.addAll(new SystemRestore(operation, target, contents, withheld(sync)).plan());
     return plan;
   }

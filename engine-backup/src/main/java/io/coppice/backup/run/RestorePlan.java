@@ -107,19 +107,24 @@ final class RestorePlan {
    * Checks the databases and tables.
    *
    * @param agreed the UUID that a table already has on another host
+   * @param allReplicas whether all replicas of this host's shard take part
    */
-  void check(Function<String, Optional<String>> agreed) throws IOException {
+  void check(Function<String, Optional<String>> agreed, boolean allReplicas) throws IOException {
     for (String source : selection.databases()) {
       String name = selection.renaming().of(source);
       if (creates("create_database", target.hasDatabase(name), "database " + name)) {
-        CreateDatabase create = restored(backup.database(source), source, name);
+        Optional<CreateDatabase> stored = backup.database(source);
+        CreateDatabase create = restored(stored, source, name);
+        if (name.equals(source) && !settings.allowSeparate()) {
+          stored.ifPresent(this::checkNewUuid);
+        }
         target.checkDatabase(create);
         databases.add(create);
       }
     }
     for (Selection.Item item : selection.tables()) {
       try {
-        check(item, agreed);
+        check(item, agreed, allReplicas);
       } catch (EngineException e) {
         throw e.within(nothingRestored(item.name()));
       }
@@ -172,6 +177,23 @@ final class RestorePlan {
     }
   }
 
+  /**
+   * A path with the macro {@code {uuid}} is checked as it was, because the new one is always free.
+   */
+  private void checkNewUuid(CreateDatabase stored) {
+    if (stored.uuid().isPresent() && stored.engine().filter(Definitions::pathHasUuid).isPresent()) {
+      try {
+        target.checkDatabase(stored);
+      } catch (EngineException e) {
+        throw e.code() != ErrorCode.CANNOT_RESTORE_DATABASE
+            ? e
+            : e.within(
+                "a new UUID needs %s = 1, and with the UUID '%s' of the backup"
+                    .formatted(BackupSettings.ALLOW_SEPARATE, stored.uuid().get()));
+      }
+    }
+  }
+
   /** A Replicated database of another name gets a path of its own, as a table does. */
   private CreateDatabase restored(Optional<CreateDatabase> stored, String source, String name) {
     Optional<Definition> engine =
@@ -221,7 +243,8 @@ final class RestorePlan {
     return !exists;
   }
 
-  private void check(Selection.Item item, Function<String, Optional<String>> agreed)
+  private void check(
+      Selection.Item item, Function<String, Optional<String>> agreed, boolean allReplicas)
       throws IOException {
     TableName source = item.name();
     TableName name = selection.renaming().of(source);
@@ -252,8 +275,18 @@ final class RestorePlan {
       }
       return;
     }
-    CreateTable create =
-        Definitions.renamed(Parser.createTable(text), source, selection.renaming()).withUuid(uuid);
+    CreateTable stored =
+        Definitions.renamed(Parser.createTable(text), source, selection.renaming());
+    if (missing
+        && !allReplicas
+        && name.equals(source)
+        && !settings.allowSeparate()
+        && stored.engine().filter(Definitions::pathHasUuid).isPresent()
+        && databases.stream()
+            .noneMatch(one -> one.database().equals(database) && one.engine().isPresent())) {
+      target.checkNewUuid(stored, settings.withData());
+    }
+    CreateTable create = stored.withUuid(uuid);
     if (create.view().isPresent()) {
       create = create.from(Optional.of(create.view().get().withInnerUuidOf(uuid)));
     }

@@ -148,6 +148,14 @@ public interface RestoreTarget {
     return check(table);
   }
 
+  /**
+   * Throws if a new UUID would cut a table off from its replicas, which take no part in the
+   * restore.
+   *
+   * @param stored the table's definition with the UUID that it has in the backup
+   */
+  default void checkNewUuid(CreateTable stored, boolean withData) {}
+
   /** Throws unless commands can be applied to parts. */
   void checkMutation(List<Alter.Command> commands);
 

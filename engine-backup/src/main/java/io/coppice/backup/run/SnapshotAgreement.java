@@ -1,5 +1,6 @@
 package io.coppice.backup.run;
 
+import io.coppice.backup.cluster.Participant;
 import io.coppice.backup.cluster.StageSync;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -110,12 +111,19 @@ record SnapshotAgreement(Operation operation, BackupSource source, Optional<Stag
     }
   }
 
-  private static Optional<String> obstacle(BackupSource.Snapshot snapshot, BackupSource.Pause pause)
+  private Optional<String> obstacle(BackupSource.Snapshot snapshot, BackupSource.Pause pause)
       throws IOException {
-    return pause.held() ? snapshot.obstacle() : Optional.of(NOT_PAUSED);
+    boolean amongShards =
+        sync.stream()
+                .flatMap(all -> all.hosts().stream())
+                .map(Participant::shard)
+                .distinct()
+                .count()
+            > 1;
+    return pause.held() ? snapshot.obstacle(amongShards) : Optional.of(NOT_PAUSED);
   }
 
-  private static Optional<String> vote(
+  private Optional<String> vote(
       StageSync sync, BackupSource.Snapshot snapshot, BackupSource.Pause pause, int attempt)
       throws IOException {
     Map<String, String> versions = new TreeMap<>();

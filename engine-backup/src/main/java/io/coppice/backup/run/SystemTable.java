@@ -23,6 +23,9 @@ public enum SystemTable {
   QUOTAS(EntityKind.QUOTA),
   FUNCTIONS(null);
 
+  /** The file beside the access entities that identifies the tables which they restrict. */
+  public static final String RESTRICTED_TABLES = "coppice_tables.txt";
+
   private static final String DATABASE = "system";
 
   private final EntityKind kind;

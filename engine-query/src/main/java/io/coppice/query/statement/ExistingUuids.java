@@ -1,5 +1,6 @@
 package io.coppice.query.statement;
 
+import io.coppice.backup.run.Definitions;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
@@ -7,7 +8,6 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.catalog.Unserved;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -37,10 +37,7 @@ final class ExistingUuids {
   }
 
   static boolean pathHasUuid(Definition engine) {
-    return engine.name().startsWith("Replicated")
-        && (engine.arguments().isEmpty()
-            || !(engine.arguments().get(0) instanceof Literal.StringLiteral path)
-            || path.value().contains("{uuid}"));
+    return Definitions.pathHasUuid(engine);
   }
 
   /**

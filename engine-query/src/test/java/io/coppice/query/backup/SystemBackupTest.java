@@ -295,4 +295,32 @@ class SystemBackupTest {
         .doesNotContain("hidden");
     assertThat(as("ann", "SELECT currentUser()")).isEqualTo("ann");
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RENAME TABLE d.t TO d.u, d.u, secret",
+    "EXCHANGE TABLES d.t AND d.other, d.other, secret",
+    "RENAME DATABASE d TO e, e.t, secret",
+    "ALTER TABLE d.t RENAME COLUMN secret TO hidden, d.t, hidden"
+  })
+  void restrictionsFollowTheRenamesSinceTheBackup(String rename, String table, String column)
+      throws IOException {
+    sql(
+        fresh,
+        "CREATE DATABASE d",
+        "CREATE TABLE d.t ORDER BY k AS SELECT number AS k, 7 AS secret FROM numbers(5)",
+        "CREATE TABLE d.other AS d.t",
+        "CREATE ROLE r",
+        "GRANT SELECT ON *.* TO r",
+        "REVOKE SELECT(secret) ON d.t FROM r",
+        "CREATE USER bob IDENTIFIED BY 'secret' DEFAULT ROLE r",
+        "CREATE ROW POLICY p ON d.t USING k < 2 TO r",
+        "BACKUP TABLE system.users, TABLE system.roles, TABLE system.row_policies TO Disk('b', 'people')",
+        "DROP ROW POLICY p ON d.t",
+        rename,
+        "DROP ROLE r",
+        "RESTORE ALL FROM Disk('b', 'people')");
+    assertThat(as("bob", "SELECT max(k) FROM " + table)).isEqualTo("1");
+    refused(ErrorCode.ACCESS_DENIED, () -> as("bob", "SELECT " + column + " FROM " + table));
+  }
 }

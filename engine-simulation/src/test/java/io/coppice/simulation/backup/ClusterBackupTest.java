@@ -325,4 +325,35 @@ class ClusterBackupTest {
             + " replica_num_in_backup = 2");
     assertThat(last.sql("SELECT count() FROM d.copy")).containsExactly("70");
   }
+
+  @Test
+  void aReplicaIsNotRestoredAsATableOfItsOwn() {
+    first.sql(BackupWorld.BACKUP);
+    last.sql("DROP TABLE d.u SYNC");
+    String alone = "RESTORE TABLE d.u FROM Disk('b', 'one') SETTINGS ";
+    String onCluster = alone.replace("FROM", "ON CLUSTER grid FROM") + "structure_only = 1";
+    for (String statement :
+        List.of(
+            alone + "structure_only = 1",
+            alone + "shard_num_in_backup = 2",
+            onCluster + ", replica_num = 2")) {
+      assertThat(refused(ErrorCode.BAD_ARGUMENTS, last, statement)).contains("{uuid}");
+    }
+    last.sql(alone + "structure_only = 1, coppice_allow_separate_replica = 1");
+    last.sql("DROP TABLE d.u SYNC");
+    last.sql(onCluster);
+    world.settle();
+    cluster.requireRows(cluster.acknowledged(), "replaced");
+  }
+
+  @Test
+  void aReplicaIsNotRestoredAsADatabaseOfItsOwn() {
+    first.sql("CREATE DATABASE e ON CLUSTER grid ENGINE = Replicated");
+    first.sql("CREATE TABLE e.t (k Int8) ENGINE = ReplicatedMergeTree ORDER BY k");
+    last.sql("BACKUP DATABASE e TO Disk('b', 'e')");
+    last.sql("DROP DATABASE e");
+    String restore = "RESTORE DATABASE e FROM Disk('b', 'e') SETTINGS structure_only = 1";
+    refused(ErrorCode.CANNOT_RESTORE_DATABASE, last, restore);
+    last.sql(restore + ", coppice_allow_separate_replica = 1");
+  }
 }

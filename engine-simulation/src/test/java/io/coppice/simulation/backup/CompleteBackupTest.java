@@ -13,6 +13,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.DistributedTable;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.statement.BackupLocation;
@@ -249,5 +250,37 @@ class CompleteBackupTest {
       noticed = !disagreements(SEED + i, false).isEmpty();
     }
     assertThat(noticed).isTrue();
+  }
+
+  @Test
+  void theSpoolOfAnOfflineHostIsLeftOutOnlyOnRequest() {
+    spoolARow("d.every");
+    stop(b);
+    String backup = "BACKUP DATABASE d" + TO + " SETTINGS replica_num = 1";
+    refused(ErrorCode.NO_ACTIVE_REPLICAS, backup, "its spools may have rows");
+    assertThat(a.sql(backup + ", coppice_allow_incomplete = 1").get(0))
+        .contains("lacks its spools");
+  }
+
+  /** One shard takes its snapshot before the move, and the other starts after it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void rowsThatMoveBetweenShardsAreBackedUpOnce(boolean sourceIsLate) {
+    start(SEED);
+    SimReplica late = cluster.last();
+    SimReplica source = sourceIsLate ? late : a;
+    source.sql("INSERT INTO d.t VALUES (1)");
+    String path =
+        (sourceIsLate ? a : late).sql("SELECT zookeeper_path FROM system.replicas").get(0);
+    late.ensemble()
+        .afterNext(
+            SimEnsemble.touching("|preparing"),
+            () -> {
+              cluster.world.run(Duration.ofSeconds(2));
+              source.sql("ALTER TABLE d.t MOVE PARTITION tuple() TO SHARD '" + path + "'");
+            });
+    a.sql("BACKUP DATABASE d" + TO);
+    assertThat(source.sql("SELECT k FROM d.t")).isEmpty();
+    assertThat(restored("SELECT k FROM d.t")).containsExactly("1");
   }
 }

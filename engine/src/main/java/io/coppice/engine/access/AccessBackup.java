@@ -45,7 +45,7 @@ import java.util.stream.Stream;
  * ID KIND NAME
  * </pre>
  *
- * What ClickHouse writes behind the line {@code DEPENDENTS} is ignored. Immutable.
+ * What ClickHouse writes behind the line {@code DEPENDENTS} is ignored. Confined to one thread.
  */
 public final class AccessBackup {
   private static final String DEPENDENCIES = "DEPENDENCIES";
@@ -53,6 +53,8 @@ public final class AccessBackup {
 
   private final Map<UUID, Entity> entities = new LinkedHashMap<>();
   private final Map<UUID, Name> dependencies = new HashMap<>();
+
+  private final List<String> tableFiles = new ArrayList<>();
 
   private record Name(EntityKind kind, EntityName name) {}
 
@@ -110,6 +112,10 @@ public final class AccessBackup {
    */
   AccessBackup(List<String> files, RandomGenerator random, Consumer<EngineException> leftOut) {
     for (String file : files) {
+      if (RestrictedTables.isFile(file)) {
+        tableFiles.add(file);
+        continue;
+      }
       Optional<String> unknown = read(List.of(file.split("\n", -1)).iterator(), random, leftOut);
       if (unknown.isPresent()) {
         leftOut.accept(notUnderstood(unknown.get(), "no user, role, policy, profile or quota is"));
@@ -175,6 +181,23 @@ public final class AccessBackup {
     return Stream.generate(() -> lines.hasNext() ? lines.next() : "")
         .takeWhile(line -> !line.isEmpty())
         .collect(Collectors.joining("\n"));
+  }
+
+  /**
+   * Makes the restrictions follow the renames since the backup, or else leaves all entities out.
+   */
+  void followRenames(
+      List<RestrictedTables.Identity> tables,
+      Supplier<UUID> ids,
+      Consumer<EngineException> leftOut) {
+    try {
+      RestrictedTables.follow(tableFiles, tables, entities, ids);
+    } catch (EngineException e) {
+      leftOut.accept(
+          e.within(
+              "no user, role, policy, profile or quota is restored, because their restrictions cannot follow the renames since the backup"));
+      entities.clear();
+    }
   }
 
   /** Throws ACCESS_ENTITY_ALREADY_EXISTS if one of the names is taken. */

@@ -318,12 +318,17 @@ public final class AccessControl {
    * @param leftOut gets the reason for what is not understood; it may throw
    */
   public Runnable planRestore(
-      List<String> files, boolean onlyNew, boolean replace, Consumer<EngineException> leftOut) {
+      List<String> files,
+      List<RestrictedTables.Identity> tables,
+      boolean onlyNew,
+      boolean replace,
+      Consumer<EngineException> leftOut) {
     AccessBackup backup = new AccessBackup(files, random, leftOut);
     if (onlyNew) {
       store.confirm();
       backup.requireNew(state());
     }
+    backup.followRenames(tables, ids, leftOut);
     return () ->
         store.change(
             "restore users",

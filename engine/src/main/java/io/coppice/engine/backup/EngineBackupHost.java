@@ -155,7 +155,7 @@ public final class EngineBackupHost implements BackupHost {
         engine.ddl().databases(),
         resources,
         scheduler(),
-        new SystemObjects(engine.access(), engine.objects()));
+        new SystemObjects(engine.access(), engine.objects(), registry));
   }
 
   @Override

@@ -8,11 +8,14 @@ import io.coppice.engine.EngineObjects;
 import io.coppice.engine.access.AccessBackup;
 import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.AccessState;
+import io.coppice.engine.access.RestrictedTables;
 import io.coppice.engine.access.Restrictions;
+import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateFunction;
 import io.coppice.parts.name.FileNames;
+import io.coppice.parts.table.ColumnDefinition;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -22,8 +25,19 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** The access entities and SQL functions of an engine, for BACKUP and RESTORE. Thread-safe. */
-record SystemObjects(AccessControl access, EngineObjects objects) {
+record SystemObjects(AccessControl access, EngineObjects objects, TableRegistry registry) {
   private static final String ACCESS_FILE = "access01.txt";
+
+  private List<RestrictedTables.Identity> tables() {
+    return registry.open().stream()
+        .map(
+            one ->
+                new RestrictedTables.Identity(
+                    one.uuid(),
+                    one.name(),
+                    one.columns().stream().map(ColumnDefinition::name).toList()))
+        .toList();
+  }
 
   /**
    * The files of the selected system tables that have any, or that the statement names. The caller
@@ -60,8 +74,13 @@ record SystemObjects(AccessControl access, EngineObjects objects) {
             .staleness()
             .ifPresent(why -> warnings.accept("the users may be out of date: " + why));
         for (SystemTable table : ofAccess) {
-          String text = AccessBackup.text(state, table.kind().orElseThrow());
-          files.put(table, text.isEmpty() ? Map.of() : Map.of(ACCESS_FILE, text));
+          Map<String, String> texts = new TreeMap<>();
+          texts.put(ACCESS_FILE, AccessBackup.text(state, table.kind().orElseThrow()));
+          texts.put(
+              SystemTable.RESTRICTED_TABLES,
+              RestrictedTables.text(state, table.kind().orElseThrow(), tables()));
+          texts.values().removeIf(String::isEmpty);
+          files.put(table, texts);
         }
       } else if (ofAccess.stream().anyMatch(one -> one.isNamed(elements))) {
         throw new EngineException(ErrorCode.CANNOT_BACKUP_TABLE, obstacle.get());
@@ -77,6 +96,7 @@ record SystemObjects(AccessControl access, EngineObjects objects) {
       List<String> texts, RestoreTarget.Existing existing, Consumer<EngineException> leftOut) {
     return access.planRestore(
         texts,
+        tables(),
         existing == RestoreTarget.Existing.REFUSE,
         existing == RestoreTarget.Existing.REPLACE,
         leftOut);

@@ -8,6 +8,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.engine.ReplicatedDatabases;
 import io.coppice.engine.Storage;
@@ -36,6 +37,8 @@ import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionHistory;
 import io.coppice.replicated.producer.PositionKey;
 import io.coppice.replicated.producer.PositionList;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,7 +116,7 @@ record TableBackups(
             .flatMap(storage -> storage.table().stream())
             .map(Table::storage)
             .toList();
-    Map<ReplicatedStorage, Integer> synced = new LinkedHashMap<>();
+    Map<ReplicatedStorage, PartitionVersion> synced = new LinkedHashMap<>();
     // A RESTORE may end or begin while the replicas catch up, so it is looked for before and after.
     Set<TableName> restoring = new LinkedHashSet<>();
     for (AbstractMergeTreeStorage table : withData ? tables : List.<AbstractMergeTreeStorage>of()) {
@@ -203,14 +206,26 @@ record TableBackups(
     }
   }
 
-  /** Grows when a partition is dropped, replaced or moved, which takes replicas a while. */
-  private static int partitionVersion(ReplicatedStorage table) {
-    String path = table.protocol().tenures().replica().paths().of("alter_partition_version");
+  /**
+   * Changes when a partition is dropped, replaced or moved, which takes replicas a while.
+   *
+   * @param arrivals the records of the moves from other shards
+   */
+  private record PartitionVersion(int removals, List<String> arrivals) {}
+
+  private static PartitionVersion partitionVersion(ReplicatedStorage table) {
+    TablePaths paths = table.protocol().tenures().replica().paths();
     return ReplicaWaits.ask(
         table.protocol(),
         session -> {
           session.sync();
-          return session.get(path).map(Znode::version).orElse(0);
+          List<Optional<Znode>> nodes =
+              session.read(
+                  List.of(
+                      Read.data(paths.of("alter_partition_version")),
+                      Read.children(paths.movedParts())));
+          return new PartitionVersion(
+              nodes.get(0).map(Znode::version).orElse(0), Znodes.names(nodes.get(1)));
         });
   }
 
@@ -219,7 +234,7 @@ record TableBackups(
     private final List<Backup.Element> elements;
 
     /** The partition version of each replica before it was synced; empty if none is to be. */
-    private final Optional<Map<ReplicatedStorage, Integer>> synced;
+    private final Optional<Map<ReplicatedStorage, PartitionVersion>> synced;
 
     private final Map<String, CreateDatabase> databases = new HashMap<>();
     private final Map<TableName, TableSnapshot> tables = new LinkedHashMap<>();
@@ -236,7 +251,7 @@ record TableBackups(
 
     Taken(
         List<Backup.Element> elements,
-        Optional<Map<ReplicatedStorage, Integer>> synced,
+        Optional<Map<ReplicatedStorage, PartitionVersion>> synced,
         BackupPositions replicaPositions) {
       this.replicaPositions = replicaPositions;
       this.elements = elements;
@@ -383,6 +398,11 @@ record TableBackups(
 
     @Override
     public Optional<String> obstacle() throws IOException {
+      return obstacle(false);
+    }
+
+    @Override
+    public Optional<String> obstacle(boolean amongShards) throws IOException {
       for (Map.Entry<TableName, TableSnapshot> table : tables.entrySet()) {
         if (!table.getValue().current()) {
           return Optional.of("table " + table.getKey().text() + " was renamed, altered or dropped");
@@ -394,11 +414,12 @@ record TableBackups(
       if (!registry.lock().reading(() -> select(elements)).equals(selection)) {
         return Optional.of("a table was created, renamed or dropped");
       }
-      // Rows that move between two replicated tables could be in both snapshots, or in neither.
-      for (Map.Entry<ReplicatedStorage, Integer> replica : synced.orElse(Map.of()).entrySet()) {
-        if (tables.size() > 1
+      // Rows that move between tables or shards could be in both snapshots, or in neither.
+      for (Map.Entry<ReplicatedStorage, PartitionVersion> replica :
+          synced.orElse(Map.of()).entrySet()) {
+        if ((amongShards || tables.size() > 1)
             && replica.getKey().state().isOpen()
-            && partitionVersion(replica.getKey()) != replica.getValue()) {
+            && !partitionVersion(replica.getKey()).equals(replica.getValue())) {
           return Optional.of("a partition of " + replica.getKey().name().text() + " was changed");
         }
       }

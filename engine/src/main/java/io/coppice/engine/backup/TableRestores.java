@@ -1,6 +1,7 @@
 package io.coppice.engine.backup;
 
 import io.coppice.backup.io.Scratch;
+import io.coppice.backup.run.BackupSettings;
 import io.coppice.backup.run.RestoreTarget;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -70,7 +71,7 @@ record TableRestores(
   private static final int CREATE_ATTEMPTS = 5;
 
   private SystemObjects systemObjects() {
-    return new SystemObjects(engine.access(), engine.objects());
+    return new SystemObjects(engine.access(), engine.objects(), registry);
   }
 
   @Override
@@ -176,6 +177,46 @@ record TableRestores(
       requireNoRows(place, wanted.key());
     }
     return Optional.of(place.id());
+  }
+
+  @Override
+  public void checkNewUuid(CreateTable stored, boolean withData) {
+    if (resources.replication().isEmpty()
+        || engine.ddl().databases().find(stored.database().orElseThrow()).isPresent()) {
+      return;
+    }
+    boolean amongReplicas =
+        engine.distribution().clusters().all().stream()
+            .flatMap(cluster -> cluster.shards().stream())
+            .anyMatch(shard -> shard.replicas().size() > 1);
+    if ((amongReplicas && !withData) || hasReplicasElsewhere(stored)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "its ZooKeeper path has the macro {uuid}, so with a new UUID it would be no replica of any other table; restore ON CLUSTER with all replicas, restore AS another name, or set %s = 1",
+          BackupSettings.ALLOW_SEPARATE);
+    }
+  }
+
+  /**
+   * Whether the table of a backup still has replicas, and this server has not just renamed its own.
+   */
+  private boolean hasReplicasElsewhere(CreateTable stored) {
+    Optional<UUID> uuid =
+        stored
+            .view()
+            .map(CreateTable.Source.View::innerUuid)
+            .orElseGet(stored::uuid)
+            .map(UUID::fromString);
+    if (uuid.isEmpty()
+        || stored.engine().orElseThrow().arguments().size() < 2
+        || registry.open().stream().anyMatch(table -> table.uuid().equals(uuid.get()))) {
+      return false;
+    }
+    Replication.Place place =
+        place(new TableEntry(stored.name(), uuid.get(), ofRows(stored), false));
+    Coordinator session = place.ensemble().session();
+    session.sync();
+    return !session.children(place.paths().replicas()).isEmpty();
   }
 
   private Replication.Place place(TableEntry table) {
