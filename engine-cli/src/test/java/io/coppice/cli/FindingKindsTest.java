@@ -300,4 +300,19 @@ class FindingKindsTest {
               HttpURLConnection.class, page -> assertThat(page.getHeaderField(0)).contains("503"));
     }
   }
+
+  @Test
+  void aRestoreWhoseRecordIsOfALaterRelease() throws IOException {
+    server().close();
+    Files.writeString(directory.resolve("data/unfinished_restores.txt"), "version: 2\n");
+    try (CoppiceServer server = server()) {
+      assertError(server, FindingKind.UNFINISHED_RESTORES, "cannot be read");
+      assertThatThrownBy(
+              () ->
+                  server.addresses().get(0).resolve("replicas_status").toURL().openStream().close())
+          .hasMessageContaining("503");
+      sql(server, "SYSTEM ABANDON RESTORE");
+      assertWell(server);
+    }
+  }
 }

@@ -63,6 +63,7 @@ final class RestorePlan {
 
     RestoreTarget.Share share(boolean filledHere) {
       return new RestoreTarget.Share(
+          source,
           table,
           partNames(),
           producers.filter(one -> one.partitions().isEmpty()).isPresent(),

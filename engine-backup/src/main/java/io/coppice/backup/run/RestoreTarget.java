@@ -185,7 +185,8 @@ public interface RestoreTarget {
    * @param whole whether the backup has no others
    * @param filledHere whether this host adds them
    */
-  record Share(Wanted table, Set<String> parts, boolean whole, boolean filledHere) {}
+  record Share(
+      TableName source, Wanted table, Set<String> parts, boolean whole, boolean filledHere) {}
 
   /** One run's changes of the durable record. The record outlasts a run that is closed early. */
   interface Progress extends AutoCloseable {

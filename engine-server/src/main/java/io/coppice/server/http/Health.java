@@ -51,6 +51,7 @@ final class Health {
     }
     engine.backups().unfinishedRestores().list().stream()
         .filter(one -> one.state() == UnfinishedRestores.State.INTERRUPTED && one.entry().closed())
+        .filter(one -> !one.entry().renamed()) // a failed copy must not take servers out of service
         .map(one -> named.test(one.table()) ? one.table().text() : "A table")
         .distinct()
         .forEach(table -> out.append(table).append(":\tits RESTORE was interrupted.\n"));

@@ -80,7 +80,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
       String planned =
           create.view().flatMap(CreateTable.Source.View::innerUuid).or(create::uuid).orElseThrow();
       entries.add(
-          entry(wanted, table.map(Storage::uuid).orElseGet(() -> UUID.fromString(planned)), ""));
+          entry(share, table.map(Storage::uuid).orElseGet(() -> UUID.fromString(planned)), ""));
     }
     restores
         .resources()
@@ -93,7 +93,8 @@ final class RestoreProgress implements RestoreTarget.Progress {
             });
   }
 
-  private UnfinishedRestore entry(RestoreTarget.Wanted wanted, UUID uuid, String replica) {
+  private UnfinishedRestore entry(RestoreTarget.Share share, UUID uuid, String replica) {
+    RestoreTarget.Wanted wanted = share.table();
     TableName name = wanted.create().name();
     return new UnfinishedRestore(
         statement.id(),
@@ -102,6 +103,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
         uuid,
         replica,
         closed.contains(name),
+        !name.equals(share.source()),
         started,
         statement.location(),
         statement.text());
@@ -127,7 +129,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
               .forEach(one -> operations.add(one.operation()));
           if (list.stream()
               .noneMatch(one -> isOwn(one, share) && one.replica().equals(own.replica()))) {
-            list.add(entry(share.table(), table.get().uuid(), own.replica()));
+            list.add(entry(share, table.get().uuid(), own.replica()));
           }
         });
     entered.add(new Entered(share, table.get(), operations));

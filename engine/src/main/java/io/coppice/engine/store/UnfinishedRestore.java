@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param uuid of the table that holds the rows
  * @param replica the replica that has made the entry; empty text if the list is not shared
  * @param closed whether the table refuses other rows meanwhile
+ * @param renamed whether the table has another name than in the backup
  */
 public record UnfinishedRestore(
     String operation,
@@ -25,11 +26,12 @@ public record UnfinishedRestore(
     UUID uuid,
     String replica,
     boolean closed,
+    boolean renamed,
     Instant started,
     String location,
     String statement) {
   private static final String HEADER = "version: 1";
-  private static final int FIELD_COUNT = 10;
+  private static final int FIELD_COUNT = 11;
 
   /** Stands for a list that is damaged or of a later release, until it is abandoned. */
   private static final UnfinishedRestore UNREADABLE =
@@ -40,6 +42,7 @@ public record UnfinishedRestore(
           new UUID(0, 0),
           "",
           true,
+          false,
           Instant.EPOCH,
           "",
           "a RESTORE whose record cannot be read");
@@ -62,6 +65,7 @@ public record UnfinishedRestore(
             uuid.toString(),
             replica,
             closed ? "closed" : "open",
+            renamed ? "renamed" : "original",
             Long.toString(started.toEpochMilli()),
             location,
             statement)
@@ -91,9 +95,10 @@ public record UnfinishedRestore(
               UUID.fromString(fields.get(4)),
               fields.get(5),
               !fields.get(6).equals("open"),
-              Instant.ofEpochMilli(Long.parseLong(fields.get(7))),
-              fields.get(8),
-              fields.get(9));
+              fields.get(7).equals("renamed"),
+              Instant.ofEpochMilli(Long.parseLong(fields.get(8))),
+              fields.get(9),
+              fields.get(10));
     } catch (IllegalArgumentException e) {
       return UNREADABLE;
     }
