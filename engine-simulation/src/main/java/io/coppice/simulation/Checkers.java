@@ -165,6 +165,7 @@ final class Checkers {
                 "format_version.txt",
                 "detached_history.txt",
                 "coppice_disks.txt",
+                "removal_mark.txt",
                 SchemaHistory.FILE,
                 SetAsideParts.FILE,
                 Watermark.FILE,

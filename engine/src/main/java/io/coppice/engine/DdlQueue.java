@@ -204,6 +204,15 @@ public final class DdlQueue {
     }
 
     @Override
+    public Optional<Place> place(TableName name) {
+      return Optional.of(name)
+          .filter(any -> engine.databases().contains(name.database().orElse("")))
+          .flatMap(engine::findTable)
+          .flatMap(Table::replica)
+          .map(table -> new Place(table.tenures().replica().ensemble(), table.path()));
+    }
+
+    @Override
     public Optional<String> unavailable(TableName table) {
       return registry
           .get()

@@ -4,6 +4,7 @@ import io.coppice.language.statement.TableName;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 
 /** What the replica of a database needs of its engine. Tables are named without their database. */
@@ -45,6 +46,9 @@ public interface DatabaseHost {
 
   Optional<StoredDefinition> definition(String table);
 
+  /** The UUID of the table that has a name's rows, unless it is replicated or stores none. */
+  Optional<UUID> plainTable(String table);
+
   /**
    * The tables of other databases that feed materialized views among some definitions, which this
    * replica lacks or has otherwise.
@@ -58,8 +62,12 @@ public interface DatabaseHost {
    * fit. It can be repeated after a crash.
    *
    * @param outdated tells the definitions that later entries drop or change
+   * @param stale the plain tables that have missed a change of their rows, and so do not fit
    * @param entry the number of the last entry that the definitions include
    */
   void recover(
-      Map<String, StoredDefinition> wanted, Predicate<StoredDefinition> outdated, long entry);
+      Map<String, StoredDefinition> wanted,
+      Predicate<StoredDefinition> outdated,
+      Set<UUID> stale,
+      long entry);
 }

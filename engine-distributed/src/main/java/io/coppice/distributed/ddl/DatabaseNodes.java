@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  *   logs_to_keep
  *   metadata/TABLE          its metadata file after that statement
  *   coppice_v1_views/TABLE  what a materialized view remembers of renames
- *   coppice_v1_trimmed      entries up to this number may have been deleted
+ *   coppice_v1_trimmed      entries up to this number may have been deleted; see {@link RowChanges}
  *   replicas/SHARD|REPLICA  HOST:PORT:UUID, or DROPPED
  *     log_ptr               the last statement that it has run; 0 until it has its tables
  *     digest                ClickHouse's hash of the names and definitions of its tables

@@ -251,6 +251,19 @@ final class DatabaseTask {
         replaced.put(table, before);
       }
     }
+    RowChanges changes = new RowChanges(parts.nodes());
+    if (DdlStatements.losesValues(statement)) {
+      tables().stream()
+          .findFirst()
+          .flatMap(host::plainTable)
+          .ifPresent(table -> ops.add(changes.adding(session, table, DatabaseLog.number(name))));
+    } else if (DdlStatements.endsTable(statement)) {
+      replaced
+          .values()
+          .forEach(
+              before ->
+                  before.flatMap(table -> changes.forgetting(session, table)).ifPresent(ops::add));
+    }
     ops.add(Op.create(path + "/" + DatabaseLog.BEFORE, DatabaseLog.before(replaced)));
     if (statement instanceof CreateTable create) {
       host.definition(create.table())

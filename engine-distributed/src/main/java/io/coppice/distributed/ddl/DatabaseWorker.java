@@ -496,7 +496,13 @@ final class DatabaseWorker {
     new DatabasePosition(pointer, snapshot.entry(), true).write(parts.directory());
     parts.receipts().delete(receipt -> true); // the recovery takes their effects back
     Set<StoredDefinition> newest = new HashSet<>(snapshot.newest());
-    parts.host().recover(snapshot.tables(), table -> !newest.contains(table), snapshot.entry());
+    parts
+        .host()
+        .recover(
+            snapshot.tables(),
+            table -> !newest.contains(table),
+            new RowChanges(nodes).between(session, pointer, snapshot.entry()),
+            snapshot.entry());
     long from =
         pointer > 0
             ? pointer

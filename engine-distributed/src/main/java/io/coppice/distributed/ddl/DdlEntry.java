@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.text.ByteText;
 import java.util.ArrayDeque;
@@ -95,6 +96,10 @@ public record DdlEntry(
   public static Map<String, Literal> forwarded(Map<String, Literal> settings) {
     Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
     forwarded.keySet().removeIf(name -> NOT_FORWARDED.matcher(name).matches());
+    // Each host refuses a loss by itself, so it needs the permission.
+    Stream.of(ChangeKeys.COPPICE_ALLOW_ROW_LOSS, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS)
+        .filter(key -> key.in(settings))
+        .forEach(key -> forwarded.put(key.name(), Literal.IntegerLiteral.of(1)));
     return forwarded;
   }
 

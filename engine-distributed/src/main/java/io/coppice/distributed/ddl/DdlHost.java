@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.coordination.Ensemble;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -25,6 +26,14 @@ public interface DdlHost {
   Cluster cluster(String name);
 
   Replica replica(TableName table);
+
+  /** The ZooKeeper of a replicated table, and its path there. */
+  record Place(Ensemble ensemble, String path) {}
+
+  /** Empty unless the table is replicated. */
+  default Optional<Place> place(TableName table) {
+    return Optional.empty();
+  }
 
   /** Why a table cannot be changed now, but can be later; empty if nothing is in the way. */
   default Optional<String> unavailable(TableName table) {

@@ -66,7 +66,8 @@ public final class DdlNode {
       throws IOException {
     this.context = new DdlContext(config, ensemble, scheduler, time, serverId(disk, uuids));
     this.cleaner = new DdlCleaner(context);
-    this.worker = new DdlWorker(context, host, new Receipts(disk), cleaner);
+    this.worker =
+        new DdlWorker(context, host, new Receipts(disk), new OfflineInserts(disk), cleaner);
     this.uuids = uuids;
     this.submitting = new Turn(scheduler, "submit an ON CLUSTER statement");
   }
@@ -134,6 +135,22 @@ public final class DdlNode {
    */
   public void awaitCaughtUp(Collection<TableName> tables, boolean needsZooKeeper, Duration limit) {
     worker.awaitCaughtUp(tables, needsZooKeeper, limit);
+  }
+
+  /**
+   * Precedes an insert into plain tables. Without ZooKeeper it notes them, so that no missed
+   * statement deletes the rows.
+   */
+  public void admitRows(Supplier<List<TableName>> plain, Duration limit) {
+    worker.admitRows(plain, limit);
+  }
+
+  /**
+   * Lets missed statements delete the rows that a table took without ZooKeeper; false if it took
+   * none.
+   */
+  public boolean giveUpOfflineRows(TableName table) {
+    return worker.giveUpOfflineRows(table);
   }
 
   /** This host. */

@@ -117,6 +117,29 @@ public final class DdlStatements {
         || statement instanceof TruncateTable;
   }
 
+  /**
+   * Whether a statement can remove or overwrite stored values of a table that it leaves in place.
+   */
+  static boolean losesValues(Statement statement) {
+    return statement instanceof Alter alter
+        ? alter.commands().stream()
+            .anyMatch(
+                command ->
+                    removesRows(command)
+                        || command instanceof Alter.Update
+                        || (command instanceof Alter.DropElement drop
+                            && drop.element() == Alter.Element.COLUMN)
+                        || (command instanceof Alter.ClearElement clear
+                            && clear.element() == Alter.Element.COLUMN))
+        : changesInPlace(statement);
+  }
+
+  /** Whether a statement drops or replaces a table. */
+  static boolean endsTable(Statement statement) {
+    return statement instanceof Drop
+        || (statement instanceof CreateTable create && create.orReplace());
+  }
+
   /** Whether an ALTER command takes rows out of its table. */
   public static boolean removesRows(Alter.Command command) {
     return command instanceof Alter.Delete

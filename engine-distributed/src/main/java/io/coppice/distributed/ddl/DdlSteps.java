@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.CommitMarks;
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.Znode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -30,6 +31,7 @@ final class DdlSteps {
   private final Receipts receipts;
   private final String name;
   private final String receiptPrefix;
+  private final String entryId;
   private final boolean ofDatabase;
   private final Signal signal;
   private final Cancellation stopping = new Cancellation();
@@ -64,6 +66,7 @@ final class DdlSteps {
     this.host = host;
     this.receipts = receipts;
     this.name = name;
+    this.entryId = AuxiliaryMarks.id(node);
     this.receiptPrefix = name + "." + node.createdMillis() + "." + node.createdZxid() + ".";
     this.ofDatabase = ofDatabase;
     this.signal = context.scheduler().signal();
@@ -211,8 +214,12 @@ final class DdlSteps {
       return HostStatus.OK; // 18.16 runs TRUNCATE and OPTIMIZE on its leader without the lock
     }
     if (shardLock.isEmpty()) {
-      shardLock =
-          Optional.of(new ShardLock(context, name, task.shard(), !ofDatabase, signal, stopping));
+      String shard =
+          host.place(table)
+              .filter(any -> !ofDatabase)
+              .map(place -> ShardLock.nameFor(context, session, name, task.shard(), place))
+              .orElse(task.shard());
+      shardLock = Optional.of(new ShardLock(context, name, shard, !ofDatabase, signal, stopping));
     }
     ShardLock lock = shardLock.get();
     if (shardStatus.isEmpty()) {
@@ -269,17 +276,24 @@ final class DdlSteps {
         settings.put(sync.name(), Literal.IntegerLiteral.of(3));
       }
     }
+    Optional<DdlHost.Place> apart =
+        host.place(table).filter(place -> !place.ensemble().equals(context.ensemble()));
+    Optional<String> parent =
+        apart.map(place -> AuxiliaryMarks.prepare(session, place, context.entry(name), entryId));
+    Ensemble ensemble = apart.map(DdlHost.Place::ensemble).orElse(context.ensemble());
+    Coordinator marking = apart.isPresent() ? ensemble.session() : session;
     for (int i = 0; i < steps.size(); i++) {
       Statement step = steps.get(i);
-      String marks = lock.marks(i);
-      if (session.get(marks + CommitMarks.LAST).isEmpty()) {
+      String marks = parent.isPresent() ? parent.get() + "/" + i : lock.marks(i);
+      if (marking.get(marks + CommitMarks.LAST).isEmpty()) {
         Optional<EngineException> failure =
             failure(
                 () ->
                     CommitMarks.during(
-                        context.ensemble(),
-                        marks,
-                        () -> host.execute(step, task.database(), settings)));
+                        ensemble, marks, () -> host.execute(step, task.database(), settings)));
+        if (parent.filter(path -> !marking.children(path).isEmpty()).isPresent()) {
+          DdlContext.createEach(session, List.of(lock.marks(i))); // tells the others of the effect
+        }
         if (failure.isPresent()) {
           EngineException e = failure.get();
           boolean lostSession =

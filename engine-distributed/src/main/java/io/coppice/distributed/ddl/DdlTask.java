@@ -9,10 +9,14 @@ import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.Statement;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,6 +125,23 @@ final class DdlTask {
                 !(statement instanceof Alter || statement instanceof DeleteRows)
                     || !(steps.committedInShard()
                         || executing.filter(Coordinator::ended).isPresent()))
+        .isPresent();
+  }
+
+  /** Whether the statement would take away rows that were inserted after it, and may not. */
+  boolean harmsLaterRows() {
+    return parsed
+        .filter(
+            work ->
+                !Literal.IntegerLiteral.of(1)
+                    .equals(work.entry().settings().get(ChangeKeys.COPPICE_ALLOW_ROW_LOSS.name())))
+        .map(DdlSteps.Work::statement)
+        .filter(
+            statement ->
+                DdlStatements.losesValues(statement)
+                    || DdlStatements.endsTable(statement)
+                    || statement instanceof Rename
+                    || statement instanceof ExchangeTables)
         .isPresent();
   }
 

@@ -11,6 +11,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.language.statement.TableName;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Watches the queue and runs this host's entries. Thread-safe. */
@@ -35,6 +37,7 @@ final class DdlWorker {
   private final DdlContext context;
   private final DdlHost host;
   private final Receipts receipts;
+  private final OfflineInserts offline;
   private final DdlCleaner cleaner;
   private final EntrySummaries summaries;
   private final Duty scanning;
@@ -74,15 +77,25 @@ final class DdlWorker {
     final DdlTask task;
     final Scope scope;
     boolean started;
-    boolean missed;
+    volatile boolean missed;
 
     Pending(DdlTask task) {
       this.task = task;
       this.scope = task.scope();
     }
+
+    boolean harms(Collection<TableName> tables) {
+      return scope.names(tables) && task.harmsLaterRows();
+    }
   }
 
-  DdlWorker(DdlContext context, DdlHost host, Receipts receipts, DdlCleaner cleaner) {
+  DdlWorker(
+      DdlContext context,
+      DdlHost host,
+      Receipts receipts,
+      OfflineInserts offline,
+      DdlCleaner cleaner) {
+    this.offline = offline;
     this.context = context;
     this.host = host;
     this.receipts = receipts;
@@ -263,7 +276,7 @@ final class DdlWorker {
         boolean hasSlot =
             free > 0 || one.scope.equals(Scope.NOTHING) && free > -DdlNode.EXTRA_SLOTS;
         if (!stopped && !one.started && hasSlot && !one.scope.conflicts(earlier)) {
-          if (one.task.obstacle().isPresent()) {
+          if (obstacle(one).isPresent()) {
             one.missed = true; // its initiator may give up waiting
             rechecking.wakeIn(RECHECK);
           } else {
@@ -277,10 +290,58 @@ final class DdlWorker {
         earlier.exclusive().addAll(one.scope.exclusive());
       }
       missed = pending.values().stream().filter(one -> one.missed).toList();
+      if (isLive() && !offline.tables().isEmpty()) {
+        Cleanup.run(
+            "forget the inserts without ZooKeeper",
+            () ->
+                offline.removeIf(
+                    table -> missed.stream().noneMatch(one -> one.harms(List.of(table)))));
+      }
     }
     starting.forEach(
         next -> context.scheduler().execute(Scheduler.Lane.MERGE, Duration.ZERO, () -> run(next)));
     idle.raise();
+  }
+
+  private boolean isLive() {
+    return scanned.filter(lease -> !lease.ended()).isPresent();
+  }
+
+  private Optional<String> obstacle(Pending entry) {
+    return offline.tables().stream()
+        .filter(table -> entry.missed && entry.harms(List.of(table)))
+        .findFirst()
+        .map(
+            table ->
+                "table %s has taken rows without ZooKeeper, which may be newer than the statement. Copy those that you need, then run SYSTEM ACKNOWLEDGE LOST ROWS %<s"
+                    .formatted(table.text()))
+        .or(entry.task::obstacle);
+  }
+
+  /** See {@link DdlNode#admitRows}. */
+  void admitRows(Supplier<List<TableName>> plain, Duration limit) {
+    if (isLive() && missed.isEmpty()) {
+      return;
+    }
+    List<TableName> tables = plain.get();
+    synchronized (this) {
+      if (!isLive()) {
+        List<Pending> known =
+            pending.values().stream()
+                .filter(one -> one.harms(tables) && one.task.holdsInserts())
+                .toList();
+        known.forEach(one -> one.missed = true);
+        missed = pending.values().stream().filter(one -> one.missed).toList();
+        if (known.isEmpty()) {
+          offline.add(tables);
+        }
+      }
+    }
+    awaitCaughtUp(tables, false, limit);
+  }
+
+  synchronized boolean giveUpOfflineRows(TableName table) {
+    return offline.removeIf(table::equals);
   }
 
   /** The first missed entry of some scopes that is still to take effect, in words. */
@@ -292,7 +353,7 @@ final class DdlWorker {
             one ->
                 "this server has yet to run the ON CLUSTER statement "
                     + one.task.name()
-                    + one.task.obstacle().map(why -> ", which waits: " + why).orElse(""));
+                    + obstacle(one).map(why -> ", which waits: " + why).orElse(""));
   }
 
   /** See {@link DdlNode#awaitCaughtUp}. */
@@ -314,7 +375,7 @@ final class DdlWorker {
   /** Waits until the queue is read in a live session, or an attempt at that has failed. */
   private void awaitScan(boolean needsZooKeeper, Duration limit) {
     long before = needsZooKeeper ? scansBegun.get() : 0;
-    BooleanSupplier live = () -> scanned.filter(lease -> !lease.ended()).isPresent();
+    BooleanSupplier live = this::isLive;
     scanning.wake();
     Cancellation.current()
         .await(idle, limit, () -> live.getAsBoolean() || scansEnded > before || scansNoMore());

@@ -8,6 +8,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.parts.name.FileNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +55,33 @@ final class ShardLock {
     this.counted = !limitsTries;
     this.signal = signal;
     this.stopping = stopping;
+  }
+
+  /**
+   * The name under which the replicas of a table run an entry. It is that of the shard, unless the
+   * shard has several tables or the table several shards. The first host decides, in {@code
+   * shards/coppice_v1_shard_SHARD} and {@code shards/coppice_v1_table_PATH}.
+   */
+  static String nameFor(
+      DdlContext context, Coordinator session, String entry, String shard, DdlHost.Place table) {
+    String shards = context.entry(entry) + "/shards";
+    String path = FileNames.escape(table.path());
+    DdlContext.createEach(session, List.of(shards));
+    String name =
+        firstText(session, shards + "/coppice_v1_shard_" + shard, path).equals(path)
+            ? shard
+            : shard + "," + path;
+    // Each shard may have its own auxiliary ZooKeeper, with equal paths.
+    return table.ensemble().equals(context.ensemble())
+        ? firstText(session, shards + "/coppice_v1_table_" + path, name)
+        : name;
+  }
+
+  private static String firstText(Coordinator session, String path, String own) {
+    return DdlContext.refusal(session, List.of(Op.create(path, own)))
+        .flatMap(refused -> session.get(path))
+        .map(Znode::text)
+        .orElse(own);
   }
 
   /** The prefix of the marks of a step. */

@@ -61,9 +61,10 @@ final class ReplicaCommands {
   void acknowledgeLostRows(Optional<TableName> named) {
     if (named.isPresent()) {
       TableName name = named.get();
+      boolean offline = engine.ddl().gate().giveUpOfflineRows(name);
       // A finding keeps the name of a table that was dropped or renamed.
       if (engine.findTable(name).isPresent()
-          || !engine.asyncInserts().lostRows().containsKey(name)) {
+          || !(offline || engine.asyncInserts().lostRows().containsKey(name))) {
         table(name).replica().ifPresent(ReplicatedTable::acknowledgeLostParts);
       }
       engine.asyncInserts().acknowledgeLost(name::equals);

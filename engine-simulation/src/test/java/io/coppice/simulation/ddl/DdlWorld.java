@@ -10,6 +10,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
 import io.coppice.query.ClusterDdl;
@@ -94,9 +95,20 @@ final class DdlWorld implements AutoCloseable {
                                 DiskConfig.of("cold", config.disk().within("cold"))))
                         : config)
                     .withReplication(
-                        config.replication().orElseThrow().withMacro("shard", "" + shard))
+                        config
+                            .replication()
+                            .orElseThrow()
+                            .withMacro("shard", "" + shard)
+                            .withAuxiliary(
+                                "far",
+                                config
+                                    .replication()
+                                    .orElseThrow()
+                                    .ensembles()
+                                    .get(ReplicationConfig.DEFAULT)))
                     .withClusters(
                         Cluster.of("grid", shard("a", "b"), shard("c")),
+                        Cluster.of("crossed", shard("a", "c"), shard("b")),
                         Cluster.of("retired", shard("a"), shard("gone.invalid"))),
             session ->
                 switch (variant) {
@@ -105,7 +117,13 @@ final class DdlWorld implements AutoCloseable {
                           session,
                           op ->
                               Optional.of(op)
-                                  .filter(any -> !op.path().matches(".*/shards/.*/coppice_v1_.*")));
+                                  .map(
+                                      any ->
+                                          op.path()
+                                                  .matches(
+                                                      ".*/(shards/.*/coppice_v1_|coppice_v1_statements/.*/).*")
+                                              ? Op.check(QUEUE, Op.ANY)
+                                              : op));
                   case NO_TAKEOVER ->
                       new Altered(
                           session,

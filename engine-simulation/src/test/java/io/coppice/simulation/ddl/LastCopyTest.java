@@ -601,6 +601,12 @@ class LastCopyTest {
     db.takeAway(db.c);
     db.sql(b, "INSERT INTO every VALUES (5)");
     assertRefused(() -> db.sql(b, "DROP TABLE every"), "1 files in its spool");
+    db.sql(
+        b,
+        "CREATE TABLE forced AS every",
+        "INSERT INTO forced VALUES (6)",
+        ALLOW,
+        "DROP TABLE forced");
     cluster.submit(a, "DROP TABLE r.every");
     world.run(Duration.ofMinutes(5));
     db.assertSame("after the drop");

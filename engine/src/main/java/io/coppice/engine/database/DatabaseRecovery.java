@@ -79,6 +79,7 @@ public record DatabaseRecovery(Engine engine, TableRegistry registry, String dat
   void run(
       Map<String, StoredDefinition> definitions,
       Predicate<StoredDefinition> outdated,
+      Set<UUID> stale,
       long entry,
       double brokenRatio) {
     Map<UUID, Wanted> wanted = new LinkedHashMap<>();
@@ -107,7 +108,9 @@ public record DatabaseRecovery(Engine engine, TableRegistry registry, String dat
     }
     List<TableEntry> all = tables(database).stream().filter(table -> !table.detached()).toList();
     List<TableEntry> strays =
-        all.stream().filter(table -> !fits(table, wanted.get(table.uuid()))).toList();
+        all.stream()
+            .filter(table -> stale.contains(table.uuid()) || !fits(table, wanted.get(table.uuid())))
+            .toList();
     if (strays.size() > all.size() * brokenRatio) {
       throw EngineException.of(
           ErrorCode.DATABASE_REPLICATION_FAILED,

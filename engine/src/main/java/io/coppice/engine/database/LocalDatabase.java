@@ -19,9 +19,12 @@ import io.coppice.engine.ddl.TableCreation;
 import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.ddl.WaitingRows;
 import io.coppice.engine.mergetree.MergeTreeFactory;
+import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
+import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
@@ -109,6 +112,15 @@ public record LocalDatabase(
   }
 
   @Override
+  public Optional<UUID> plainTable(String table) {
+    return registry
+        .findAnywhere(name(table))
+        .map(Tables::holder)
+        .filter(one -> one instanceof MergeTreeStorage || one instanceof MemoryStorage)
+        .map(ManagedStorage::uuid);
+  }
+
+  @Override
   public void follow(String table) {
     replicated(table).ifPresent(one -> one.protocol().alters().follow());
   }
@@ -185,13 +197,17 @@ public record LocalDatabase(
 
   @Override
   public void recover(
-      Map<String, StoredDefinition> wanted, Predicate<StoredDefinition> outdated, long entry) {
+      Map<String, StoredDefinition> wanted,
+      Predicate<StoredDefinition> outdated,
+      Set<UUID> stale,
+      long entry) {
     RunningEntry.inDatabase(
         () ->
             new DatabaseRecovery(engine, registry, database.name())
                 .run(
                     wanted,
                     outdated,
+                    stale,
                     entry,
                     DatabaseSettings.of(database.settings()).brokenRatio()));
   }
@@ -207,6 +223,11 @@ public record LocalDatabase(
       @Override
       public Replica replica(TableName table) {
         return host.replica(table);
+      }
+
+      @Override
+      public Optional<Place> place(TableName table) {
+        return host.place(table);
       }
 
       @Override

@@ -7,9 +7,12 @@ import io.coppice.distributed.ddl.DatabaseReplica;
 import io.coppice.distributed.ddl.DdlNode;
 import io.coppice.engine.DdlQueue;
 import io.coppice.engine.InsertRoute;
+import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
+import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
@@ -121,6 +124,7 @@ public final class CatchUpGate {
       await(reached.isEmpty() ? List.of(table) : names(reached), reached);
       if (registry.get().isCurrent(routes)) {
         awaitAlters(reached);
+        ddl.node().ifPresent(node -> node.admitRows(() -> plain(reached), TIMEOUT));
       }
       if (registry.get().isCurrent(routes)) {
         break;
@@ -146,6 +150,28 @@ public final class CatchUpGate {
         }
       }
     }
+  }
+
+  /** The tables whose rows only this server has, and whose statements come through the queue. */
+  private List<TableName> plain(List<TableVersion> tables) {
+    return tables.stream()
+        .filter(
+            table -> {
+              ManagedStorage holder = Tables.holder(table.storage());
+              return holder instanceof MergeTreeStorage || holder instanceof MemoryStorage;
+            })
+        .map(TableVersion::name)
+        .filter(
+            name ->
+                name.database()
+                    .filter(database -> !replicatedDatabases().contains(database))
+                    .isPresent())
+        .toList();
+  }
+
+  /** See {@link DdlNode#giveUpOfflineRows}. */
+  public boolean giveUpOfflineRows(TableName table) {
+    return ddl.node().filter(node -> node.giveUpOfflineRows(table)).isPresent();
   }
 
   private static List<TableName> names(List<TableVersion> tables) {

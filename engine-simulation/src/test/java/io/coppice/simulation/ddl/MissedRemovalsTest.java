@@ -1,0 +1,132 @@
+package io.coppice.simulation.ddl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.seed.Seeds;
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A plain table neither loses later rows to a missed statement, nor keeps the earlier ones. */
+@Tag("simulation")
+class MissedRemovalsTest {
+  private static final long SEED = Seeds.seed();
+  private static final String PLAIN = " (k UInt8, v UInt8) ORDER BY k";
+  private static final String ROWS = "SELECT k FROM t ORDER BY k";
+
+  /** Host b misses a statement, and takes the row 2. */
+  private static void miss(DdlWorld cluster, int allowsLoss, String statement) {
+    cluster.sql(
+        cluster.b,
+        "CREATE TABLE t ON CLUSTER grid" + PLAIN,
+        "CREATE TABLE u ON CLUSTER grid" + PLAIN,
+        "INSERT INTO t VALUES (1, 1)");
+    cluster.world.run(Duration.ofSeconds(5));
+    cluster.b.ensemble().setReachable(false);
+    cluster.world.run(Duration.ofMinutes(2));
+    cluster.sql(
+        cluster.a,
+        "SET distributed_ddl_output_mode = 'throw_only_active', coppice_allow_row_loss = "
+            + allowsLoss,
+        statement);
+    cluster.sql(cluster.b, "INSERT INTO t VALUES (2, 2)");
+  }
+
+  private static void comeBack(DdlWorld cluster) {
+    cluster.b.crash();
+    cluster.b.ensemble().setReachable(true);
+    cluster.restart(cluster.b);
+    cluster.world.run(Duration.ofMinutes(2));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE t ON CLUSTER grid",
+        "DROP TABLE t ON CLUSTER grid",
+        "CREATE OR REPLACE TABLE t ON CLUSTER grid" + PLAIN,
+        "EXCHANGE TABLES t AND u ON CLUSTER grid",
+        "DELETE FROM t ON CLUSTER grid WHERE 1",
+        "ALTER TABLE t ON CLUSTER grid DROP PARTITION ALL",
+        "ALTER TABLE t ON CLUSTER grid UPDATE v = 0 WHERE 1"
+      })
+  void aMissedStatementWaitsForTheOperator(String statement) {
+    try (DdlWorld cluster = new DdlWorld(SEED)) {
+      miss(cluster, 0, statement);
+      comeBack(cluster);
+      assertThat(cluster.sql(cluster.b, ROWS)).containsExactly("1", "2");
+      String release = "SYSTEM ACKNOWLEDGE LOST ROWS default.t";
+      assertThat(
+              cluster.sql(
+                  cluster.b,
+                  "SELECT fields['problem'] FROM system.coppice_status WHERE fields['kind'] = 'missed_statements'"))
+          .singleElement()
+          .asString()
+          .contains(release);
+      cluster.sql(cluster.b, release);
+      cluster.drain();
+      assertThat(cluster.failures()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theSettingOrThePlantedLossOfTheNoteLetsItDelete(boolean planted) throws IOException {
+    try (DdlWorld cluster = new DdlWorld(SEED)) {
+      miss(cluster, planted ? 0 : 1, "TRUNCATE TABLE t ON CLUSTER grid");
+      if (planted) {
+        cluster.b.disk().delete("ddl_offline_inserts.txt");
+        cluster.b.disk().syncDirectory("");
+      }
+      comeBack(cluster);
+      assertThat(cluster.sql(cluster.b, ROWS)).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE u ON CLUSTER grid",
+        "ALTER TABLE t ON CLUSTER grid ADD COLUMN w UInt8"
+      })
+  void otherStatementsAndLaterOnesRun(String statement) {
+    try (DdlWorld cluster = new DdlWorld(SEED)) {
+      miss(cluster, 0, statement);
+      comeBack(cluster);
+      cluster.b.stop();
+      cluster.submit(cluster.a, "TRUNCATE TABLE t ON CLUSTER grid");
+      cluster.drain();
+      assertThat(cluster.sql(cluster.b, ROWS)).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE t",
+        "DELETE FROM t WHERE k = 1",
+        "ALTER TABLE t UPDATE v = 0 WHERE 1",
+        "ALTER TABLE t DROP COLUMN v; ALTER TABLE t ADD COLUMN v UInt8"
+      })
+  void aRecoverySetsATableAsideThatHasSkippedAChange(String script) {
+    try (DatabaseWorld db = new DatabaseWorld(SEED, "logs_to_keep = 2")) {
+      db.sql(
+          db.b,
+          "CREATE TABLE t" + PLAIN,
+          "CREATE TABLE u" + PLAIN,
+          "TRUNCATE TABLE u",
+          "INSERT INTO t VALUES (1, 1)",
+          "INSERT INTO u VALUES (1, 1)");
+      db.takeAway(db.b);
+      db.sql(db.a, script.split("; "));
+      db.fillLog(db.a);
+      db.assertSame("after the recovery");
+      assertThat(db.sql(db.b, ROWS)).isEmpty();
+      assertThat(db.setAside(db.b)).containsExactly("r_broken_tables.t 1");
+      db.sql(db.a, "DROP TABLE t", "CREATE OR REPLACE TABLE u" + PLAIN);
+      assertThat(db.world.keeper().children(DatabaseWorld.ROOT + "/coppice_v1_trimmed")).isEmpty();
+    }
+  }
+}
