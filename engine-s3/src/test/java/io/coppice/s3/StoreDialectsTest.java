@@ -19,12 +19,15 @@ import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -316,5 +319,27 @@ class StoreDialectsTest {
   })
   void onlyAPublicHostOfAwsChangesWithTheRegion(String url, String host) {
     assertThat(S3Address.of("https://" + url).serverIn("eu-north-1")).hasHost(host);
+  }
+
+  private EngineConfig at(Path data) {
+    return EngineConfig.at(data)
+        .withStorage(StorageConfig.NONE.withDisk(DiskConfig.s3("s3", endpoint("disk/"))));
+  }
+
+  @Test
+  void aCopyOfADisksDirectoryIsRefusedButNotARenamedOne() throws IOException {
+    Path first = directory.resolve("first");
+    Path copy = directory.resolve("copy");
+    Engine.open(at(first)).close();
+    try (Stream<Path> files = Files.walk(first)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(first.relativize(file)), LinkOption.NOFOLLOW_LINKS);
+      }
+    }
+    assertThatThrownBy(() -> Engine.open(at(copy)).close())
+        .hasMessageContainingAll("is a copy", "coppice_disk_place.txt");
+    Engine.open(at(Files.move(first, directory.resolve("renamed")))).close();
+    Files.delete(copy.resolve("disks/s3/coppice_disk_place.txt"));
+    Engine.open(at(copy)).close();
   }
 }

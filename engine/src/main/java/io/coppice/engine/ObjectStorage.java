@@ -22,6 +22,7 @@ import io.coppice.engine.storage.RemotePath;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.set.Part;
+import io.coppice.replicated.restore.SharedLocation;
 import io.coppice.replicated.shared.ListedPart;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -111,8 +112,8 @@ public final class ObjectStorage {
    */
   @Internal
   public SharedRead readLocation(
-      String location, String disk, boolean withLaterInserts, TableName name) throws IOException {
-    return SharedRead.ofLocation(location, withLaterInserts, name, objects(disk).store());
+      String location, String disk, SharedLocation.Parts which, TableName name) throws IOException {
+    return SharedRead.ofLocation(location, which, name, objects(disk).store());
   }
 
   /** What the keys of a disk begin with. */

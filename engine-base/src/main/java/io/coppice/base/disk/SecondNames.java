@@ -64,4 +64,33 @@ public final class SecondNames {
       out.seal();
     }
   }
+
+  /** Whether a directory has all the bytes of another, whose files may be cut short. */
+  public static boolean contains(Disk whole, Disk other) throws IOException {
+    for (Disk.Entry entry : other.list("")) {
+      String name = entry.name();
+      if (!whole.exists(name)
+          || !(entry.directory()
+              ? contains(whole.within(name), other.within(name))
+              : beginsWith(whole, other, name))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean beginsWith(Disk whole, Disk other, String file) throws IOException {
+    try (ReadableFile expected = other.open(file);
+        ReadableFile actual = whole.open(file)) {
+      ByteBuffer first = ByteBuffer.allocate((int) Math.min(COPY_BYTES, expected.sizeBytes() + 1));
+      ByteBuffer second = ByteBuffer.allocate(first.capacity());
+      for (long at = 0; expected.read(at, first.clear()) > 0; at += first.limit()) {
+        actual.read(at, second.clear().limit(first.position()));
+        if (!first.flip().equals(second.flip())) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
 }

@@ -26,6 +26,18 @@ public final class ReplicaKeys {
               21_600,
               "Seconds between two searches for objects of a shared table that crashes have left.")
           .with(OWN);
+  public static final SettingKey<Boolean> SHARED_STORAGE_ACCEPT_OLDER_LIST =
+      KEYS.flag(
+              "shared_storage_accept_older_list",
+              false,
+              "Objects are deleted although ZooKeeper is older than the bucket.")
+          .with(OWN);
+  public static final SettingKey<Boolean> SHARED_STORAGE_ALLOW_MISSING_PARTS =
+      KEYS.flag(
+              "shared_storage_allow_missing_parts",
+              false,
+              "A shared replica answers without the parts that it cannot load.")
+          .with(OWN);
   public static final SettingKey<Long> REPLICATED_RESERVE_BLOCK_NUMBER_AFTER =
       KEYS.count(
               "replicated_reserve_block_number_after",

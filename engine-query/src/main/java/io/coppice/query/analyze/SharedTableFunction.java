@@ -15,8 +15,10 @@ import io.coppice.query.context.Context;
 import io.coppice.query.plan.Source;
 import io.coppice.query.source.StoredTable;
 import io.coppice.query.source.TableSource;
+import io.coppice.replicated.restore.SharedLocation;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -52,13 +54,13 @@ record SharedTableFunction(ScanSource.Described table, List<LoadedPart> parts, M
   }
 
   private static SharedRead ofLocation(Context context, FunctionCall call) throws IOException {
-    TableFunctions.requireCount(call, 1, 3, "location in the bucket[, disk[, 'all' or 'listed']]");
+    TableFunctions.requireCount(call, 1, 3, "location in the bucket[, disk[, parts]]");
     TableFunctions arguments = new TableFunctions(context);
     String parts = call.arguments().size() > 2 ? arguments.text(call, 2, "parts") : "all";
-    if (!parts.matches("all|listed")) {
+    if (!parts.matches("all|listed|replaced|unreplaced")) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "the third argument of %s is '%s', expected 'all' or 'listed'",
+          "the third argument of %s is '%s', expected 'all', 'listed', 'replaced' or 'unreplaced'",
           OF_LOCATION,
           parts);
     }
@@ -68,7 +70,7 @@ record SharedTableFunction(ScanSource.Described table, List<LoadedPart> parts, M
         .readLocation(
             arguments.text(call, 0, "location"),
             disk(arguments, call),
-            parts.equals("all"),
+            SharedLocation.Parts.valueOf(parts.toUpperCase(Locale.ROOT)),
             TableName.of("_table_function", OF_LOCATION));
   }
 

@@ -76,7 +76,10 @@ final class SystemCommands {
       case RESTART_REPLICA -> command("SYSTEM RESTART REPLICA", c -> c.replica().restart());
       case RESTART_REPLICAS ->
           command("SYSTEM RESTART REPLICA", c -> c.replicas().forEach(ReplicatedTable::restart));
-      case RESTORE_REPLICA -> command("SYSTEM RESTORE REPLICA", c -> c.replica().restore());
+      case RESTORE_REPLICA ->
+          command(
+              "SYSTEM RESTORE REPLICA",
+              c -> c.replica().restore(ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(c.context.settings())));
       // With the name that it needs, the parser makes it a SyncReplica.
       case SYNC_REPLICA -> command("SYSTEM SYNC REPLICA", SystemCommands::requireName);
       case ABANDON_RESTORE ->

@@ -25,6 +25,7 @@ import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.replica.SetAsideParts;
+import io.coppice.replicated.replica.SharedParts;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -354,6 +355,19 @@ final class Findings {
               "The log of a replica names them. Insert or restore their rows, then run SYSTEM ACKNOWLEDGE LOST ROWS %s."
                   .formatted(name)));
     }
+    replica
+        .tenures()
+        .replica()
+        .shared()
+        .flatMap(SharedParts::olderList)
+        .ifPresent(
+            evidence ->
+                add(
+                    FindingKind.LOST_PARTS,
+                    Fact.error(
+                        "ZooKeeper has an older part list of table %s, so rows may be missing and no object is deleted: %s."
+                            .formatted(name, evidence),
+                        "Run SYSTEM RESTORE REPLICA on a replica that has the rows, or copy them from sharedLocation. The table setting shared_storage_accept_older_list = 1 gives them up.")));
     if (figures.readOnly()) {
       add(
           FindingKind.READ_ONLY_TABLES,

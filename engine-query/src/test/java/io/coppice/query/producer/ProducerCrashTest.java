@@ -6,6 +6,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
+import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ProducerMark;
@@ -75,6 +76,38 @@ class ProducerCrashTest {
         assertThat(sql(engine, "SELECT arraySort(groupArray(k)) FROM " + table))
             .as("%s, %s", table, cut)
             .isEqualTo("[0,1,2,3,4,5,6,7]");
+      }
+    }
+  }
+
+  @Test
+  void withoutSyncsAKnownPositionIsNotAheadOfTheRows() throws IOException {
+    Random random = new Random(SEED);
+    for (int round = 0; round < Sweep.size(30, 300); round++) {
+      SimDisk disk = new SimDisk(random.nextLong());
+      try (Engine engine =
+          Engine.open(
+              EngineConfig.on(disk)
+                  .withThreads(1)
+                  .withBackgroundThreads(0)
+                  .withDurability(Durability.FAST))) {
+        sql(engine, "CREATE TABLE t (k UInt8) ORDER BY k");
+        disk.crashAt(disk.operations() + random.nextInt(300));
+        for (int from = 0; from < 9; from += 3) {
+          insert(engine, from, from + 3);
+        }
+      } catch (IOException | EngineException e) {
+        assertThat(disk.crashed()).as("%s", e).isTrue();
+      }
+      disk.crash();
+      try (Engine engine = open(disk.reboot())) {
+        assertThat(
+                Long.parseLong(
+                    sql(
+                        engine,
+                        "SELECT sum(next_sequence) FROM system.coppice_producers WHERE state = 'known'")))
+            .as("round %d, seed %d", round, SEED)
+            .isLessThanOrEqualTo(engine.table("t").rowCount());
       }
     }
   }

@@ -13,6 +13,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
@@ -48,12 +49,13 @@ final class FetchExecutor {
   /** The replicas as they were last read: good for a guess, and forgotten when it was wrong. */
   private volatile List<Peer> others = List.of();
 
-  FetchExecutor(Tenure tenure, SchemaFollower schema, Downloads downloads) {
+  FetchExecutor(
+      Tenure tenure, SchemaFollower schema, Downloads downloads, ProducerZnodes producers) {
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.schema = schema;
     this.downloads = downloads;
-    this.lost = new LostParts(tenure);
+    this.lost = new LostParts(tenure, producers);
   }
 
   /** Carries out GET_PART and ATTACH_PART. */
@@ -72,12 +74,25 @@ final class FetchExecutor {
     if (!attached && !fetch(entry)) {
       lost.judge(entry, part);
     }
-    if (twin.isPresent() && replica.parts().covering(part).isPresent()) {
+    if (twin.isPresent() && (attached || hasRowsOf(part))) {
       replica.parts().dropDetached(twin.get());
     }
     if (entry.action() instanceof Action.AttachPart && replica.shared().isPresent()) {
       replica.holds().mirrorDetached(tenure);
     }
+  }
+
+  /** Whether a part has arrived, and not just the empty one that stands for it if it is lost. */
+  private boolean hasRowsOf(PartName part) {
+    return replica
+        .parts()
+        .covering(part)
+        .filter(
+            here ->
+                here.name().equals(part)
+                    ? here.loaded().orElseThrow().rowCount() > 0
+                    : replica.shard().lostParts().unacknowledged() == 0)
+        .isPresent();
   }
 
   /**

@@ -11,6 +11,7 @@ import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.LostPartCount;
@@ -39,8 +40,10 @@ final class LostParts {
   private final Tenure tenure;
   private final Replica replica;
   private final TablePaths paths;
+  private final ProducerZnodes producers;
 
-  LostParts(Tenure tenure) {
+  LostParts(Tenure tenure, ProducerZnodes producers) {
+    this.producers = producers;
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.paths = tenure.paths();
@@ -206,9 +209,9 @@ final class LostParts {
     ops.add(LostPartCount.increment(tenure.session(), paths));
     Optional<String> empty = replica.local().emptyPart(part);
     if (empty.isPresent()) {
-      replace(part, empty.get(), ops);
+      replace(entry, part, empty.get(), ops);
     } else {
-      drop(part, others, ops);
+      drop(entry, part, others, ops);
     }
     replica.hit(Probe.PART_LOST);
     replica.log(
@@ -221,13 +224,15 @@ final class LostParts {
     }
   }
 
-  private void replace(PartName part, String directory, List<Op> ops) throws IOException {
+  private void replace(QueueEntry entry, PartName part, String directory, List<Op> ops)
+      throws IOException {
     Disk disk = replica.local().directory();
     List<PartRegistry.Placed> placed = new ArrayList<>();
     try {
       ops.addAll(DedupIds.forgetting(tenure, part));
       ops.addAll(PartRegistry.creation(replica, part, PartHeader.of(disk.within(directory))));
       placed.add(replica.registry().place(tenure, directory, part));
+      producers.noteLoss(tenure, Optional.of(entry.entry()));
       commit(part, ops);
       try {
         for (PartName piece : PartRegistry.within(replica.parts().active(), part)) {
@@ -243,7 +248,7 @@ final class LostParts {
   }
 
   /** No part is left to tell the partition's value: all that was to come of this one is dropped. */
-  private void drop(PartName part, List<Peer> others, List<Op> ops) {
+  private void drop(QueueEntry entry, PartName part, List<Peer> others, List<Op> ops) {
     PartName whole = tenure.queue().future(part);
     Peer.parts(tenure.session(), others)
         .forEach(
@@ -256,6 +261,7 @@ final class LostParts {
     ops.addAll(DedupIds.forgetting(tenure, whole));
     ops.addAll(Quorums.read(tenure).ending(whole));
     ops.add(replica.append(replica.entry(new Action.DropRange(whole, true))));
+    producers.noteLoss(tenure, Optional.of(entry.entry()).filter(any -> whole.equals(part)));
     commit(part, ops);
   }
 

@@ -9,13 +9,11 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.language.statement.Alter.Command;
-import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
-import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
@@ -23,8 +21,8 @@ import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
-import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.UnfinishedMutations;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.znode.PartHeader;
@@ -203,24 +201,10 @@ final class MergeExecutor {
       return replica.local().merge(merge, compact(entry.entry()), seconds, between);
     }
     PartName source = entry.sources().get(0);
-    List<Command> commands = new ArrayList<>();
-    for (MutationEntry mutation :
-        tenure.log().mutations().pending(source).headMap(result.mutation(), true).values()) {
-      List<Command> own =
-          mutation
-              .parsedCommands()
-              .filter(all -> all.stream().allMatch(MutationTask::serves))
-              .orElseThrow(
-                  () ->
-                      replica.error(
-                          ErrorCode.NOT_IMPLEMENTED,
-                          "%s is not supported here; a ClickHouse replica has to do it",
-                          mutation.commands()))
-              .stream()
-              .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))
-              .toList();
-      commands.addAll(replica.local().withOwnLookups(mutation, own));
-    }
+    List<Command> commands =
+        UnfinishedMutations.commands(
+            replica,
+            tenure.log().mutations().pending(source).headMap(result.mutation(), true).values());
     return replica.local().mutate(source, result, commands, seconds, between);
   }
 

@@ -10,6 +10,8 @@ import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.producer.HeldPositions;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
@@ -50,11 +52,21 @@ public final class QueueRunner {
   /** A runner that tells {@code suspect} of parts that could not be read. */
   public QueueRunner(
       Tenure tenure, SchemaFollower schema, Downloads downloads, Consumer<PartName> suspect) {
+    this(tenure, schema, downloads, suspect, new HeldPositions(tenure.replica()).znodes());
+  }
+
+  /** A runner that shares the positions of the replica's producers. */
+  public QueueRunner(
+      Tenure tenure,
+      SchemaFollower schema,
+      Downloads downloads,
+      Consumer<PartName> suspect,
+      ProducerZnodes producers) {
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.schema = schema;
     this.downloads = downloads;
-    this.fetches = new FetchExecutor(tenure, schema, downloads);
+    this.fetches = new FetchExecutor(tenure, schema, downloads, producers);
     this.merges = new MergeExecutor(tenure, fetches, suspect);
     this.ranges = new Ranges(tenure, fetches);
     for (Lane lane : List.of(Lane.COORDINATION, Lane.FETCH, Lane.MERGE)) {

@@ -1,6 +1,7 @@
 package io.coppice.replicated.execute;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -86,7 +87,8 @@ final class Ranges {
     return disk.exists("detached/" + sums)
         && Arrays.equals(
             disk.readAll(sums, ChecksumsFile.LIMIT_BYTES),
-            disk.readAll("detached/" + sums, ChecksumsFile.LIMIT_BYTES));
+            disk.readAll("detached/" + sums, ChecksumsFile.LIMIT_BYTES))
+        && SecondNames.contains(disk.within("detached/" + part), disk.within(part.text()));
   }
 
   /**

@@ -51,7 +51,7 @@ final class NewerParts {
   }
 
   /** A block number is taken before a part gets it as its name. */
-  private static boolean isUnused(Tenure tenure, String partition, long number) {
+  static boolean isUnused(Tenure tenure, String partition, long number) {
     if (number <= tenure.forgotten().last(partition)) {
       return false;
     }

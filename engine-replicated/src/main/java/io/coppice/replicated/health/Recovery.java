@@ -188,7 +188,7 @@ public final class Recovery {
       }
     }
     if (NewerParts.among(tenure, undropped, awaited()) && !mark.isWaived(tenure.session())) {
-      throw mark.raise();
+      throw mark.raise(tenure.session());
     }
   }
 

@@ -9,6 +9,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.Replica;
@@ -73,6 +74,7 @@ public final class SharedCleanup {
   // These belong to the duty of the present epoch.
   private volatile long sweptNanos;
   private volatile boolean swept;
+  private volatile boolean comparedWithCopy;
   private volatile long settledZxid;
   private volatile long copiedVersion;
   private volatile OptionalLong copyFailedNanos = OptionalLong.empty();
@@ -121,12 +123,13 @@ public final class SharedCleanup {
   public Duty duty(Tenure tenure) {
     settledZxid = -1;
     copiedVersion = -1;
+    comparedWithCopy = false;
     copyFailedNanos = OptionalLong.empty();
     return tenure.duty("delete unused objects", Lane.FETCH, () -> run(tenure));
   }
 
   private void run(Tenure tenure) throws IOException {
-    // A table that nobody changes costs one small read.
+    // A table that nobody changes costs two small reads.
     Znode parts = tenure.require(Read.data(paths.parts()));
     long changedZxid = parts.childrenZxid();
     boolean settled = changedZxid == settledZxid;
@@ -138,6 +141,9 @@ public final class SharedCleanup {
     }
     shared.requireSameBucket(tenure); // elsewhere every manifest would look lost
     shared.uploads().deleteDiscarded();
+    if (!trustsList(tenure)) {
+      return;
+    }
     PartList list = settled ? PartList.EMPTY : SharedParts.list(tenure);
     // After the list, so that the copy's active parts include none that is collected now.
     Znode later = settled ? parts : tenure.require(Read.data(paths.parts()));
@@ -159,6 +165,37 @@ public final class SharedCleanup {
       DroppedObjects.delete(tenure.session(), paths, store);
       swept = true;
     }
+  }
+
+  private boolean acceptsOlderList() {
+    return replica.settings().flag(ReplicaSettings.ACCEPT_OLDER_LIST);
+  }
+
+  /** See {@link OlderList}. ZooKeeper can be set back only between two epochs. */
+  private boolean trustsList(Tenure tenure) throws IOException {
+    ObjectKeys keys = shared.writer().keys();
+    shared.olderList(tenure.session().get(OlderList.path(replica)).map(Znode::text));
+    if (!comparedWithCopy) {
+      noteNewer(tenure, OlderList.inCopy(tenure, store, keys));
+      comparedWithCopy = true;
+    }
+    if (shared.olderList().isPresent() && acceptsOlderList()) {
+      requireSameTable(tenure);
+      ListCopies.delete(store, keys); // they would hide the next ones, whose versions are lower
+      copyList(tenure);
+      sweep(tenure);
+      tenure.multi(List.of(Op.delete(OlderList.path(replica))));
+      shared.olderList(Optional.empty());
+    }
+    return shared.olderList().isEmpty();
+  }
+
+  private boolean noteNewer(Tenure tenure, Optional<PartName> part) {
+    if (part.isPresent()) {
+      requireSameTable(tenure);
+      OlderList.note(replica, tenure.session(), "the bucket has the later part " + part.get());
+    }
+    return part.isPresent();
   }
 
   /** Saves the part list in the bucket. */
@@ -312,18 +349,26 @@ public final class SharedCleanup {
     marker.ifPresent(unseen::add);
     requireSameTable(tenure);
     Set<String> open = Set.copyOf(writers.children());
+    LongPredicate orphan =
+        id -> {
+          int writer = ObjectKeys.writer(id);
+          boolean pending =
+              writer == own
+                  ? publishable.test(id)
+                  : writer > writers.version() || open.contains(Integer.toString(writer));
+          return !pending && !listed.contains(id);
+        };
+    if (!acceptsOlderList()
+        && noteNewer(tenure, OlderList.amongOrphans(tenure, store, keys, orphan))) {
+      return;
+    }
     long count =
         Sweep.delete(
             store,
             keys,
             id -> {
               unseen.remove(id);
-              int writer = ObjectKeys.writer(id);
-              boolean pending =
-                  writer == own
-                      ? publishable.test(id)
-                      : writer > writers.version() || open.contains(Integer.toString(writer));
-              return !pending && !listed.contains(id);
+              return orphan.test(id);
             });
     if (count > 0) {
       replica.hit(Probe.SHARED_ORPHAN_DELETED);

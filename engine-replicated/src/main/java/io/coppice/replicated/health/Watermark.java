@@ -162,7 +162,7 @@ public final class Watermark {
       session.sync(); // a read may lag
       if (isAhead(session) && !isWaived(session)) {
         store();
-        throw older();
+        throw older(session);
       }
     }
   }
@@ -172,7 +172,8 @@ public final class Watermark {
     return session.get(replica.own().of(Recovery.FORCE_FLAG)).isPresent();
   }
 
-  private EngineException older() {
+  private EngineException older(Coordinator session) {
+    OlderList.note(replica, session, "replica " + replica.name() + " has seen a later state");
     return replica.error(
         ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
         "ZooKeeper is older than this replica has seen it, as after a restore from a copy. The replica keeps its rows. Run SYSTEM RESTORE REPLICA %s on each replica, first on the one with the most rows",
@@ -193,7 +194,7 @@ public final class Watermark {
    * Notes that the disk has a change that the znodes lack, so that this stays known when other
    * replicas advance the counters that have shown it. Returns the error to throw.
    */
-  EngineException raise() {
+  EngineException raise(Coordinator session) {
     start =
         new Start(
             seen()
@@ -203,7 +204,7 @@ public final class Watermark {
                             mark.createdMillis(), mark.partsVersion() + 1, mark.changedMillis())),
             Optional.empty());
     store();
-    return older();
+    return older(session);
   }
 
   /** Writes the file if it is out of date. A failure is logged: a full disk must stop nothing. */

@@ -457,7 +457,7 @@ public final class Partitions {
         PartRegistry.Placed one =
             replica
                 .registry()
-                .placeNew(tenure, part.directory(), names.get(placed.size()), List.of());
+                .placeNew(tenure, part.directory(), names.get(placed.size()), List.of(), dropped);
         placed.add(one);
         sharing.addAll(one.publication());
       }

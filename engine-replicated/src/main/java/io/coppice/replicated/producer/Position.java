@@ -94,6 +94,13 @@ public record Position(long epoch, long first, long next) {
     return all;
   }
 
+  /** Makes the positions unknown that may count the rows of a lost part. */
+  public static void afterLoss(SortedMap<String, Position> positions) {
+    positions.replaceAll(
+        (key, position) ->
+            PositionHistory.isHistory(key) || position.next == 0 ? position : position.unknown());
+  }
+
   /** The positions of a table that has only some of their rows. */
   public static SortedMap<String, Position> ofSomeRows(SortedMap<String, Position> positions) {
     SortedMap<String, Position> all = new TreeMap<>(positions);

@@ -8,6 +8,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.TablePaths;
@@ -348,6 +349,20 @@ public final class ProducerZnodes {
       }
     }
     throw Znodes.overtaken("change the producers of " + replica);
+  }
+
+  /**
+   * Makes positions unknown before a part is given up.
+   *
+   * @param insert the entry of the insert that made the part; empty if it may have any rows
+   */
+  public void noteLoss(Tenure tenure, Optional<LogEntry> insert) {
+    Optional<String> key =
+        insert.flatMap(entry -> LoggedPosition.parse(entry.blockId())).map(LoggedPosition::key);
+    // An entry of ba281d02 does not name its producer, and has no id either.
+    if (key.isPresent() || insert.filter(entry -> !entry.blockId().isEmpty()).isEmpty()) {
+      edit(tenure, one -> key.map(one::equals).orElse(true), Position::afterLoss);
+    }
   }
 
   private List<Op> difference(SortedMap<String, Seen> before, SortedMap<String, Position> after) {

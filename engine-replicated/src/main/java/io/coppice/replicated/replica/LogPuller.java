@@ -54,6 +54,7 @@ public final class LogPuller {
   private final Turn turn;
   private final QueueZnodes znodes;
   private final LogPace pace;
+  private final UnfinishedMutations kept;
   private final Duty pulling;
   private final Duty settling;
   private final Runnable watch = this::noticed;
@@ -71,6 +72,7 @@ public final class LogPuller {
     this.replica = tenure.replica();
     this.turn = new Turn(replica.services().scheduler(), "pull the log");
     this.znodes = new QueueZnodes(tenure);
+    this.kept = new UnfinishedMutations(replica);
     this.pace = new LogPace(replica.time());
     this.pulling = tenure.duty("pull the log", Lane.COORDINATION, this::pullUnlessStopped);
     this.settling = tenure.duty("store the queue", Lane.COORDINATION, this::store);
@@ -221,6 +223,7 @@ public final class LogPuller {
   public void finished(String mutation) {
     tenure.commit(List.of(Op.set(replica.own().mutationPointer(), mutation)));
     mutationPointer = mutation;
+    kept.store(this::unfinished);
     replica.progress().raise();
   }
 
@@ -255,6 +258,7 @@ public final class LogPuller {
                     Read.children(paths.mutations()).watched(watch)));
     Znode log = listed.get(0).orElseGet(() -> tenure.require(Read.children(paths.log())));
     readMutations(Znodes.names(listed.get(1)));
+    kept.store(this::unfinished);
     length = log.children().size();
     int found = Collections.binarySearch(log.children(), TablePaths.name(paths.logEntry(pointer)));
     int from = found < 0 ? -found - 1 : found;

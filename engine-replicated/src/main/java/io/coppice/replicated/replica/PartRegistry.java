@@ -117,10 +117,21 @@ public final class PartRegistry {
    */
   public Placed placeNew(Tenure tenure, String directory, PartName name, List<ListedPart> sources)
       throws IOException {
+    return placeNew(tenure, directory, name, sources, Optional.empty());
+  }
+
+  /** The same, for a part whose transaction may drop a range. */
+  public Placed placeNew(
+      Tenure tenure,
+      String directory,
+      PartName name,
+      List<ListedPart> sources,
+      Optional<PartName> dropped)
+      throws IOException {
     if (shared.isEmpty()) {
       return place(tenure, directory, name);
     }
-    SharedParts.Offer offer = shared.get().offer(tenure, directory, name, sources);
+    SharedParts.Offer offer = shared.get().offer(tenure, directory, name, sources, dropped);
     try {
       return place(tenure, directory, name, Optional.of(offer));
     } catch (IOException | RuntimeException e) {

@@ -44,6 +44,10 @@ public final class ReplicaSettings {
       ReplicaKeys.CLEANUP_DELAY_PERIOD.asSetting(Setting.Unit.SECONDS);
   public static final Setting SWEEP_PERIOD =
       ReplicaKeys.SHARED_STORAGE_SWEEP_PERIOD.asSetting(Setting.Unit.SECONDS);
+  public static final Setting ACCEPT_OLDER_LIST =
+      ReplicaKeys.SHARED_STORAGE_ACCEPT_OLDER_LIST.asSetting(Setting.Unit.FLAG);
+  public static final Setting ALLOW_MISSING_PARTS =
+      ReplicaKeys.SHARED_STORAGE_ALLOW_MISSING_PARTS.asSetting(Setting.Unit.FLAG);
   public static final Setting QUEUED_MERGES =
       ReplicaKeys.MAX_REPLICATED_MERGES_IN_QUEUE.asSetting(Setting.Unit.COUNT);
   public static final Setting QUEUED_MUTATIONS =

@@ -13,6 +13,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.LoadReport;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.shared.BucketMarker;
@@ -35,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Changes the part list of a shared table for one replica. Thread-safe.
@@ -48,6 +50,7 @@ public final class SharedParts {
   private final SharedUploads uploads;
   private final SharedLosses losses = new SharedLosses();
   private volatile boolean sameBucket;
+  private volatile Optional<String> olderList = Optional.empty();
 
   /** A part that is uploaded, and the operations that publish it. */
   final class Offer {
@@ -81,6 +84,15 @@ public final class SharedParts {
 
   public SharedLosses losses() {
     return losses;
+  }
+
+  /** The evidence that ZooKeeper is older than the bucket, as of the last cleanup. */
+  public Optional<String> olderList() {
+    return olderList;
+  }
+
+  public void olderList(Optional<String> evidence) {
+    olderList = evidence;
   }
 
   /** The writer of this process; there is one from the first epoch on. */
@@ -200,6 +212,27 @@ public final class SharedParts {
         .formatted(writer().keys().key(part.manifest()), part.part());
   }
 
+  /**
+   * A part that is needed and not here, because it has lost an object or was broken at the start.
+   *
+   * @param tenure the latest, whose queue tells what is needed
+   */
+  public Optional<PartName> unloadedPart(Optional<Tenure> tenure) {
+    return Stream.concat(
+            losses.parts(),
+            local.parts().loadReport().broken().stream().map(LoadReport.Broken::part))
+        .filter(part -> local.parts().covering(part).isEmpty())
+        .filter(part -> tenure.map(one -> awaitsRows(one, part)).orElse(true))
+        .findFirst()
+        .filter(any -> !local.settings().flag(ReplicaSettings.ALLOW_MISSING_PARTS));
+  }
+
+  private boolean awaitsRows(Tenure tenure, PartName part) {
+    return tenure.queue().open(entry -> entry.sources().isEmpty()).stream()
+        .flatMap(entry -> entry.produces().stream())
+        .anyMatch(awaited -> !awaited.disjoint(part) && local.parts().covering(awaited).isEmpty());
+  }
+
   /** Notes the objects of an entry that a failure names as lost. */
   public void noteLoss(ListedPart part, Exception failure) throws IOException {
     if (MissingObject.caused(failure)) {
@@ -228,7 +261,12 @@ public final class SharedParts {
    *
    * @param sources the entries that it replaces
    */
-  Offer offer(Tenure tenure, String directory, PartName name, List<ListedPart> sources)
+  Offer offer(
+      Tenure tenure,
+      String directory,
+      PartName name,
+      List<ListedPart> sources,
+      Optional<PartName> dropped)
       throws IOException {
     requireSameBucket(tenure);
     SharedPaths paths = tenure.paths().shared();
@@ -242,7 +280,13 @@ public final class SharedParts {
       offer.take(List.of(key));
       offer.manifestKey = Optional.of(key);
       boolean inserted = sources.stream().noneMatch(source -> source.state() == State.ACTIVE);
-      Manifest.Note note = new Manifest.Note(name, inserted);
+      Manifest.Note note =
+          new Manifest.Note(
+              name,
+              inserted,
+              dropped.or(
+                  () ->
+                      sources.stream().filter(any -> inserted).map(ListedPart::part).findFirst()));
       uploads.store().write(key, Manifest.of(part).bytes(Optional.of(note)));
       long id = writer.keys().id(key).orElseThrow();
       ListedPart entry =

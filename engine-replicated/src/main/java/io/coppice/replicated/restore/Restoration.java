@@ -51,6 +51,7 @@ public final class Restoration {
   private final SavedParts saved;
   private final Turn requesting;
   private volatile RestorePhase phase;
+  private volatile boolean forced;
   private volatile Optional<EngineException> refusal = Optional.empty();
 
   /** False while it is known that no earlier attempt has detached parts. */
@@ -80,6 +81,11 @@ public final class Restoration {
     } catch (IOException e) {
       throw replica.typed(e);
     }
+  }
+
+  /** Says whether a part whose mutations fail is restored without them. */
+  public void force(boolean now) {
+    forced = now;
   }
 
   /** How far it has come. */
@@ -168,7 +174,7 @@ public final class Restoration {
           schemaToJoinWith(session);
         }
         replica.shared().ifPresent(shared -> shared.beginWithoutTable(replica, session));
-        saved.save(between);
+        saved.save(forced, between);
       }
       if (!joined(session)) {
         Membership.join(
@@ -207,7 +213,10 @@ public final class Restoration {
 
   private static boolean permanent(EngineException failure) {
     return List.of(
-            ErrorCode.METADATA_MISMATCH, ErrorCode.INCOMPATIBLE_COLUMNS, ErrorCode.NOT_IMPLEMENTED)
+            ErrorCode.METADATA_MISMATCH,
+            ErrorCode.INCOMPATIBLE_COLUMNS,
+            ErrorCode.CANNOT_RESTORE_TABLE,
+            ErrorCode.NOT_IMPLEMENTED)
         .contains(failure.code());
   }
 

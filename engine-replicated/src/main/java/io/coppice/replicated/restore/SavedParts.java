@@ -3,12 +3,19 @@ package io.coppice.replicated.restore;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.Alter;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SetAsideParts;
+import io.coppice.replicated.replica.UnfinishedMutations;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -37,8 +44,13 @@ final class SavedParts {
     this.disk = replica.local().directory();
   }
 
-  /** Saves the active parts. Those that wait for an ALTER are saved as they read now. */
-  void save(Runnable between) throws IOException {
+  /**
+   * Saves the active parts, after the ALTERs and mutations that they wait for.
+   *
+   * @param forced whether a part whose mutations fail is saved without them
+   * @throws EngineException CANNOT_RESTORE_TABLE otherwise
+   */
+  void save(boolean forced, Runnable between) throws IOException {
     delete();
     disk.createDirectories(DIRECTORY);
     for (Part part : replica.parts().active()) {
@@ -49,20 +61,58 @@ final class SavedParts {
       }
       if (!disk.exists(name.text())) {
         replica.log(Level.WARNING, "part %s is not restored: its directory has vanished", name);
-      } else if (replica.local().outOfShape(part)) {
-        String written =
-            replica.local().mutate(name, name, List.of(), replica.nowSeconds(), between);
-        try {
-          SecondNames.ofDirectory(disk, written, path(name));
-        } finally {
-          disk.deleteRecursively(written);
+      } else if (!saveMutated(name, forced, between)) {
+        if (replica.local().outOfShape(part)) {
+          saveRewritten(name, List.of(), replica.nowSeconds(), between);
+        } else {
+          SecondNames.ofDirectory(disk, name.text(), path(name));
         }
-      } else {
-        SecondNames.ofDirectory(disk, name.text(), path(name));
       }
     }
     disk.syncDirectory(DIRECTORY);
     disk.syncDirectory("");
+  }
+
+  /** False if the part waits for no mutation, or goes without. */
+  private boolean saveMutated(PartName part, boolean forced, Runnable between) throws IOException {
+    try {
+      List<MutationEntry> pending =
+          UnfinishedMutations.read(disk).stream()
+              .filter(mutation -> MutationList.awaits(mutation, part))
+              .toList();
+      List<Alter.Command> commands = UnfinishedMutations.commands(replica, pending);
+      if (!commands.isEmpty()) {
+        saveRewritten(part, commands, pending.get(pending.size() - 1).createTimeSeconds(), between);
+      }
+      return !commands.isEmpty();
+    } catch (EngineException e) {
+      between.run();
+      if (e.code().kind() == ErrorCode.Kind.WEATHER) {
+        throw e;
+      }
+      if (!forced) {
+        throw replica.error(
+            ErrorCode.CANNOT_RESTORE_TABLE,
+            "the unfinished mutations of part %s fail: %s. %s = 1 restores it without them",
+            part,
+            e.getMessage(),
+            ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+      }
+      replica.log(
+          Level.WARNING, "part %s is restored without its mutations: %s", part, e.getMessage());
+      return false;
+    }
+  }
+
+  private void saveRewritten(
+      PartName part, List<Alter.Command> commands, long atSeconds, Runnable between)
+      throws IOException {
+    String written = replica.local().mutate(part, part, commands, atSeconds, between);
+    try {
+      SecondNames.ofDirectory(disk, written, path(part));
+    } finally {
+      disk.deleteRecursively(written);
+    }
   }
 
   /** The saved parts in the order of their names, which is the order of their inserts. */

@@ -15,7 +15,9 @@ import io.coppice.replicated.shared.ManifestKeys;
 import io.coppice.replicated.shared.ObjectKeys;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -36,13 +38,24 @@ import java.util.TreeMap;
 public record SharedLocation(SharedState state, NavigableMap<PartName, String> manifests) {
   private static final int MAX_NAMED_LOCATIONS = 100;
 
+  /** Which parts are read. */
+  public enum Parts {
+    /** Exactly those of the copy. */
+    LISTED,
+    /** Later inserts too. It is refused if a later part may have replaced others. */
+    ALL,
+    /** As if each later REPLACE PARTITION and ATTACH was committed. */
+    REPLACED,
+    /** As if none was that replaces a part. */
+    UNREPLACED
+  }
+
   /**
    * Reads a location.
    *
-   * @param withLaterInserts false for exactly the parts of the copy
    * @throws EngineException UNKNOWN_TABLE, which names the locations that begin with the text
    */
-  public static SharedLocation read(ObjectStore store, String location, boolean withLaterInserts)
+  public static SharedLocation read(ObjectStore store, String location, Parts parts)
       throws IOException {
     ObjectKeys keys =
         ObjectKeys.ofLocation(location.endsWith("/") ? location : location + "/").orElse(null);
@@ -68,10 +81,31 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
           state.keys().location());
     }
     NavigableMap<PartName, String> manifests = state.manifests();
-    if (withLaterInserts) {
-      manifests.putAll(laterInserts(store, state));
+    if (parts != Parts.LISTED) {
+      add(manifests, laterInserts(store, state), parts);
     }
     return new SharedLocation(state, manifests);
+  }
+
+  private static void add(
+      Map<PartName, String> manifests, Map<Manifest.Note, String> later, Parts parts) {
+    later.forEach((note, key) -> manifests.put(note.part(), key));
+    Set<PartName> left = new HashSet<>();
+    for (Manifest.Note note : later.keySet()) {
+      List<PartName> former =
+          note.replaced().stream()
+              .flatMap(range -> manifests.keySet().stream().filter(part -> !part.disjoint(range)))
+              .toList();
+      if (!former.isEmpty() && parts == Parts.ALL) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "part %s is newer than the copy of the part list, and was to replace %s; the bucket does not tell whether that statement succeeded. The third argument 'replaced' takes the new rows, and 'unreplaced' the old ones",
+            note.part(),
+            former.get(0));
+      }
+      left.addAll(parts == Parts.REPLACED || former.isEmpty() ? former : List.of(note.part()));
+    }
+    manifests.keySet().removeAll(left);
   }
 
   private static EngineException notALocation(ObjectStore store, String prefix) throws IOException {
@@ -86,7 +120,7 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
             : "these begin with it: " + String.join(", ", found));
   }
 
-  private static Map<PartName, String> laterInserts(ObjectStore store, SharedState state)
+  private static Map<Manifest.Note, String> laterInserts(ObjectStore store, SharedState state)
       throws IOException {
     ObjectKeys keys = state.keys();
     Map<String, Long> sizes = new TreeMap<>();
@@ -109,9 +143,11 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
         });
     List<String> unknown = new ArrayList<>(sizes.keySet());
     unknown.removeIf(listed::contains);
-    List<Optional<PartName>> names =
+    // After ZooKeeper was set back, a name can come twice. The earlier writer has the lost rows.
+    unknown.sort(Comparator.comparingInt(key -> -ObjectKeys.writer(keys.id(key).orElseThrow())));
+    List<Optional<Manifest.Note>> names =
         ParallelRequests.map(store, unknown, key -> inserted(store, state, key, sizes.get(key)));
-    Map<PartName, String> later = new TreeMap<>();
+    Map<Manifest.Note, String> later = new LinkedHashMap<>();
     for (int i = 0; i < unknown.size(); i++) {
       String key = unknown.get(i);
       names.get(i).ifPresent(name -> later.put(name, key));
@@ -119,8 +155,8 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
     return later;
   }
 
-  /** The name of the part, if an object is the manifest of an insert that the copy lacks. */
-  private static Optional<PartName> inserted(
+  /** The note, if an object is the manifest of an insert that the copy lacks. */
+  private static Optional<Manifest.Note> inserted(
       ObjectStore store, SharedState state, String key, long sizeBytes) throws IOException {
     Optional<Manifest.Noted> manifest = Manifest.identify(store, key, sizeBytes);
     if (manifest.isEmpty()) {
@@ -141,7 +177,7 @@ public record SharedLocation(SharedState state, NavigableMap<PartName, String> m
     if (version > state.schemaVersion()) {
       throw unusable(key, "the table was altered in between");
     }
-    return Optional.of(note.part());
+    return Optional.of(note);
   }
 
   private static EngineException unusable(String key, String why) {

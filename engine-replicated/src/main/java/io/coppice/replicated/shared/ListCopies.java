@@ -49,7 +49,7 @@ public final class ListCopies {
   }
 
   /** Deletes all copies. */
-  static void delete(ObjectStore store, ObjectKeys table) throws IOException {
+  public static void delete(ObjectStore store, ObjectKeys table) throws IOException {
     delete(store, new ArrayList<>(keys(store, table)));
   }
 

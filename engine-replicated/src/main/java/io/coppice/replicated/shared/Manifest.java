@@ -38,8 +38,8 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * <p>If the first two files have one path, the first is no file. Its inline data is a {@link Note}:
- * {@code insert} or {@code rewrite}, a space and the part's name. Earlier releases read past it,
- * because they keep the last file of a path.
+ * {@code insert}, {@code replace1:RANGE} or {@code rewrite}, a space and the part's name. Earlier
+ * releases read past it, because they keep the last file of a path.
  *
  * @param files by their paths
  */
@@ -57,15 +57,27 @@ public record Manifest(NavigableMap<String, ObjectFile> files) {
    * The purpose of a manifest, for a recovery without ZooKeeper.
    *
    * @param inserted false for the result of a merge or a mutation
+   * @param replaced the range that REPLACE PARTITION drops for it, or its name before an ATTACH
    */
-  public record Note(PartName part, boolean inserted) {
+  public record Note(PartName part, boolean inserted, Optional<PartName> replaced) {
+    private static final String REPLACE = "replace1:";
+
     private String text() {
-      return (inserted ? "insert " : "rewrite ") + part.text();
+      return replaced.map(range -> REPLACE + range.text()).orElse(inserted ? "insert" : "rewrite")
+          + " "
+          + part.text();
     }
 
     private static Note parse(String text) {
+      int space = text.indexOf(' ');
+      Optional<PartName> replaced =
+          text.startsWith(REPLACE)
+              ? Optional.of(PartName.parse(text.substring(REPLACE.length(), space)))
+              : Optional.empty();
       return new Note(
-          PartName.parse(text.substring(text.indexOf(' ') + 1)), text.startsWith("insert "));
+          PartName.parse(text.substring(space + 1)),
+          text.startsWith("insert ") || replaced.isPresent(),
+          replaced);
     }
   }
 

@@ -2,6 +2,7 @@ package io.coppice.replicated.shared;
 
 import io.coppice.base.object.ObjectStore;
 import io.coppice.base.object.StoreChecks;
+import io.coppice.parts.name.PartName;
 import io.coppice.replicated.shared.ListedPart.State;
 import java.io.IOException;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The objects of a shared table that one replica has found absent, and its damaged manifests. An
@@ -41,6 +43,11 @@ public final class SharedLosses {
   /** Forgets all, because the table has a new location. */
   public void clear() {
     byKey.clear();
+  }
+
+  /** The parts that need the objects. */
+  public Stream<PartName> parts() {
+    return byKey.values().stream().flatMap(loss -> loss.entry().stream()).map(ListedPart::part);
   }
 
   public boolean isEmpty() {

@@ -242,7 +242,8 @@ final class ReplicaRestarter implements Tenures {
         positions.follow(tenure);
       }
       served.set(true);
-      new QueueRunner(tenure, next.schema(), downloads, checks::damaged).start();
+      new QueueRunner(tenure, next.schema(), downloads, checks::damaged, positions.znodes())
+          .start();
       next.schema().start();
       next.planner().start();
       next.cleanup().start();

@@ -359,12 +359,28 @@ public final class ReplicatedTable {
    *     background
    */
   public void restore() {
+    restore(false);
+  }
+
+  /** As {@link #restore()}; if forced, a part whose unfinished mutations fail goes without them. */
+  @Internal
+  public void restore(boolean forced) {
+    restarter.restoration().force(forced);
     new RestoreStatement(restarter).run();
   }
 
   /** Whether an unfinished restore has taken rows out of the table, so that reads are refused. */
   public boolean restoring() {
     return restarter.restoration().phase().hidesRows();
+  }
+
+  /**
+   * A part of a shared table whose rows this replica lacks because it could not load it. It makes
+   * no request.
+   */
+  @Internal
+  public Optional<PartName> unloadedPart() {
+    return replica.shared().flatMap(shared -> shared.unloadedPart(latest()));
   }
 
   /**

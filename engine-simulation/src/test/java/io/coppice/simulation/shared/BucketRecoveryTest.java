@@ -11,6 +11,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.object.sim.SimObjectStore.Request;
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
 import io.coppice.engine.storage.StoragePolicy;
@@ -21,11 +22,15 @@ import io.coppice.simulation.SimWorld;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The runbook's jobs for a shared table that has lost ZooKeeper, its replicas or its store. */
 @Tag("simulation")
@@ -227,5 +232,62 @@ class BucketRecoveryTest {
     b.sql("DROP TABLE t");
     world.run(Duration.ofMinutes(20));
     assertThat(shared.garbage()).as("deletions go on").isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ALTER TABLE t REPLACE PARTITION 1 FROM u | 7",
+        "ALTER TABLE t DETACH PARTITION 1; ALTER TABLE t ATTACH PARTITION 1 | 2"
+      })
+  void aLaterPartIsNotReadTogetherWithThoseThatItReplaces(String script, String id) {
+    a.sql(SharedWorld.create("u", ""));
+    a.sql(insert("u", 7, 1));
+    world.run(CLEANUP);
+    world.everywhere("SYSTEM STOP CLEANUP t");
+    List.of(script.split("; ", -1)).forEach(a::sql);
+    a.sql(insert("t", 8, 1));
+    SimReplica next = loseAllButTheBucket();
+    assertThatThrownBy(() -> ids(next, "all")).hasMessageContaining("'replaced'");
+    assertThat(ids(next, "replaced")).containsExactly("1", id, "8");
+    assertThat(ids(next, "unreplaced")).containsExactly("1", "2", "8");
+  }
+
+  /** Replica b is as old as the copy of ZooKeeper, so its own files tell it nothing. */
+  @ParameterizedTest
+  @ValueSource(strings = {"list", "orphan", "replica"})
+  void noNewerPartIsSweptAfterZooKeeperIsSetBack(String evidence) {
+    world.run(CLEANUP);
+    b.stop();
+    ZnodeTree copy = world.keeper().copy();
+    if (!evidence.equals("list")) {
+      a.sql("SYSTEM STOP CLEANUP t");
+    }
+    a.sql(insert("t", 3, 0));
+    world.run(CLEANUP.multipliedBy(6));
+    a.crash();
+    Set<String> objects = shared.keys();
+    world.restoreZnodes(copy);
+    world.run(CLEANUP);
+    if (evidence.equals("replica")) {
+      a.start();
+      world.run(CLEANUP);
+      a.stop();
+    }
+    b.start();
+    b.sql("SYSTEM DROP REPLICA 'a'");
+    b.sql(insert("t", 4, evidence.equals("orphan") ? 4 : 0));
+    world.run(Duration.ofMinutes(20));
+    assertThat(shared.keys()).containsAll(objects);
+    String findings =
+        "SELECT fields['problem'] FROM system.coppice_status WHERE fields['kind'] = 'lost_parts'";
+    assertThat(b.sql(findings)).singleElement().asString().contains("older part list");
+    assertThat(ids(b, "all")).contains("1", "2", "3");
+    b.sql("ALTER TABLE t MODIFY SETTING shared_storage_accept_older_list = 1");
+    shared.check();
+    world.run(CLEANUP);
+    assertThat(b.sql(findings)).isEmpty();
+    assertThat(ids(b, "all")).containsExactly("1", "2", "4");
   }
 }

@@ -131,7 +131,9 @@ class LostObjectsTest {
     lose(manifest("1_0_0_0"));
     lose(manifest("2_0_0_0"));
     SimReplica b = join("b");
-    assertThat(b.sql(IDS)).isEmpty();
+    for (String query : List.of(IDS, "SELECT count() FROM t", "SELECT max(p) FROM t")) {
+      assertThatThrownBy(() -> b.sql(query)).hasMessageContaining("could not load part");
+    }
     List.of(statements.split("; ", -1)).forEach(a::sql);
     requireRecovered("1", "2");
   }
@@ -188,6 +190,8 @@ class LostObjectsTest {
     String key = column("7_0_0_0", "columns.txt");
     lose(key);
     a.start();
+    assertThatThrownBy(() -> a.sql("SELECT p FROM wide")).hasMessageContaining("7_0_0_0");
+    a.sql("ALTER TABLE wide MODIFY SETTING shared_storage_allow_missing_parts = 1");
     world.run(Duration.ofSeconds(10));
     assertThat(a.sql("SELECT p FROM wide")).containsExactly("8");
     requireLoss(a, "default.wide", key);

@@ -214,7 +214,9 @@ final class SharedWorld implements AutoCloseable {
         return; // the first replica has only just become active
       }
       Set<PartName> found =
-          SharedLocation.read(bucket, keys.get().location(), true).manifests().keySet();
+          SharedLocation.read(bucket, keys.get().location(), SharedLocation.Parts.REPLACED)
+              .manifests()
+              .keySet();
       for (PartName part : published) {
         if (part.partition().equals(partition) && part.level() == 0 && part.mutation() == 0) {
           assertThat(found)

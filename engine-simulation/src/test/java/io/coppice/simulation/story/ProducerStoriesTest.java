@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.backup.store.Destinations;
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.simulation.SimReplica;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -247,5 +249,34 @@ class ProducerStoriesTest extends TwoReplicas {
     send(b, 2, 10);
     endsWithRowsBelow(10);
     assertThat(a.sql("SELECT count() FROM target")).containsExactly("10");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void aLostPartMakesThePositionUnknown(int kept) {
+    create();
+    send(a, 0, kept);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES");
+    send(a, kept, 8);
+    a.stop();
+    b.call(Duration.ofMinutes(5), engine -> replica(b).dropReplica("a", true));
+    b.sql("SYSTEM START FETCHES");
+    endsWithRowsBelow(kept);
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> send(b, kept, 8));
+    b.sql("SYSTEM SET PRODUCER 'p' TO " + kept + " IN TABLE t");
+    send(b, 0, 8);
+    endsWithRowsBelow(8);
+  }
+
+  @Test
+  void soDoesABrokenPartOfAPlainTable() throws IOException {
+    a.sql("CREATE TABLE t " + COLUMNS + " ORDER BY x");
+    send(a, 0, 4);
+    send(a, 4, 8);
+    AtomicFile.write(a.table("t").directory(), "all_2_2_0/checksums.txt", new byte[9]);
+    a.start();
+    a.start();
+    assertThat(position(a)).containsExactly("unknown\t8");
   }
 }

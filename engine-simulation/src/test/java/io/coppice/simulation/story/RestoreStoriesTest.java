@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.fixtures.Sweep;
+import io.coppice.query.Session;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.time.Duration;
@@ -288,5 +289,48 @@ class RestoreStoriesTest extends TwoReplicas {
     a.sql("ALTER TABLE t ATTACH PARTITION ALL");
     endsWith(1, 2, 3);
     assertThat(detached(a)).containsExactly("clone_0_0_0_0", "clone_0_1_1_0");
+  }
+
+  /** Replica b has finished the mutations, and a has not begun. */
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "b"})
+  void unfinishedMutationsChangeTheEarlierRowsOnce(String first) {
+    create();
+    a.sql("INSERT INTO t VALUES (0, 1, 1), (0, 2, 2), (1, 3, 3)");
+    world.settle();
+    a.sql("SYSTEM STOP MERGES");
+    a.sql("ALTER TABLE t UPDATE v = v + 10 WHERE 1 SETTINGS mutations_sync = 0");
+    a.sql("ALTER TABLE t DELETE WHERE p = 1 SETTINGS mutations_sync = 0");
+    a.sql("DELETE FROM t WHERE x = 2 SETTINGS lightweight_deletes_sync = 0");
+    a.sql("INSERT INTO t VALUES (2, 4, 4)");
+    seconds(30);
+    a.crash();
+    world.loseZnodes();
+    a.start();
+    (first.equals("a") ? List.of(a, b) : List.of(b, a)).forEach(machine -> machine.sql(RESTORE));
+    endsWith(1, 4);
+    world.loseZnodes();
+    world.everywhere(RESTORE);
+    assertThat(a.sql("SELECT v FROM t ORDER BY x")).containsExactly("11", "4");
+  }
+
+  @Test
+  void aMutationThatFailsRefusesTheRestoreUnlessItIsForced() {
+    create();
+    insert(a, 1);
+    a.sql("ALTER TABLE t DELETE WHERE throwIf(x = 1) SETTINGS mutations_sync = 0");
+    world.loseZnodes();
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> a.sql(RESTORE)))
+        .contains("coppice_allow_row_loss");
+    for (SimReplica machine : List.of(a, b)) {
+      machine.call(
+          Duration.ofMinutes(5),
+          engine -> {
+            Session session = new Session(engine);
+            session.update("SET coppice_allow_row_loss = 1");
+            return session.update(RESTORE);
+          });
+    }
+    endsWith(1);
   }
 }

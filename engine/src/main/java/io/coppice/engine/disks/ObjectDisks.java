@@ -14,9 +14,11 @@ import io.coppice.engine.storage.DiskConfig;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /** Builds the S3 and cache disks of a configuration, and owns their clients. */
@@ -34,7 +36,7 @@ final class ObjectDisks implements Closeable {
     this.readOnly = readOnly;
   }
 
-  ObjectDisk open(DiskConfig.S3 config) {
+  ObjectDisk open(DiskConfig.S3 config) throws IOException {
     S3Provider provider = S3Provider.load("disk " + config.name());
     S3Retries standard = S3Retries.OF_DISKS;
     ObjectStore store =
@@ -50,8 +52,20 @@ final class ObjectDisks implements Closeable {
             .metadataPath()
             .<Disk>map(LocalDisk::new)
             .orElseGet(() -> data.within("disks/" + config.name()));
+    String id = id(metadata);
+    Optional<Path> local =
+        config
+            .metadataPath()
+            .or(
+                () ->
+                    data instanceof LocalDisk home
+                        ? Optional.of(home.root().resolve("disks").resolve(config.name()))
+                        : Optional.empty());
+    if (local.isPresent() && !readOnly && !id.isEmpty()) {
+      CopiedMetadata.refuse(config.name(), local.get(), ID_FILE);
+    }
     return new ObjectDisk(
-        metadata, store, provider.keyPrefix(config.endpoint()), new SecureRandom(), id(metadata));
+        metadata, store, provider.keyPrefix(config.endpoint()), new SecureRandom(), id);
   }
 
   /**

@@ -1,6 +1,9 @@
 package io.coppice.engine.disks;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SecondNames;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.object.MissingObject;
 import io.coppice.parts.format.ChecksumsFile;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -66,7 +69,8 @@ final class SecondCopies {
   }
 
   private static void detachIfDifferent(Disk member, Disk kept, String part) throws IOException {
-    if (Arrays.equals(checksums(member, part), checksums(kept, part))) {
+    boolean same = Arrays.equals(checksums(member, part), checksums(kept, part));
+    if (same && contains(kept, member, part)) {
       LOG.log(
           System.Logger.Level.INFO,
           "{0} is deleted: it is a copy of {1}",
@@ -76,9 +80,11 @@ final class SecondCopies {
     }
     member.createDirectories("detached");
     member.syncDirectory("");
-    String free = "detached/ignored_" + part;
+    // Under equal checksums one copy is damaged, and the status reports that prefix.
+    String name = "detached/" + (same ? "unexpected_" : "ignored_") + part;
+    String free = name;
     for (int attempt = 1; member.exists(free); attempt++) {
-      free = "detached/ignored_" + part + "_try" + attempt;
+      free = name + "_try" + attempt;
     }
     member.rename(part, free);
     member.syncDirectory("detached");
@@ -88,6 +94,17 @@ final class SecondCopies {
         member.describe(part),
         kept.describe(part),
         free);
+  }
+
+  private static boolean contains(Disk kept, Disk other, String part) throws IOException {
+    try {
+      return SecondNames.contains(kept.within(part), other.within(part));
+    } catch (EngineException e) {
+      if (!MissingObject.caused(e)) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   private static byte[] checksums(Disk member, String part) throws IOException {

@@ -7,9 +7,13 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.LoadReport;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.producer.PositionList;
+import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -83,6 +87,34 @@ public final class LocalPositions implements PositionStore {
     SortedMap<String, Position> some = new TreeMap<>(all());
     some.keySet().removeIf(keys.negate());
     return some;
+  }
+
+  /** Makes the positions unknown if the table has opened without the rows of a broken part. */
+  public void noteBrokenParts() throws IOException {
+    PartSet parts = table.partSet();
+    boolean lost =
+        parts.loadReport().broken().stream()
+            .map(LoadReport.Broken::part)
+            .anyMatch(
+                broken ->
+                    !broken.patch()
+                        && parts.active().stream()
+                                .map(Part::name)
+                                .filter(broken::covers)
+                                .mapToLong(VirtualParts::blocks)
+                                .sum()
+                            < VirtualParts.blocks(broken));
+    if (lost && table.disks().home().exists(FILE)) {
+      Cleanup.run(
+          "make the positions of producers unknown",
+          () -> {
+            SortedMap<String, Position> now = new TreeMap<>(all());
+            Position.afterLoss(now);
+            publish(now);
+            jointCommits.syncDeletions();
+            save(now);
+          });
+    }
   }
 
   private void publish(SortedMap<String, Position> now) {

@@ -84,6 +84,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       // The power failed between the record and its part, or the part was dropped.
       localInserts.forgetDropped();
       RestoreReceipts.reserveBlocks(table);
+      positions.noteBrokenParts();
     }
   }
 

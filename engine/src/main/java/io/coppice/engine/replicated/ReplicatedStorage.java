@@ -250,6 +250,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
+  public Optional<PartName> unloadedPart() {
+    return protocol.unloadedPart();
+  }
+
+  @Override
   public boolean dropDetached(ReplicaHooks.Listing listing) {
     replica.shared().ifPresent(shared -> partitions.dropSharedDetached(listing));
     return replica.shared().isPresent();

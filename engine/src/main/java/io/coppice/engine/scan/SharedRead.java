@@ -104,9 +104,9 @@ public final class SharedRead implements AutoCloseable {
 
   /** As {@link #open}, without ZooKeeper and so without a lease. See {@link SharedLocation}. */
   public static SharedRead ofLocation(
-      String location, boolean withLaterInserts, TableName name, ObjectStore store)
+      String location, SharedLocation.Parts which, TableName name, ObjectStore store)
       throws IOException {
-    SharedLocation found = SharedLocation.read(store, location, withLaterInserts);
+    SharedLocation found = SharedLocation.read(store, location, which);
     return new SharedRead(
         described(found.state().create(), name),
         found.state().history(),

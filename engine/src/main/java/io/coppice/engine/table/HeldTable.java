@@ -10,6 +10,7 @@ import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,6 +26,7 @@ public final class HeldTable implements AutoCloseable {
   private final List<Part> parts;
   private final PartSnapshot lease;
   private final boolean restoring;
+  private final Optional<PartName> unloaded;
   private final AtomicInteger users = new AtomicInteger(1);
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -40,6 +42,7 @@ public final class HeldTable implements AutoCloseable {
     this.parts = parts;
     this.lease = lease;
     this.restoring = restoring;
+    this.unloaded = table.hooks().unloadedPart();
   }
 
   TableState.Present schema() {
@@ -85,16 +88,23 @@ public final class HeldTable implements AutoCloseable {
   /** The rows that a scan would give; empty if only a scan can tell. */
   public OptionalLong rowCount() {
     return restoring
+            || unloaded.isPresent()
             || parts().stream()
                 .anyMatch(part -> part.loaded().orElseThrow().holds(VirtualColumns.ROW_EXISTS))
         ? OptionalLong.empty()
         : OptionalLong.of(storedRows());
   }
 
-  /** Refuses a read of all rows while SYSTEM RESTORE REPLICA has taken some out. */
+  /**
+   * Refuses a read of all rows while SYSTEM RESTORE REPLICA has taken some out, or a part is not
+   * loaded.
+   */
   void requireComplete() {
     if (restoring) {
       throw table.restoreUnfinished();
+    }
+    if (unloaded.isPresent()) {
+      throw table.unloaded(unloaded.get());
     }
   }
 

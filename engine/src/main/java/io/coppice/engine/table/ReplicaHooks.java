@@ -32,6 +32,11 @@ public interface ReplicaHooks {
     return Optional.empty();
   }
 
+  /** A part of a shared table that this replica needs and could not load. */
+  default Optional<PartName> unloadedPart() {
+    return Optional.empty();
+  }
+
   /** DROP DETACHED, if the detached parts belong to all replicas; false if they do not. */
   default boolean dropDetached(Listing listing) {
     return false;

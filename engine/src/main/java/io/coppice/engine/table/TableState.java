@@ -445,6 +445,12 @@ public final class TableState {
 
   /** The active parts for a read of all rows, held until the caller closes the snapshot. */
   public PartSnapshot completeSnapshot() {
+    hooks
+        .unloadedPart()
+        .ifPresent(
+            part -> {
+              throw unloaded(part);
+            });
     boolean restoring = hooks.restoring();
     PartSnapshot snapshot = parts.snapshot();
     if (restoring || hooks.restoring()) {
@@ -452,6 +458,14 @@ public final class TableState {
       throw restoreUnfinished();
     }
     return snapshot;
+  }
+
+  EngineException unloaded(PartName part) {
+    return EngineException.of(
+        ErrorCode.NO_REPLICA_HAS_PART,
+        "can't read table %s: this replica could not load part %s; see system.replication_queue. The table setting shared_storage_allow_missing_parts = 1 answers without its rows",
+        name().text(),
+        part);
   }
 
   EngineException restoreUnfinished() {

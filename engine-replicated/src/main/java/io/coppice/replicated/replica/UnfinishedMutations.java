@@ -1,0 +1,113 @@
+package io.coppice.replicated.replica;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.text.ByteText;
+import io.coppice.merge.mutate.MutationTask;
+import io.coppice.replicated.log.MutationEntry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The mutations that a replica has yet to finish, for the case that ZooKeeper loses them.
+ * Thread-safe.
+ *
+ * <p>The file {@code unfinished_mutations.txt} exists while there are any. It has {@code format
+ * version: 1} and the text of each {@link MutationEntry}, each followed by two line feeds.
+ */
+public final class UnfinishedMutations {
+  private static final String FILE = "unfinished_mutations.txt";
+  private static final String HEAD = "format version: 1";
+  private static final String END = "\n\n";
+  private static final int MAX_BYTES = 1 << 28;
+
+  private final Replica replica;
+
+  @GuardedBy("this")
+  private Optional<Set<String>> stored = Optional.empty();
+
+  UnfinishedMutations(Replica replica) {
+    this.replica = replica;
+  }
+
+  /** Writes the file if it is out of date. A failure is logged: a full disk must stop nothing. */
+  synchronized void store(Supplier<NavigableMap<String, MutationEntry>> unfinished) {
+    NavigableMap<String, MutationEntry> now = unfinished.get();
+    if (stored.filter(now.keySet()::equals).isPresent()) {
+      return;
+    }
+    Disk directory = replica.local().directory();
+    stored = Optional.empty();
+    try {
+      if (!now.isEmpty()) {
+        AtomicFile.write(
+            directory,
+            FILE,
+            ByteText.bytes(
+                now.values().stream()
+                    .map(MutationEntry::text)
+                    .collect(Collectors.joining(END, HEAD + END, END))));
+      } else if (directory.exists(FILE)) {
+        directory.delete(FILE);
+        directory.syncDirectory("");
+      }
+      stored = Optional.of(Set.copyOf(now.keySet()));
+    } catch (IOException | EngineException e) {
+      replica.log(System.Logger.Level.WARNING, "can't write %s: %s", FILE, e);
+    }
+  }
+
+  /** The mutations of a replica's last epoch, in order. */
+  public static List<MutationEntry> read(Disk directory) throws IOException {
+    if (!directory.exists(FILE)) {
+      return List.of();
+    }
+    String text = ByteText.of(directory.readAll(FILE, MAX_BYTES));
+    if (!text.startsWith(HEAD + END) || !text.endsWith(END)) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_FORMAT_VERSION,
+          "%s is damaged or not of version 1",
+          directory.describe(FILE));
+    }
+    return Stream.of(text.split(END)).skip(1).map(MutationEntry::parse).toList();
+  }
+
+  /**
+   * The commands that a part goes through for some mutations, besides those of its {@link
+   * SchemaHistory}.
+   *
+   * @throws EngineException NOT_IMPLEMENTED
+   */
+  public static List<Alter.Command> commands(Replica replica, Collection<MutationEntry> mutations) {
+    List<Alter.Command> commands = new ArrayList<>();
+    for (MutationEntry mutation : mutations) {
+      List<Alter.Command> own =
+          mutation
+              .parsedCommands()
+              .filter(all -> all.stream().allMatch(MutationTask::serves))
+              .orElseThrow(
+                  () ->
+                      replica.error(
+                          ErrorCode.NOT_IMPLEMENTED,
+                          "%s is not supported here; a ClickHouse replica has to do it",
+                          mutation.commands()))
+              .stream()
+              .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))
+              .toList();
+      commands.addAll(replica.local().withOwnLookups(mutation, own));
+    }
+    return commands;
+  }
+}
