@@ -373,7 +373,8 @@ public final class Replication {
         .text();
   }
 
-  private String replicaName(TableEntry table) {
+  @Internal
+  public String replicaName(TableEntry table) {
     String name = argument(table, 1);
     if (!nodeName(name)) {
       throw EngineException.of(

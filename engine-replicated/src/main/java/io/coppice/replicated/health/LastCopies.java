@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The parts of one replica with rows that the other replicas await and cannot get from each other.
@@ -45,12 +47,26 @@ public record LastCopies(List<PartName> parts, List<Peer> others) {
     if (others.isEmpty()) {
       return NONE;
     }
+    // An inactive replica may be dead, so its znodes prove nothing for a replica that awaits a
+    // part.
+    List<Peer> active = others.stream().filter(Peer::active).toList();
+    Set<PartName> last =
+        new TreeSet<>(lackedBy(session, paths, active.isEmpty() ? others : active, parts));
+    if (active.isEmpty() && others.size() > 1) {
+      others.stream()
+          .filter(peer -> !peer.lost())
+          .forEach(peer -> last.addAll(lackedBy(session, paths, List.of(peer), parts)));
+    }
+    return new LastCopies(List.copyOf(last), others);
+  }
+
+  private static List<PartName> lackedBy(
+      Coordinator session, TablePaths paths, List<Peer> peers, List<PartName> parts) {
     // A lost replica keeps only what the replica that it clones has.
-    List<Peer> sound = others.stream().filter(peer -> !peer.lost()).toList();
+    List<Peer> sound = peers.stream().filter(peer -> !peer.lost()).toList();
     VirtualParts held = held(session, sound);
     List<PartName> doubtful = parts.stream().filter(part -> held.holding(part).isEmpty()).toList();
-    return new LastCopies(
-        doubtful.isEmpty() ? doubtful : awaitedByAll(session, paths, sound, doubtful), others);
+    return doubtful.isEmpty() ? doubtful : awaitedByAll(session, paths, sound, doubtful);
   }
 
   /** Those of some replicas whose tables are not dropped. */

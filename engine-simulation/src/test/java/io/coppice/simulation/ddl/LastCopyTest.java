@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.fixtures.Sweep;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Statement;
@@ -565,8 +566,8 @@ class LastCopyTest {
             cluster.sql(
                 d,
                 "CREATE TABLE t " + AT_PATH,
-                drop,
                 "SYSTEM SYNC REPLICA t",
+                drop,
                 "SELECT k FROM t ORDER BY k"))
         .containsExactly("1", "2");
     assertNothingKept(b);
@@ -612,5 +613,45 @@ class LastCopyTest {
     db.assertSame("after the drop");
     world.run(Duration.ofMinutes(2));
     assertThat(db.sql(db.c, "SELECT k FROM t")).containsExactly("5");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aKeptReplicaOutlastsTheLossOfZooKeeper(boolean fromCopy) throws IOException {
+    createTables();
+    ZnodeTree copy = world.keeper().copy();
+    db.takeAway(a);
+    cluster.sql(b, "INSERT INTO d.t VALUES (2)", "DROP TABLE d.t");
+    world.run(Duration.ofSeconds(10));
+    if (fromCopy) {
+      world.restoreZnodes(copy);
+    } else {
+      world.loseZnodes();
+    }
+    world.run(Duration.ofMinutes(2));
+    assertThat(b.engine().leavingReplicas().statuses())
+        .singleElement()
+        .asString()
+        .contains("lost or set back");
+    cluster.sql(b, ALLOW, "SYSTEM DROP REPLICA 'b' FROM ZKPATH '/t/1'");
+    assertNothingKept(b);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theZnodesOfADeadReplicaAreNoCopyForAThird(boolean thirdIsAway) throws IOException {
+    createTables();
+    SimReplica d = db.add("d", 1);
+    cluster.sql(d, "CREATE TABLE t " + AT_PATH, "SYSTEM STOP FETCHES");
+    cluster.sql(a, "INSERT INTO d.t VALUES (1)");
+    cluster.sql(b, "SYSTEM SYNC REPLICA d.t");
+    db.takeAway(a);
+    if (thirdIsAway) {
+      db.takeAway(d);
+    }
+    cluster.sql(b, "DROP TABLE d.t");
+    cluster.restart(d);
+    assertThat(cluster.sql(d, "SYSTEM SYNC REPLICA t", "SELECT k FROM t")).containsExactly("1");
+    assertNothingKept(b);
   }
 }

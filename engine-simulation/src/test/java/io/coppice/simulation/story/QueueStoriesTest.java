@@ -74,6 +74,7 @@ class QueueStoriesTest extends TwoReplicas {
     }
     a.sql("DROP TABLE t");
     a.stop();
+    b.call(Duration.ofMinutes(5), engine -> replica(b).dropReplica("a", true));
     b.sql("SYSTEM START PULLING REPLICATION LOG t");
     endsWith();
     assertThat(world.keeper().children("/t/replicas/b/queue")).isEmpty();

@@ -83,4 +83,14 @@ class VerifiedDeletionsTest extends TwoReplicas {
     c.start();
     assertThat(detached(c)).isEqualTo(damaged ? List.of("unexpected_all_1_1_0") : List.of());
   }
+
+  @Test
+  void aStartSparesATableWhoseDefinitionIsAlsoAmongTheDroppedOnes() throws IOException {
+    a.sql("CREATE TABLE t " + COLUMNS + " ORDER BY x");
+    insert(a, 1);
+    AtomicFile.write(
+        a.disk(), "metadata_dropped/default.t." + a.table("t").uuid() + ".sql", new byte[0]);
+    a.start();
+    assertThat(rows(a)).containsExactly(1);
+  }
 }

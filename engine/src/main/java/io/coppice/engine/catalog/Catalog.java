@@ -148,7 +148,6 @@ public final class Catalog {
       if (catalog.journal.recover()) {
         LOG.log(System.Logger.Level.INFO, "finished a change that a crash had interrupted");
       }
-      catalog.finishDrops();
     }
     catalog.loadDatabases();
     if (!readOnly && !catalog.databases.containsKey(DEFAULT_DATABASE)) {
@@ -159,6 +158,7 @@ public final class Catalog {
       catalog.loadTables(database);
     }
     if (!readOnly) {
+      catalog.finishDrops();
       catalog.definitionNames.noted(catalog.list(Layout.FUNCTIONS));
       catalog.definitionNames.refreshMarker();
     }
@@ -984,6 +984,11 @@ public final class Catalog {
   }
 
   private void finishDrops() throws IOException {
+    Set<UUID> named =
+        tables.values().stream()
+            .flatMap(all -> all.values().stream())
+            .map(TableEntry::uuid)
+            .collect(Collectors.toSet());
     for (Disk.Entry entry : list(Layout.DROPPED)) {
       String path = Layout.DROPPED + "/" + entry.name();
       if (entry.name().endsWith(Layout.SQL + AtomicFile.TEMPORARY_SUFFIX)) {
@@ -995,6 +1000,11 @@ public final class Catalog {
       String stem = stem(entry.name());
       int dot = stem.lastIndexOf('.');
       UUID uuid = uuid(dot < 0 ? stem : stem.substring(dot + 1), path);
+      if (named.contains(uuid)) { // somebody has copied the definition back
+        deleteIfThere(path);
+        disk.syncDirectory(Layout.DROPPED);
+        continue;
+      }
       Optional<TableEntry> replica = droppedReplica(path, stem, uuid);
       if (replica.isPresent() && disk.exists(Layout.store(uuid) + "/" + LEAVING)) {
         keepLeaving(replica.get());

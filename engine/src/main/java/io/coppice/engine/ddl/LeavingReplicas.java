@@ -14,6 +14,7 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.replicated.KeptReplicas;
+import io.coppice.engine.replicated.LeavingWitness;
 import io.coppice.engine.replicated.PartHandover;
 import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.runtime.Cleanup;
@@ -357,14 +358,30 @@ public final class LeavingReplicas implements KeptReplicas {
             () -> {
               registry.requireOpen();
               if (leaving.contains(one) && one.released) {
-                if (!allowsLoss && needed(one)) {
-                  serve(one);
-                } else {
-                  delete(one);
+                try {
+                  serveOrDelete(one, allowsLoss);
+                } catch (IOException e) {
+                  throw IoFailures.ofWrite("check the dropped table " + one.entry.name().text(), e);
                 }
               }
               return !leaving.contains(one);
             });
+  }
+
+  private void serveOrDelete(Leaving one, boolean allowsLoss) throws IOException {
+    Disk directory = context.resources().disk().within(Layout.store(one.entry.uuid()));
+    LeavingWitness witness = new LeavingWitness(replication(), one.entry, directory);
+    if (!allowsLoss && needed(one)) {
+      Cleanup.run("note that a dropped replica is kept", witness::create);
+      serve(one);
+    } else if (!allowsLoss && witness.isLost()) {
+      one.reason =
+          "ZooKeeper was lost or set back, so no replica will fetch its parts from "
+              + directory.describe("");
+    } else {
+      witness.delete();
+      delete(one);
+    }
   }
 
   private void serve(Leaving one) {
