@@ -50,7 +50,20 @@ class UpgradeTest {
   private static final int INSERTS_AFTER_A_STEP = 4;
   private static final Duration PAUSE = Duration.ofMillis(250);
 
+  /** Inserts of three keys whose retries the last release knows. */
+  private static final List<String> LOG_FORMS =
+      List.of(
+          "log VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')",
+          "log (note, k) VALUES ('', %d), ('', %d), ('', %d)",
+          "log FORMAT JSONEachRow {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1}",
+          "log (k) SETTINGS insert_deduplication_token = '%d' VALUES (%<d), (%d), (%d)",
+          "log (k) SETTINGS async_insert = 1, async_insert_deduplicate = 1 VALUES (%d), (%d), (%d)",
+          "entry (k) VALUES (%d), (%d), (%d)",
+          "logs (k) VALUES (%d), (%d), (%d)",
+          "logs SETTINGS distributed_foreground_insert = 1 VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')");
+
   @TempDir Path directory;
+  private final List<String> logs = new ArrayList<>();
   private final List<Integer> keeperPorts = FreePorts.next(2 * KEEPERS);
   private final Map<Integer, Process> keepers = new HashMap<>();
   private final List<ServerProcess> servers = new ArrayList<>();
@@ -249,6 +262,55 @@ class UpgradeTest {
     clients.add(new Client(PLAIN_CLIENTS + 1, "r.front", shard, true));
   }
 
+  /** Tables with partitions, a default from the clock, and cascaded views. */
+  private void createLogs() throws IOException {
+    String table =
+        "CREATE TABLE %s ON CLUSTER c (k UInt64, at DateTime64(6) DEFAULT now64(6), note String) ENGINE = ";
+    String view = "CREATE MATERIALIZED VIEW to_%s ON CLUSTER c TO %<s AS SELECT * FROM %s";
+    for (String statement :
+        List.of(
+            table.formatted("log") + "ReplicatedMergeTree PARTITION BY k % 3 ORDER BY k",
+            table.formatted("parted") + "ReplicatedMergeTree PARTITION BY k % 3 ORDER BY k",
+            table.formatted("whole") + "ReplicatedMergeTree ORDER BY k",
+            table.formatted("cascaded") + "ReplicatedMergeTree ORDER BY k",
+            table.formatted("logs") + "Distributed(c, default, log, k)",
+            table.formatted("entry") + "Null",
+            view.formatted("parted", "log"),
+            view.formatted("whole", "log"),
+            view.formatted("cascaded", "parted"),
+            view.formatted("log", "entry"))) {
+      servers.get(0).sql(statement);
+    }
+  }
+
+  /** Sends new rows in each form to one replica, and then all earlier inserts to the other too. */
+  private void sendLogs(int first) throws Exception {
+    for (String form : LOG_FORMS) {
+      long k = 3L * logs.size();
+      String insert = "INSERT INTO " + form.formatted(k + 2, k, k + 1);
+      logs.add(insert);
+      eventually(() -> servers.get(first).sql(insert));
+    }
+    for (String insert : logs) {
+      eventually(() -> servers.get(1 - first).sql(insert));
+    }
+  }
+
+  private void checkLogs() throws Exception {
+    for (ServerProcess server : servers) {
+      eventually(() -> server.sql("SYSTEM FLUSH DISTRIBUTED logs"));
+    }
+    for (String table : List.of("log", "parted", "whole", "cascaded")) {
+      eventually(() -> servers.get(0).sql("SYSTEM SYNC REPLICA " + table));
+      assertThat(
+              servers
+                  .get(0)
+                  .sql("SELECT count(), uniqExact(k) FROM cluster(c, default." + table + ")"))
+          .as(table)
+          .isEqualTo("%d\t%<d".formatted(3 * logs.size()));
+    }
+  }
+
   private void checkProducers() throws Exception {
     long stored = clients.get(PLAIN_CLIENTS).running.get();
     long front = clients.get(PLAIN_CLIENTS + 1).running.get();
@@ -294,6 +356,10 @@ class UpgradeTest {
     SplittableRandom random = new SplittableRandom(Seeds.seed());
     List<String> left = new ArrayList<>(List.of("1", "2", "3", "a", "b", "c"));
     int steps = left.size();
+    if (release == Release.LAST) {
+      createLogs();
+      sendLogs(0);
+    }
     while (!left.isEmpty()) {
       String next = left.remove(random.nextInt(left.size()));
       System.out.println("seed " + Seeds.seed() + ": upgrading " + next);
@@ -314,6 +380,10 @@ class UpgradeTest {
       for (Client client : clients) {
         client.awaitMore();
       }
+      if (!logs.isEmpty() && next.matches("[abc]")) {
+        sendLogs(0);
+        sendLogs(1);
+      }
       servers
           .get(random.nextInt(servers.size()))
           .sql("ALTER TABLE t ON CLUSTER c UPDATE v = v + 1 WHERE client = 9");
@@ -327,6 +397,9 @@ class UpgradeTest {
     inserting = false;
     if (minio != null) {
       checkProducers();
+    }
+    if (!logs.isEmpty()) {
+      checkLogs();
     }
     StringBuilder expected = new StringBuilder();
     for (int id = 0; id < PLAIN_CLIENTS; id++) {

@@ -38,6 +38,11 @@ class ViewSimulationTest {
               + REPLICATED.formatted("", "source")
               + "PARTITION BY id % 2 ORDER BY id",
           "CREATE TABLE copy (id Int64)" + REPLICATED.formatted("", "copy") + "ORDER BY id",
+          // Each attempt divides the rows among these partitions in another way.
+          "CREATE TABLE spread (id Int64, at DateTime64(3) DEFAULT now64(3))"
+              + REPLICATED.formatted("", "spread")
+              + "PARTITION BY cityHash64(id, at) % 3 ORDER BY id",
+          "CREATE MATERIALIZED VIEW spreader TO spread AS SELECT arrayJoin([id, id + 100]) AS id FROM source",
           "CREATE MATERIALIZED VIEW entry TO source AS SELECT id FROM front",
           "CREATE MATERIALIZED VIEW copier TO copy AS SELECT id FROM source",
           // Every block gives the same row, so only its token tells it from the others.
@@ -56,8 +61,31 @@ class ViewSimulationTest {
 
   @Test
   void aTargetThatRecordsNoIdsIsCaught() {
-    assertThatThrownBy(() -> LongStream.range(0, 20).forEach(seed -> run(seed, Forgetful::new)))
+    assertThatThrownBy(
+            () ->
+                LongStream.range(0, 20)
+                    .forEach(
+                        seed ->
+                            run(
+                                seed,
+                                session ->
+                                    new Forgetful(
+                                        session, "/total/(blocks|deduplication_hashes)/.+"))))
         .hasMessageContaining("rows of the last view");
+  }
+
+  @Test
+  void aTargetThatRecordsNoIdsWithoutAPartitionIsCaught() {
+    assertThatThrownBy(
+            () ->
+                LongStream.range(0, 20)
+                    .forEach(
+                        seed ->
+                            run(
+                                seed,
+                                session ->
+                                    new Forgetful(session, "/spread/deduplication_hashes/any_.+"))))
+        .hasMessageContaining("rows without a fixed partition");
   }
 
   /** Returns how many attempts failed. */
@@ -92,6 +120,9 @@ class ViewSimulationTest {
         assertThat(machine.sql("SELECT id FROM copy ORDER BY id"))
             .as("seed %d", seed)
             .isEqualTo(ids);
+        assertThat(machine.sql("SELECT toInt64(count()), toInt64(uniqExact(id)) FROM spread"))
+            .as("rows without a fixed partition, seed %d", seed)
+            .containsExactly("%d\t%<d".formatted(2 * ids.size()));
         assertThat(machine.sql("SELECT sum(n) FROM total"))
             .as("rows of the last view, seed %d", seed)
             .containsExactly(Integer.toString(ids.size()));
@@ -128,24 +159,23 @@ class ViewSimulationTest {
     return failures;
   }
 
-  /** The planted fault: the ids of the last view's blocks are not written. */
+  /** The planted fault: some ids are not written. */
   private static final class Forgetful extends ForwardingCoordinator {
-    Forgetful(Coordinator session) {
+    private final String paths;
+
+    Forgetful(Coordinator session, String paths) {
       super(session);
+      this.paths = paths;
     }
 
     @Override
     public List<MultiResult> pipeline(List<List<Op>> transactions) {
       return session.pipeline(
-          transactions.stream()
-              .map(ops -> ops.stream().map(Forgetful::withoutId).toList())
-              .toList());
+          transactions.stream().map(ops -> ops.stream().map(this::withoutId).toList()).toList());
     }
 
-    private static Op withoutId(Op op) {
-      return op.path().matches("/total/(blocks|deduplication_hashes)/.+")
-          ? Op.check("/", Op.ANY)
-          : op;
+    private Op withoutId(Op op) {
+      return op.path().matches(paths) ? Op.check("/", Op.ANY) : op;
     }
   }
 }

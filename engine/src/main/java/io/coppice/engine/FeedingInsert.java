@@ -3,6 +3,8 @@ package io.coppice.engine;
 import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.engine.view.ViewFeed;
@@ -13,6 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -29,6 +34,9 @@ public abstract class FeedingInsert implements StorageInsert {
   private final List<PassedRows> buffers = new ArrayList<>();
 
   private boolean prepared;
+  private final Set<String> varying = new TreeSet<>();
+  private List<String> sourceKeys = List.of();
+  private boolean ofSomeRows;
 
   /** What becomes of a block that is inserted again. */
   public enum Repeat {
@@ -63,6 +71,63 @@ public abstract class FeedingInsert implements StorageInsert {
    */
   public abstract Map<String, String> holders(long block);
 
+  /** Adds columns to which a retry may give other values. Before the first batch. */
+  public void vary(Set<String> columns) {
+    varying.addAll(columns);
+  }
+
+  public final Set<String> varying() {
+    return varying;
+  }
+
+  /**
+   * Identifies the results of a view by the {@link #keys} of its input. The token then only finds
+   * what earlier releases have stored. Before the commit.
+   *
+   * @param some whether the input was less than the block that the token names
+   */
+  public final void descend(List<String> keys, boolean some) {
+    sourceKeys = keys;
+    ofSomeRows = some;
+  }
+
+  public final List<String> sourceKeys() {
+    return sourceKeys;
+  }
+
+  public final boolean isOfSomeRows() {
+    return ofSomeRows;
+  }
+
+  /**
+   * What the views know the rows by that a block has for a partition. It is the same whichever
+   * insert brings the rows, for as long as this table drops them. After the commit.
+   *
+   * @param partition empty if the table takes the block whole or not at all
+   * @param name the block's token or identity
+   * @param origins makes the name of a part unique
+   */
+  public List<String> keys(
+      long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
+    return (sourceKeys.isEmpty() ? List.of(name) : sourceKeys)
+        .stream().map(key -> key + ":block-" + block).toList();
+  }
+
+  /** The ids of the last parts that were written. */
+  public List<PartIds> lastIds(int partCount) {
+    return List.of();
+  }
+
+  /** Looks for the ids of some parts. */
+  public EarlierAttempts earlier(List<PartIds> parts) {
+    return EarlierAttempts.UNKNOWN;
+  }
+
+  /** Whether a retry may come to a release that feeds views with whole blocks. */
+  public boolean besideEarlierRelease() {
+    return false;
+  }
+
   /** Whether the commit needs no other server and does not deduplicate. */
   public abstract boolean local();
 
@@ -92,6 +157,9 @@ public abstract class FeedingInsert implements StorageInsert {
   /** Makes the rows pass a Buffer table, after those given before. Before the first batch. */
   public final void through(PassedRows buffer) {
     buffers.add(buffer);
+    if (!buffer.varying().isEmpty()) {
+      vary(buffer.varying());
+    }
   }
 
   /** Gives a receiver a batch as it comes out of the Buffer tables. */

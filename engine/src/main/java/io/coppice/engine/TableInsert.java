@@ -6,20 +6,29 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
+import io.coppice.engine.catalog.CatalogLock;
+import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.InsertIds;
+import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
+import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.dictionary.DictionaryProvider;
 
@@ -41,7 +50,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   private boolean deduplicated;
   private Optional<String> token = Optional.empty();
   private Map<String, String> sourceHolders = Map.of();
-  private List<String> holders = List.of();
+  private Committed committed = new Committed(List.of(), List.of(), 0);
   private Optional<PositionChange> position = Optional.empty();
   private boolean built;
 
@@ -68,13 +77,40 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     Committed run(List<WrittenPart> written, Blocks blocks) throws IOException;
 
     /**
-     * Finishes an insert that feeds no view; others may join it.
+     * Finishes an insert alone.
      *
-     * @param id empty if the insert is not deduplicated
+     * @deprecated inserts call {@link #finishWithIds}
      */
+    @Deprecated
     default InsertResult finish(PartBuilder builder, Optional<PendingId> id, Finish alone)
         throws IOException {
       return alone.run();
+    }
+
+    /**
+     * Finishes an insert that feeds no view; others may join it.
+     *
+     * @param ids of rows that are all of one partition; empty if the insert is not deduplicated
+     */
+    default InsertResult finishWithIds(
+        PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, Finish alone)
+        throws IOException {
+      return alone.run();
+    }
+
+    /** Begins to derive the ids of a deduplicated insert. */
+    default InsertIds ids() {
+      throw new IllegalStateException("the commit does not deduplicate");
+    }
+
+    /** Looks for the ids of some parts, and commits nothing. */
+    default EarlierAttempts earlier(List<PartIds> parts) {
+      return EarlierAttempts.UNKNOWN;
+    }
+
+    /** Whether a retry may come to a release that feeds views with whole blocks. */
+    default boolean besideEarlierRelease() {
+      return false;
     }
 
     /** Whether the commit needs no other server. */
@@ -95,6 +131,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    * @param blocks that each part is of
    * @param ownFiles whether the parts have no hard links to files of other parts
    * @param position of a producer, which is committed with the parts
+   * @param parts all ids of each part; none if it has only the token
    */
   @Internal
   public record Blocks(
@@ -102,7 +139,32 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       List<PartBuilder.Block> blocks,
       Optional<String> token,
       boolean ownFiles,
-      Optional<PositionChange> position) {}
+      Optional<PositionChange> position,
+      List<PartIds> parts) {
+    /** Those of parts that have at most a token. */
+    public Blocks(
+        List<String> ids,
+        List<PartBuilder.Block> blocks,
+        Optional<String> token,
+        boolean ownFiles,
+        Optional<PositionChange> position) {
+      this(ids, blocks, token, ownFiles, position, List.of());
+    }
+
+    /** The ids of each part; none if they are not deduplicated. */
+    public List<PartIds> of(List<WrittenPart> written) {
+      return parts.isEmpty()
+          ? IntStream.range(0, ids.size())
+              .mapToObj(
+                  i ->
+                      PartIds.ofToken(
+                          written.get(i).name().partition(),
+                          token.orElseThrow(),
+                          blocks.get(i).number()))
+              .toList()
+          : parts;
+    }
+  }
 
   /**
    * What became of parts.
@@ -110,9 +172,16 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    * @param parts how each is called in the table, null for a duplicate
    * @param holders for each, the part that has its rows, now or since an earlier insert; none if
    *     the insert does not deduplicate
+   * @param holdersById the same for each of a part's current ids
    */
   @Internal
-  public record Committed(List<PartName> parts, List<String> holders, int roundTrips) {
+  public record Committed(
+      List<PartName> parts, List<String> holders, int roundTrips, List<List<String>> holdersById) {
+    /** What became of parts that have one id each. */
+    public Committed(List<PartName> parts, List<String> holders, int roundTrips) {
+      this(parts, holders, roundTrips, holders.stream().map(List::of).toList());
+    }
+
     /** Sums up what became of these parts, and adds it to the statistics. */
     InsertResult counted(List<WrittenPart> written, EngineStatistics statistics) {
       List<PartName> taken = new ArrayList<>();
@@ -196,20 +265,16 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     }
     grouped = true;
     try {
-      return commit.finish(
+      return commit.finishWithIds(
           builder,
-          Optional.<PendingId>of(this::pendingId).filter(any -> deduplicated),
+          Optional.<CatalogLock.Step<PartIds>>of(() -> ids(builder.pendingIdentities()).get(0))
+              .filter(any -> deduplicated),
           this::finishAlone);
     } finally {
       if (grouped) {
         closeBuilder();
       }
     }
-  }
-
-  private String pendingId(String partition) throws IOException {
-    Hash128 hash = token.isPresent() ? new Hash128(0, 0) : builder.pendingHash();
-    return blockId(partition, new PartBuilder.Block(0, hash), token);
   }
 
   private InsertResult finishAlone() throws IOException {
@@ -252,7 +317,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public void identify(String text) {
     deduplicated = true;
-    builder.hashingBlocks(List.of()); // for the numbers of the blocks
+
     withToken(text);
   }
 
@@ -266,14 +331,63 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public Map<String, String> holders(long block) {
     Map<String, String> byPartition = new TreeMap<>();
-    List<WrittenPart> written = builder.written();
-    List<PartBuilder.Block> blocks = builder.blocks();
-    for (int i = 0; i < holders.size(); i++) {
-      if (blocks.get(i).number() == block) {
-        byPartition.put(written.get(i).name().partition(), holders.get(i));
+    List<PartIdentity> parts = builder.identities();
+    for (int i = 0; i < committed.holders().size(); i++) {
+      if (parts.get(i).block().number() == block) {
+        byPartition.put(parts.get(i).partition(), committed.holders().get(i));
       }
     }
     return byPartition;
+  }
+
+  @Internal
+  @Override
+  public List<String> keys(
+      long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
+    List<String> keys = super.keys(block, partition, name, origins);
+    List<PartIdentity> parts = builder.identities();
+    for (int i = 0; i < parts.size(); i++) {
+      PartIdentity part = parts.get(i);
+      if (part.block().number() == block && partition.map(part.partition()::equals).orElse(true)) {
+        // The holder tells equal values apart, and does not change when a column is renamed.
+        List<String> own =
+            token.isPresent()
+                ? keys
+                : List.of(part.sorted().orElse(part.block().whole()).values().numberHex());
+        List<String> holders = committed.holdersById().get(i);
+        return IntStream.range(0, own.size())
+            .mapToObj(k -> own.get(k) + "@" + origins.apply(holders.get(k)))
+            .toList();
+      }
+    }
+    // The table's engine has folded these rows to nothing.
+    return keys.stream().map(key -> key + "@" + partition.orElse("")).toList();
+  }
+
+  @Internal
+  @Override
+  public List<PartIds> lastIds(int partCount) {
+    List<PartIds> all = ids(builder.identities());
+    return all.subList(all.size() - partCount, all.size());
+  }
+
+  @Internal
+  @Override
+  public EarlierAttempts earlier(List<PartIds> parts) {
+    return commit.earlier(parts);
+  }
+
+  @Internal
+  @Override
+  public boolean besideEarlierRelease() {
+    return commit.besideEarlierRelease();
+  }
+
+  @Internal
+  @Override
+  public void vary(Set<String> columns) {
+    super.vary(columns);
+    builder.varying(varying());
   }
 
   @Internal
@@ -306,28 +420,43 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public InsertResult commitOwn() throws IOException {
     List<WrittenPart> written = builder.written();
-    Committed committed =
+    List<PartIds> ids = deduplicated ? ids(builder.identities()) : List.of();
+    committed =
         commit.run(
             written,
             new Blocks(
-                deduplicated ? blockIds(written) : List.of(),
+                ids.stream().map(part -> part.former().unified()).toList(),
                 builder.blocks(),
                 token.map(text -> sourceHolders.isEmpty() ? text : text + sourceHolders),
                 !builder.reuses(),
-                position));
-    holders = deduplicated ? committed.holders() : List.of();
+                position,
+                ids));
     return committed.counted(written, statistics);
   }
 
-  /** What ClickHouse calls the blocks of parts: the same rows or token, the same id. */
-  private List<String> blockIds(List<WrittenPart> written) {
-    List<String> ids = new ArrayList<>();
-    for (int i = 0; i < written.size(); i++) {
-      String partition = written.get(i).name().partition();
-      ids.add(
-          blockId(partition, builder.blocks().get(i), token.map(text -> text + origin(partition))));
+  private List<PartIds> ids(List<PartIdentity> parts) {
+    InsertIds ids = commit.ids();
+    List<PartIds> all = new ArrayList<>();
+    for (PartIdentity part : parts) {
+      Optional<String> former = token.map(text -> text + origin(part.partition()));
+      PartIds own =
+          sourceKeys().isEmpty()
+              ? ids.next(part, former)
+              : ids.ofTokens(
+                  part,
+                  isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
+                  former.orElseThrow(),
+                  sourceKeys());
+      all.add(
+          sourceHolders.isEmpty()
+              ? own
+              : own.withSeparate(
+                  PartHeader.tokenBlockId(
+                      part.partition(),
+                      token.orElseThrow() + sourceHolders,
+                      part.block().number())));
     }
-    return ids;
+    return all;
   }
 
   /**
@@ -358,7 +487,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public TableInsert withoutDeduplication() {
     deduplicated = false;
-    builder.hashingPartitions(false);
+    builder.withoutHashes();
     return this;
   }
 
@@ -368,7 +497,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    */
   @Override
   public TableInsert ofColumns(List<String> given) {
-    if (deduplicated) {
+    if (deduplicated && token.isEmpty()) {
       builder.hashingBlocks(given);
     }
     return this;
@@ -378,6 +507,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public TableInsert withToken(String text) {
     token = Optional.of(text);
+    if (deduplicated) {
+      builder.hashingBlocks(List.of()); // for the numbers of the blocks
+    }
     builder.hashingPartitions(false);
     return this;
   }

@@ -22,6 +22,10 @@ import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.sent.ColumnHashes;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentValues;
+import io.coppice.parts.sent.Variation;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -36,8 +40,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -82,6 +86,16 @@ public final class DistributedInsert implements AutoCloseable {
   private final Optional<Sharding> sharding;
 
   private final int onlyShard;
+
+  /** Present if the rows are split only when their block is whole. */
+  private final Optional<RepeatableSplit> repeatable;
+
+  private final TableDefinition table;
+
+  /** The columns of the present block that may have other values in a retry. */
+  private final Set<String> varying = new TreeSet<>();
+
+  private boolean keepsDefaults;
   private long blockNumber;
   private long blockRows;
   private long blockBytes;
@@ -139,6 +153,11 @@ public final class DistributedInsert implements AutoCloseable {
     headers = new FileHeaders(target, sent, options, insertId);
     blocks = new ShardBlocks(sent, cluster.shards().size(), allocator);
     direct = new DirectSends(spool, cluster, options.foreground());
+    table = target.columns();
+    repeatable =
+        byKey && RepeatableSplit.isNeeded(target, options)
+            ? Optional.of(new RepeatableSplit(target, options, surroundings, allocator))
+            : Optional.empty();
     spool.admit();
   }
 
@@ -190,6 +209,11 @@ public final class DistributedInsert implements AutoCloseable {
     listed = !names.isEmpty();
   }
 
+  /** Sends the defaults that the batches have, even if the sharding key needs others. */
+  public void keepDefaults() {
+    keepsDefaults = true;
+  }
+
   /**
    * Adds the rows of a batch, which is borrowed for the call.
    *
@@ -213,7 +237,14 @@ public final class DistributedInsert implements AutoCloseable {
 
   private void split(VectorSchemaRoot stored) {
     int count = stored.getRowCount();
-    if (sharding.isEmpty()) {
+    if (options.deduplicates()) {
+      varying.addAll(
+          Variation.varyingColumns(
+              table, SentBatch.sentOf(stored).orElseThrow(), options.varying()));
+    }
+    if (repeatable.isPresent()) {
+      repeatable.get().add(stored);
+    } else if (sharding.isEmpty()) {
       blocks.add(stored, onlyShard);
     } else {
       TypedExpression key = sharding.get().key();
@@ -231,6 +262,9 @@ public final class DistributedInsert implements AutoCloseable {
     if (blockRows == 0) {
       return;
     }
+    String placement =
+        repeatable.isPresent() ? repeatable.get().split(blockNumber, keepsDefaults, blocks) : "";
+    varying.retainAll(sent.stream().map(ColumnDefinition::name).toList());
     Map<Integer, EncodedBlock> byShard = new TreeMap<>();
     try {
       SipHash whole = new SipHash();
@@ -245,35 +279,58 @@ public final class DistributedInsert implements AutoCloseable {
       }
       Hash128 blockHash = whole.hash128();
       for (Map.Entry<Integer, EncodedBlock> piece : byShard.entrySet()) {
-        writeFile(piece.getKey(), piece.getValue(), blockHash);
+        writeFile(
+            piece.getKey(),
+            piece.getValue(),
+            headers.of(
+                piece.getValue(), piece.getKey(), blockNumber, blockHash, placement, varying));
       }
     } finally {
       Closing.all(List.copyOf(byShard.values()));
     }
     rows += blockRows;
     blockNumber++;
+    varying.clear();
     blockRows = 0;
     blockBytes = 0;
   }
 
   /**
-   * The hash of a shard's rows without the columns that have their defaults, so that a repeated
-   * insert is known after ADD COLUMN. Empty where all columns count: also if an EPHEMERAL one was
-   * sent, whose values show only in the others.
+   * The hash of the names, types and values that the client has sent for a shard; empty if that is
+   * the hash of the encoded block. Omitted fields count with their defaults where a retry has the
+   * same, because earlier releases give the block that id.
    */
   private Optional<Hash128> hashOfGiven(int shard, int revision) throws IOException {
-    Set<String> names = sent.stream().map(ColumnDefinition::name).collect(Collectors.toSet());
-    boolean hashed = options.deduplicates() && options.token().isEmpty();
-    return hashed && !given.isEmpty() && given.size() < names.size() && names.containsAll(given)
-        ? blocks.hash(shard, given, revision)
-        : Optional.empty();
+    if (!options.deduplicates() || options.token().isPresent() || !blocks.hasRows(shard)) {
+      return Optional.empty();
+    }
+    List<String> names = sent.stream().map(ColumnDefinition::name).toList();
+    // The values of an EPHEMERAL column show only in the others.
+    Set<String> hashed =
+        new HashSet<>(!given.isEmpty() && names.containsAll(given) ? given : names);
+    SentBatch own = blocks.rows(shard);
+    SentValues values = SentBatch.sentOf(own).orElseThrow();
+    if (sent.stream()
+        .anyMatch(
+            column ->
+                hashed.contains(column.name())
+                    && !Variation.of(table, values::hasAll, column).isNone())) {
+      hashed.removeIf(name -> !values.hasAny(name));
+      if (hashed.isEmpty() || values.hasEphemeral() || !hashed.stream().allMatch(values::hasAll)) {
+        return Optional.of(
+            new ColumnHashes(sent, own.getFieldVectors(), values, allocator)
+                .identity(names)
+                .hash());
+      }
+    }
+    return hashed.size() < names.size() ? blocks.hash(shard, hashed, revision) : Optional.empty();
   }
 
-  private void writeFile(int shard, EncodedBlock block, Hash128 blockHash) throws IOException {
+  private void writeFile(int shard, EncodedBlock block, SpoolHeader header) throws IOException {
     List<Destination> now = new ArrayList<>();
     List<Destination> later = new ArrayList<>();
     destinations(shard, now, later);
-    SpoolHeader header = headers.of(block, shard, blockNumber, blockHash);
+
     if (later.isEmpty() && hold(block, header, now)) {
       return;
     }
@@ -356,6 +413,7 @@ public final class DistributedInsert implements AutoCloseable {
     Heap.release(heldBytes);
     heldBytes = 0;
     blocks.close();
+    repeatable.ifPresent(RepeatableSplit::close);
     for (String path : temporary) {
       try {
         spool.disk().delete(path);

@@ -6,6 +6,7 @@ import io.coppice.distributed.link.ShardConnection.Column;
 import io.coppice.distributed.send.RemoteSettings;
 import io.coppice.distributed.spool.EncodedBlock;
 import io.coppice.distributed.spool.SpoolHeader;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.text.Identifiers;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.protocol.Revision;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -73,12 +75,23 @@ final class FileHeaders {
    * @param shard from 1
    * @param blockNumber from 0
    * @param blockHash of the rows for all shards
+   * @param placement is added to a token
+   * @param varying the columns that may have other values in a retry
    */
-  SpoolHeader of(EncodedBlock rows, int shard, long blockNumber, Hash128 blockHash) {
+  SpoolHeader of(
+      EncodedBlock rows,
+      int shard,
+      long blockNumber,
+      Hash128 blockHash,
+      String placement,
+      Set<String> varying) {
     if (bare(blockNumber)) {
       return SpoolHeader.bare(query);
     }
     Map<String, String> all = new LinkedHashMap<>(settings);
+    if (!varying.isEmpty()) {
+      all.put(InsertKeys.COPPICE_VARYING_COLUMNS.name(), new BlockIds(List.copyOf(varying)).text());
+    }
     String place = ":block-" + blockNumber + ":shard-" + shard;
     if (!options.deduplicates()) {
       all.put(RemoteSettings.DEDUPLICATE, "0");
@@ -87,7 +100,7 @@ final class FileHeaders {
     } else if (options.token().isPresent()) {
       all.put(
           RemoteSettings.TOKEN,
-          options.token().get() + (blockNumber == 0 ? "" : ":block-" + blockNumber));
+          options.token().get() + placement + (blockNumber == 0 ? "" : ":block-" + blockNumber));
     } else {
       String id = blockHash.numberHex() + place;
       all.put(BlockIds.SETTING, new BlockIds(List.of(id)).text());

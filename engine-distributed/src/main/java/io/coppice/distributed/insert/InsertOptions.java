@@ -10,8 +10,10 @@ import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -91,6 +93,28 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
     return text(RemoteSettings.TOKEN).filter(token -> !token.isEmpty());
   }
 
+  /**
+   * The columns to which a view or an earlier Distributed table may give other values in a retry.
+   */
+  public Set<String> varying() {
+    String text = InsertKeys.COPPICE_VARYING_COLUMNS.in(settings);
+    return text.isEmpty() ? Set.of() : Set.copyOf(BlockIds.parse(text).tokens());
+  }
+
+  /** Those of a view's results, with its {@link #varying} columns. */
+  public InsertOptions withVarying(Set<String> columns) {
+    return with(
+        InsertKeys.COPPICE_VARYING_COLUMNS.name(),
+        new Literal.StringLiteral(new BlockIds(List.copyOf(columns)).text()));
+  }
+
+  /** Whether the token is the client's, and not made by a view or another Distributed table. */
+  boolean hasTokenOfClient() {
+    return token().isPresent()
+        && depth == 0
+        && InsertKeys.COPPICE_VARYING_COLUMNS.in(settings).isEmpty();
+  }
+
   /** The settings that travel with the rows, but for those about deduplication. */
   public Map<String, String> remoteSettings() {
     Map<String, String> remote = travelling();
@@ -98,6 +122,7 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
     remote.remove(RemoteSettings.TOKEN);
     remote.remove(RemoteSettings.DEDUPLICATE);
     remote.remove(BlockIds.SETTING);
+    remote.remove(InsertKeys.COPPICE_VARYING_COLUMNS.name());
     return remote;
   }
 

@@ -4,10 +4,13 @@ import io.coppice.base.hash.Hash128;
 import io.coppice.distributed.spool.EncodedBlock;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentQueue;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +28,7 @@ final class ShardBlocks implements AutoCloseable {
   private final List<List<FieldVector>> vectors = new ArrayList<>();
 
   private final int[] rows;
+  private final List<SentQueue> sent = new ArrayList<>();
 
   ShardBlocks(List<ColumnDefinition> columns, int shardCount, BufferAllocator allocator) {
     this.fields = columns.stream().map(c -> ArrowMapping.field(c.name(), c.type())).toList();
@@ -32,6 +36,7 @@ final class ShardBlocks implements AutoCloseable {
     this.rows = new int[shardCount];
     for (int shard = 0; shard < shardCount; shard++) {
       vectors.add(new ArrayList<>());
+      sent.add(new SentQueue());
     }
   }
 
@@ -43,6 +48,7 @@ final class ShardBlocks implements AutoCloseable {
       Gather.appendRange(from, 0, batch.getRowCount(), to.get(i), rows[shard]);
     }
     rows[shard] += batch.getRowCount();
+    sent.get(shard).add(SentBatch.sentOf(batch).orElseThrow());
   }
 
   /** Adds each row of a batch, which is borrowed, to the shard with the index that is given. */
@@ -66,6 +72,13 @@ final class ShardBlocks implements AutoCloseable {
         Gather.append(from, byShard, starts[shard], count, of(shard).get(i), rows[shard]);
       }
       rows[shard] += count;
+      if (count > 0) {
+        sent.get(shard)
+            .add(
+                SentBatch.sentOf(batch)
+                    .orElseThrow()
+                    .select(Arrays.copyOfRange(byShard, starts[shard], starts[shard + 1])));
+      }
     }
   }
 
@@ -105,10 +118,26 @@ final class ShardBlocks implements AutoCloseable {
       return Optional.of(
           EncodedBlock.of(new VectorSchemaRoot(fields, columns, count), revision, allocator));
     } finally {
-      Vectors.close(columns);
-      columns.clear();
-      rows[shard] = 0;
+      clear(shard);
     }
+  }
+
+  boolean hasRows(int shard) {
+    return rows[shard] > 0;
+  }
+
+  /** The rows of a shard, which stay owned by this. */
+  SentBatch rows(int shard) {
+    of(shard).forEach(column -> Vectors.finish(column, rows[shard]));
+    return new SentBatch(List.copyOf(of(shard)), sent.get(shard).peek(rows[shard]));
+  }
+
+  /** Forgets the rows of a shard. */
+  void clear(int shard) {
+    Vectors.close(vectors.get(shard));
+    vectors.get(shard).clear();
+    sent.set(shard, new SentQueue());
+    rows[shard] = 0;
   }
 
   @Override

@@ -114,6 +114,9 @@ final class Batch {
     } else if (!coppice && key.hasToken()) {
       settings.put(RemoteSettings.TOKEN, token(first));
     }
+    if (!coppice) {
+      settings.remove(InsertKeys.COPPICE_VARYING_COLUMNS.name());
+    }
     settings.putAll(overrides);
     // A shard's profile could otherwise acknowledge rows that are only in its memory.
     settings.put(InsertKeys.ASYNC_INSERT.name(), "0");

@@ -180,6 +180,12 @@ public final class InsertKeys {
               "",
               "The ids of the blocks that a spool sends. Only servers set it.")
           .with(SENT_WITH_ROWS, OWN);
+  public static final SettingKey<String> COPPICE_VARYING_COLUMNS =
+      KEYS.text(
+              "coppice_varying_columns",
+              "",
+              "The columns that a spool sends with other values in a retry. Only servers set it.")
+          .with(SENT_WITH_ROWS, OWN);
   public static final SettingKey<String> COPPICE_PRODUCER =
       KEYS.text(
               "coppice_producer",

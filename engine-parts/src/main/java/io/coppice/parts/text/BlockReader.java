@@ -4,6 +4,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockLimits;
@@ -166,8 +167,7 @@ public final class BlockReader implements AutoCloseable {
         Vectors.close(vectors);
       }
     }
-    return new VectorSchemaRoot(
-        vectors.stream().map(FieldVector::getField).toList(), vectors, to - from);
+    return SentBatch.ofCopy(vectors, root, from, to - from);
   }
 
   @Override

@@ -31,7 +31,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.DateDayVector;
@@ -107,7 +106,7 @@ final class BlockWriter implements AutoCloseable {
       int rows,
       long first,
       PartitionLimit limit,
-      BiConsumer<WrittenPart, Optional<PartitionHash>> taking)
+      BiConsumer<WrittenPart, Optional<PartIdentity>> taking)
       throws IOException {
     try (TableKeys.Evaluated partition = keys.evaluate(keys.partition(), block, rows, allocator);
         TableKeys.Evaluated sorting = keys.evaluate(keys.sorting(), block, rows, allocator);
@@ -119,7 +118,7 @@ final class BlockWriter implements AutoCloseable {
       limit.check(table.name(), rows, selections.size());
       Optional<byte[]> sources = patch.map(p -> p.sources(block, rows));
       WrittenPart[] made = new WrittenPart[selections.size()];
-      PartitionHash[] hashes = new PartitionHash[made.length];
+      PartIdentity[] hashes = new PartIdentity[made.length];
       Map<FieldVector, Long> dictionaries = new ConcurrentHashMap<>();
       Workers spread = workers.forValues((long) rows * columns.size());
       try {
@@ -135,7 +134,12 @@ final class BlockWriter implements AutoCloseable {
               Map<String, byte[]> small =
                   keyFiles(block, partition.vectors(), partitionTypes, selection);
               sources.ifPresent(content -> small.put(SourcePartsFile.NAME, content));
-              Consumer<PartitionHash> hashed = hash -> hashes[i] = hash;
+              Hashing hashed =
+                  (sorted, order) -> {
+                    if (hasher.isPresent()) {
+                      hashes[i] = hasher.get().hash(id, sorted, selection.length, order, allocator);
+                    }
+                  };
               if (fold.isPresent()) {
                 made[i] =
                     writeFolded(name, small, block, rows, sorting.vectors(), selection, hashed);
@@ -198,38 +202,45 @@ final class BlockWriter implements AutoCloseable {
         partitionTypes(), partition.vectors(), table.settings().profile() == Profile.CLASSIC);
   }
 
-  /** How many rows of a block each partition gets. */
-  Map<String, Integer> rowsByPartition(List<FieldVector> block, int rows) {
+  /** The rows of a block that each partition gets. */
+  Map<String, int[]> rowsByPartition(List<FieldVector> block, int rows) {
     try (TableKeys.Evaluated partition = keys.evaluate(keys.partition(), block, rows, allocator)) {
       PartitionId ids = ids(partition);
-      Map<String, Integer> counts = new LinkedHashMap<>();
+      Map<String, int[]> selections = new LinkedHashMap<>();
       for (int[] selection : PartitionSplitter.split(partition.vectors(), rows)) {
-        counts.put(ids.of(selection[0]), selection.length);
+        selections.put(ids.of(selection[0]), selection);
       }
-      return counts;
+      return selections;
     }
   }
 
-  /** The hashes that the parts of a block would have, by partition. */
-  Map<String, PartitionHash> hashes(List<FieldVector> block, int rows, PartitionHasher by)
+  /** The identities that the parts of a block would have. */
+  List<PartIdentity> identities(List<FieldVector> block, int rows, PartitionHasher by)
       throws IOException {
-    try (TableKeys.Evaluated partition = keys.evaluate(keys.partition(), block, rows, allocator);
-        TableKeys.Evaluated sorting = keys.evaluate(keys.sorting(), block, rows, allocator)) {
-      PartitionId ids = ids(partition);
-      Map<String, PartitionHash> hashes = new HashMap<>();
-      for (int[] selection : PartitionSplitter.split(partition.vectors(), rows)) {
+    try (TableKeys.Evaluated sorting =
+        keys.evaluate(by.needsRows() ? keys.sorting() : List.of(), block, rows, allocator)) {
+      List<PartIdentity> identities = new ArrayList<>();
+      for (Map.Entry<String, int[]> partition : rowsByPartition(block, rows).entrySet()) {
+        int[] selection = partition.getValue();
         Optional<int[]> order =
-            order(sorting.vectors(), rows, Optional.of(selection).filter(s -> s.length < rows));
+            by.needsRows()
+                ? order(
+                    sorting.vectors(), rows, Optional.of(selection).filter(s -> s.length < rows))
+                : Optional.empty();
         List<FieldVector> owned = new ArrayList<>();
         try {
-          hashes.put(
-              ids.of(selection[0]),
-              by.hash(sorted(block, order, owned), selection.length, allocator));
+          identities.add(
+              by.hash(
+                  partition.getKey(),
+                  sorted(block, order, owned),
+                  selection.length,
+                  order,
+                  allocator));
         } finally {
           Vectors.close(owned);
         }
       }
-      return hashes;
+      return identities;
     }
   }
 
@@ -243,11 +254,9 @@ final class BlockWriter implements AutoCloseable {
     return List.copyOf(owned);
   }
 
-  private void hash(List<FieldVector> sorted, int rows, Consumer<PartitionHash> hashed)
-      throws IOException {
-    if (hasher.isPresent()) {
-      hashed.accept(hasher.get().hash(sorted, rows, allocator));
-    }
+  /** Gets the sorted rows of a part, and their places in the block. */
+  private interface Hashing {
+    void hash(List<FieldVector> sorted, Optional<int[]> order) throws IOException;
   }
 
   private Map<String, byte[]> keyFiles(
@@ -293,7 +302,7 @@ final class BlockWriter implements AutoCloseable {
       int rows,
       List<FieldVector> sorting,
       int[] selection,
-      Consumer<PartitionHash> hashed)
+      Hashing hashed)
       throws IOException {
     Optional<int[]> order =
         order(sorting, rows, selection.length == rows ? Optional.empty() : Optional.of(selection));
@@ -323,12 +332,11 @@ final class BlockWriter implements AutoCloseable {
   }
 
   private BlockFold.Folded folded(
-      List<FieldVector> block, int rows, Optional<int[]> order, Consumer<PartitionHash> hashed)
-      throws IOException {
+      List<FieldVector> block, int rows, Optional<int[]> order, Hashing hashed) throws IOException {
     List<FieldVector> owned = new ArrayList<>();
     try {
       List<FieldVector> sorted = sorted(block, order, owned);
-      hash(sorted, rows, hashed); // before the fold, which can make different rows equal
+      hashed.hash(sorted, order); // before the fold, which can make different rows equal
       return fold.orElseThrow().fold(sorted, rows, allocator, workers);
     } finally {
       Vectors.close(owned);
@@ -344,7 +352,7 @@ final class BlockWriter implements AutoCloseable {
       SkipIndexes.Inputs indexInputs,
       int[] selection,
       Map<FieldVector, Long> dictionaries,
-      Optional<Consumer<PartitionHash>> hashed)
+      Optional<Hashing> hashed)
       throws IOException {
     boolean whole = selection.length == rows;
     Optional<int[]> order = order(sorting, rows, whole ? Optional.empty() : Optional.of(selection));
@@ -352,7 +360,7 @@ final class BlockWriter implements AutoCloseable {
     try {
       List<FieldVector> sorted = sorted(block, order, owned);
       if (hashed.isPresent()) {
-        hash(sorted, selection.length, hashed.get());
+        hashed.get().hash(sorted, order);
       }
       List<PartWriter.KeyColumn> primary = new ArrayList<>();
       ComputedSize computed = new ComputedSize(selection.length);

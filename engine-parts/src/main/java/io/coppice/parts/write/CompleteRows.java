@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.table.TableDefinition;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,8 +46,7 @@ public final class CompleteRows {
       NestedSizes.check(table.storedColumns(), stored, count);
       checks.check(stored, count, rowsBefore);
       rowsBefore += count;
-      to.accept(
-          new VectorSchemaRoot(stored.stream().map(FieldVector::getField).toList(), stored, count));
+      to.accept(new SentBatch(stored, rows.sent()));
     }
   }
 }

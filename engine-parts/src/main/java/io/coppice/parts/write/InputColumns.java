@@ -16,6 +16,8 @@ import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.RefusedValue;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.InputNames;
@@ -71,6 +73,27 @@ final class InputColumns {
     private final List<FieldVector> stored = new ArrayList<>();
     private final List<FieldVector> made = new ArrayList<>();
     private final Set<String> given = new HashSet<>();
+    private final Map<ColumnDefinition, FieldVector> ephemeral = new HashMap<>();
+    private final VectorSchemaRoot batch;
+
+    /** Whether the batch spells a column otherwise than the table. */
+    private boolean renamed;
+
+    private Rows(VectorSchemaRoot batch) {
+      this.batch = batch;
+    }
+
+    /** The values that the client has sent. */
+    SentValues sent() {
+      SentValues sent =
+          SentBatch.sentOf(batch)
+              .filter(known -> !renamed)
+              .orElseGet(() -> SentValues.of(batch.getRowCount(), given, Map.of()));
+      for (Map.Entry<ColumnDefinition, FieldVector> column : ephemeral.entrySet()) {
+        sent = sent.withEphemeral(column.getKey(), column.getValue());
+      }
+      return sent;
+    }
 
     /** In the order of the table's stored columns; valid until closed. */
     List<FieldVector> stored() {
@@ -95,7 +118,7 @@ final class InputColumns {
    * @param rowsBefore rows of the input before the batch, for messages
    */
   Rows of(VectorSchemaRoot batch, DictionaryProvider dictionaries, long rowsBefore) {
-    Rows rows = new Rows();
+    Rows rows = new Rows(batch);
     boolean done = false;
     try {
       Map<String, FieldVector> present = new HashMap<>();
@@ -104,6 +127,7 @@ final class InputColumns {
               batch.getSchema().getFields().stream().map(Field::getName).toList(), types.keySet());
       for (int i = 0; i < names.size(); i++) {
         String name = names.get(i);
+        rows.renamed |= !name.equals(batch.getVector(i).getName());
         if (present.containsKey(name)) {
           throw EngineException.of(
               ErrorCode.DUPLICATE_COLUMN, "column %s is in the input twice", name);
@@ -116,6 +140,11 @@ final class InputColumns {
         }
       }
       rows.given.addAll(present.keySet());
+      for (ColumnDefinition column : table.columns()) {
+        if (column.defaultKind() == DefaultKind.EPHEMERAL && rows.isGiven(column)) {
+          rows.ephemeral.put(column, present.get(column.name()));
+        }
+      }
       for (ColumnDefinition column : table.storedColumns()) {
         rows.stored.add(value(column, present, batch.getRowCount(), rows, new TreeSet<>()));
       }

@@ -14,16 +14,26 @@ import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.create.CreateCheck;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.BlockHash;
+import io.coppice.parts.sent.BlockIdentity;
+import io.coppice.parts.sent.ColumnHashes;
+import io.coppice.parts.sent.InsertIdentity;
+import io.coppice.parts.sent.SentQueue;
+import io.coppice.parts.sent.SentValues;
+import io.coppice.parts.sent.Variation;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.function.BiConsumer;
@@ -91,8 +101,10 @@ public final class PartBuilder implements AutoCloseable {
   private long blockCount;
   private Optional<BiConsumer<Hash128, Map<String, Integer>>> survey = Optional.empty();
   private Optional<GatheredBlock.Observer> observer = Optional.empty();
-  private Optional<Hash128> blockHash = Optional.empty();
-  private final List<Block> blocks = new ArrayList<>();
+  private Optional<PartitionHasher> hasher = Optional.empty();
+  private Set<String> varying = Set.of();
+  private final SentQueue sent = new SentQueue();
+  private final List<PartIdentity> identities = new ArrayList<>();
 
   /**
    * The block that a part's rows came in.
@@ -303,7 +315,10 @@ public final class PartBuilder implements AutoCloseable {
    */
   public PartBuilder hashingBlocks(List<String> given) {
     hashing = true;
-    hashed = List.copyOf(given);
+    hashed =
+        List.copyOf(
+            InputNames.matched(
+                given, table.columns().stream().map(ColumnDefinition::name).toList()));
     return this;
   }
 
@@ -324,8 +339,18 @@ public final class PartBuilder implements AutoCloseable {
     return this;
   }
 
-  private Optional<PartitionHasher> partitionHasher() {
-    return hashing && hashingPartitions ? PartitionHasher.of(table, hashed) : Optional.empty();
+  /** Undoes {@link #hashingBlocks}, before the first batch. */
+  @Internal
+  public PartBuilder withoutHashes() {
+    hashing = false;
+    return this;
+  }
+
+  /** Names the columns that a retry may send with other values, before the first batch. */
+  @Internal
+  public PartBuilder varying(Set<String> names) {
+    varying = names;
+    return this;
   }
 
   /**
@@ -345,7 +370,15 @@ public final class PartBuilder implements AutoCloseable {
 
   /** For each part that was written, the block that it is of; none unless asked for before. */
   public List<Block> blocks() {
-    return List.copyOf(blocks);
+    return identities.stream()
+        .map(part -> new Block(part.block().number(), part.block().former(), part.former()))
+        .toList();
+  }
+
+  /** What each part that was written is known by; none without {@link #hashingBlocks}. */
+  @Internal
+  public List<PartIdentity> identities() {
+    return List.copyOf(identities);
   }
 
   /**
@@ -393,6 +426,9 @@ public final class PartBuilder implements AutoCloseable {
           bytes += InMemorySize.of(rows.stored().get(i), types.get(i), batch.getRowCount());
         }
       }
+      if (hashing) {
+        sent.add(rows.sent());
+      }
       gatherer.add(rows.stored(), batch.getRowCount(), bytes, ends);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "building parts of table " + table.name());
@@ -422,7 +458,7 @@ public final class PartBuilder implements AutoCloseable {
   /** The hash that the block of a {@link #pendingPartition} will have. */
   public Hash128 pendingHash() throws IOException {
     BlockAccumulator block = pending(Integer.MAX_VALUE, Long.MAX_VALUE).orElseThrow();
-    return hash(block.finish(), block.rows());
+    return hasher(block.finish(), sent.peek(block.rows())).block().former();
   }
 
   /**
@@ -430,12 +466,26 @@ public final class PartBuilder implements AutoCloseable {
    * written already, or if {@link Block#partition} would be empty.
    */
   public Map<String, PartitionHash> pendingPartitionHashes() throws IOException {
-    Optional<PartitionHasher> hasher = partitionHasher();
+    Map<String, PartitionHash> hashes = new HashMap<>();
+    pendingIdentities()
+        .forEach(part -> part.former().ifPresent(hash -> hashes.put(part.partition(), hash)));
+    return hashes;
+  }
+
+  /**
+   * The {@link #identities} that the rows added so far will have; none if a block is written
+   * already.
+   */
+  @Internal
+  public List<PartIdentity> pendingIdentities() throws IOException {
     Optional<BlockAccumulator> block = pending(Integer.MAX_VALUE, Long.MAX_VALUE);
+    if (!hashing || block.isEmpty()) {
+      return List.of();
+    }
     try {
-      return hasher.isPresent() && block.isPresent()
-          ? writer.hashes(block.get().finish(), block.get().rows(), hasher.get())
-          : Map.of();
+      List<FieldVector> vectors = block.get().finish();
+      int rows = block.get().rows();
+      return writer.identities(vectors, rows, hasher(vectors, sent.peek(rows)));
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "building parts of table " + table.name());
     }
@@ -481,7 +531,11 @@ public final class PartBuilder implements AutoCloseable {
   }
 
   private void writeBlock(List<FieldVector> block, int rows) throws IOException {
-    blockHash = hashing ? Optional.of(hash(block, rows)) : Optional.empty();
+    hasher = hashing ? Optional.of(hasher(block, sent.take(rows))) : Optional.empty();
+    Map<String, int[]> selections =
+        hashing && observer.isPresent() && !table.partitionKey().isEmpty()
+            ? writer.rowsByPartition(block, rows)
+            : Map.of();
     if (observer.isEmpty()) {
       writeParts(block, rows);
     } else if (workers.forValues((long) rows * columns.size()).several()
@@ -493,7 +547,7 @@ public final class PartBuilder implements AutoCloseable {
                 return null;
               });
       try {
-        show(block, rows);
+        show(block, rows, selections, Optional.of(writing));
       } catch (Throwable e) {
         Workers.end(writing); // its failure comes first, as it does with one thread
         throw e;
@@ -501,51 +555,87 @@ public final class PartBuilder implements AutoCloseable {
       Workers.end(writing);
     } else {
       writeParts(block, rows);
-      show(block, rows);
+      show(block, rows, selections, Optional.empty());
     }
     blockCount++;
   }
 
-  private void show(List<FieldVector> block, int rows) throws IOException {
+  private void show(
+      List<FieldVector> block,
+      int rows,
+      Map<String, int[]> selections,
+      Optional<FutureTask<Void>> writing)
+      throws IOException {
+    GatheredBlock.Origin origin =
+        new GatheredBlock.Origin() {
+          @Override
+          public SentValues sent() {
+            return hasher.orElseThrow().sent();
+          }
+
+          @Override
+          public BlockIdentity identity() {
+            return hasher.orElseThrow().block();
+          }
+
+          @Override
+          public Map<String, int[]> partitions() {
+            return selections;
+          }
+
+          @Override
+          public List<PartIdentity> parts() throws IOException {
+            if (writing.isPresent()) {
+              Workers.end(writing.get());
+            }
+            return identities.stream().filter(part -> part.block().number() == blockCount).toList();
+          }
+        };
     observer
         .orElseThrow()
-        .observe(GatheredBlock.of(block, rows, blockCount, blockHash::orElseThrow));
+        .observe(GatheredBlock.of(block, rows, blockCount, hasher.map(any -> origin)));
   }
 
   private void writeParts(List<FieldVector> block, int rows) throws IOException {
     if (survey.isPresent()) {
-      survey.get().accept(blockHash.orElseThrow(), writer.rowsByPartition(block, rows));
+      Map<String, Integer> counts = new LinkedHashMap<>();
+      writer.rowsByPartition(block, rows).forEach((id, own) -> counts.put(id, own.length));
+      survey.get().accept(hasher.orElseThrow().block().former(), counts);
     } else {
       writer.staging(staging);
       writer.reusing(synced);
       writer.placing(placement);
       writer.syncing(syncs);
-      writer.hashing(partitionHasher());
+      writer.hashing(hasher);
       writer.write(block, rows, nextBlock, partitions, this::keep);
     }
   }
 
-  private void keep(WrittenPart part, Optional<PartitionHash> partition) {
+  private void keep(WrittenPart part, Optional<PartIdentity> identity) {
     nextBlock = part.name().maxBlock() + 1;
-    blockHash.ifPresent(hash -> blocks.add(new Block(blockCount, hash, partition)));
+    identity.ifPresent(identities::add);
     synchronized (written) {
       written.add(part);
     }
   }
 
-  private Hash128 hash(List<FieldVector> block, int rows) throws IOException {
-    List<FieldVector> given = new ArrayList<>();
-    List<DataType> givenTypes = new ArrayList<>();
-    for (String name : PartitionHasher.ofWholeBlock(table, hashed)) {
-      for (int i = 0; i < columns.size(); i++) {
-        if (columns.get(i).name().equals(name)) {
-          given.add(block.get(i));
-          givenTypes.add(types.get(i));
-        }
-      }
+  private PartitionHasher hasher(List<FieldVector> block, SentValues values) throws IOException {
+    ColumnHashes hashes = new ColumnHashes(columns, block, values, allocator);
+    InsertIdentity whole = hashes.identity(hashed);
+    BlockIdentity.Partitions places = BlockIdentity.Partitions.of(table, values, varying);
+    Hash128 former;
+    // A former id names its partition, so it would drop other rows if these are drawn anew.
+    if (places != BlockIdentity.Partitions.RANDOM
+        && BlockIdentity.hasNoFormer(table, values::hasAll, hashed)) {
+      former = BlockIdentity.asFormer(whole);
+    } else {
+      Hash128 plain = hashes.values(PartitionHasher.ofWholeBlock(table, hashed));
+      former = hashingNames ? BlockHash.withNames(plain, table, hashed) : plain;
     }
-    Hash128 values = BlockHash.of(given, givenTypes, rows, allocator);
-    return hashingNames ? BlockHash.withNames(values, table, hashed) : values;
+    BlockIdentity identity =
+        new BlockIdentity(
+            blockCount, whole, former, Variation.varyingColumns(table, values, varying), places);
+    return new PartitionHasher(table, hashed, values, identity, hashingPartitions);
   }
 
   @Override

@@ -5,6 +5,8 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.Variation;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
@@ -13,6 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -90,10 +94,17 @@ public final class PassedRows {
           vectors.add(rows.stored().get(i));
         }
       }
-      to.add(
-          new VectorSchemaRoot(
-              vectors.stream().map(FieldVector::getField).toList(), vectors, count));
+      to.add(new SentBatch(vectors, rows.sent()));
     }
+  }
+
+  /** The columns to which it may give values from the clock or from chance. */
+  public Set<String> varying() {
+    return computed.stream()
+        .filter(
+            name ->
+                Variation.of(own, any -> false, own.column(name).orElseThrow()).varies(Set.of()))
+        .collect(Collectors.toSet());
   }
 
   private boolean onlyFeedsDefaults(String column) {

@@ -1,23 +1,27 @@
 package io.coppice.parts.write;
 
 import io.coppice.base.check.Internal;
-import io.coppice.base.hash.Hash128;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.BlockIdentity;
+import io.coppice.parts.sent.ColumnHashes;
+import io.coppice.parts.sent.InsertIdentity;
+import io.coppice.parts.sent.SentQueue;
+import io.coppice.parts.sent.SentValues;
+import io.coppice.parts.sent.Variation;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -40,6 +44,8 @@ public final class RowBlocks implements AutoCloseable {
   private final BlockGatherer gatherer;
   private final GatheredBlock.Observer observer;
   private final Set<String> given = new HashSet<>();
+  private final TableDefinition table;
+  private final SentQueue sent = new SentQueue();
   private long rowCount;
   private long blockCount;
 
@@ -53,6 +59,7 @@ public final class RowBlocks implements AutoCloseable {
     this.columns = table.storedColumns();
     this.allocator = allocator;
     this.observer = observer;
+    this.table = table;
     Map<String, DataType> schema = new LinkedHashMap<>();
     columns.forEach(column -> schema.put(column.name(), column.type()));
     List<Field> fields = columns.stream().map(c -> ArrowMapping.field(c.name(), c.type())).toList();
@@ -97,6 +104,7 @@ public final class RowBlocks implements AutoCloseable {
           bytes += InMemorySize.of(rows.stored().get(i), columns.get(i).type(), count);
         }
       }
+      sent.add(rows.sent());
       gatherer.add(rows.stored(), count, bytes, ends);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "gathering rows to insert");
@@ -120,32 +128,42 @@ public final class RowBlocks implements AutoCloseable {
   }
 
   private void hand(List<FieldVector> block, int rows) throws IOException {
-    List<Hash128> known = new ArrayList<>();
-    observer.observe(
-        GatheredBlock.of(
-            block,
-            rows,
-            blockCount++,
-            () -> {
-              if (known.isEmpty()) {
-                known.add(hash(block, rows));
-              }
-              return known.get(0);
-            }));
+    SentValues values = sent.take(rows);
+    long number = blockCount++;
+    GatheredBlock.Origin origin =
+        new GatheredBlock.Origin() {
+          private Optional<BlockIdentity> known = Optional.empty();
+
+          @Override
+          public SentValues sent() {
+            return values;
+          }
+
+          @Override
+          public BlockIdentity identity() throws IOException {
+            if (known.isEmpty()) {
+              known = Optional.of(identify(block, values, number));
+            }
+            return known.get();
+          }
+        };
+    observer.observe(GatheredBlock.of(block, rows, number, Optional.of(origin)));
   }
 
-  /** Defaults do not count, because a retry may compute others. */
-  private Hash128 hash(List<FieldVector> block, int rows) throws IOException {
-    List<Integer> places =
-        IntStream.range(0, columns.size())
-            .filter(i -> given.contains(columns.get(i).name()))
-            .boxed()
-            .toList();
-    return BlockHash.of(
-        places.stream().map(block::get).toList(),
-        places.stream().map(i -> columns.get(i).type()).toList(),
-        rows,
-        allocator);
+  private BlockIdentity identify(List<FieldVector> block, SentValues values, long number)
+      throws IOException {
+    List<String> names =
+        columns.stream().map(ColumnDefinition::name).filter(given::contains).toList();
+    ColumnHashes hashes = new ColumnHashes(columns, block, values, allocator);
+    InsertIdentity whole = hashes.identity(names);
+    return new BlockIdentity(
+        number,
+        whole,
+        BlockIdentity.hasNoFormer(table, values::hasAll, names)
+            ? BlockIdentity.asFormer(whole)
+            : hashes.values(names),
+        Variation.varyingColumns(table, values, Set.of()),
+        BlockIdentity.Partitions.ONE);
   }
 
   @Override

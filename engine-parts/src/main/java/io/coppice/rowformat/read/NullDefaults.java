@@ -13,6 +13,9 @@ import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.RefusedValue;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.MissingValues;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -136,11 +139,11 @@ public final class NullDefaults {
             column.name(),
             nulls.isEmpty() ? converted(vector, column) : without(nulls, vector, column));
       }
+      SentValues sent = SentValues.of(rows, given.keySet(), usesExpressions ? missing : Map.of());
       if (usesExpressions) {
         new MissingValues(table, surroundings, missing, rows, allocator).fill(given);
       }
-      List<FieldVector> all = List.copyOf(given.values());
-      return new VectorSchemaRoot(all.stream().map(FieldVector::getField).toList(), all, rows);
+      return new SentBatch(List.copyOf(given.values()), sent);
     } catch (RuntimeException | Error e) {
       Vectors.close(List.copyOf(given.values()));
       throw e;
@@ -150,15 +153,22 @@ public final class NullDefaults {
   /** The same for borrowed columns. The result is valid until the memory is released. */
   public List<BatchColumn> filled(
       List<Field> fields, List<BatchColumn> columns, int rows, BatchMemory memory) {
+    return BatchColumn.of(
+        filledBatch(fields, columns, rows, memory).getFieldVectors(), rows, memory);
+  }
+
+  /** The same as a batch, which knows the values that were NULL. The memory owns its vectors. */
+  public VectorSchemaRoot filledBatch(
+      List<Field> fields, List<BatchColumn> columns, int rows, BatchMemory memory) {
     List<FieldVector> copies = new ArrayList<>();
     for (int i = 0; i < fields.size(); i++) {
       copies.add(memory.own(fields.get(i).createVector(memory.allocator())));
       columns.get(i).appendTo(copies.get(i), 0);
       Vectors.finish(copies.get(i), rows);
     }
-    List<FieldVector> filled = filled(new VectorSchemaRoot(fields, copies, rows)).getFieldVectors();
-    filled.forEach(memory::own);
-    return BatchColumn.of(filled, rows, memory);
+    VectorSchemaRoot filled = filled(new VectorSchemaRoot(fields, copies, rows));
+    filled.getFieldVectors().forEach(memory::own);
+    return filled;
   }
 
   private static BitSet nulls(FieldVector vector) {

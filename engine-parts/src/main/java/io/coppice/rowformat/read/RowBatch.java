@@ -3,6 +3,9 @@ package io.coppice.rowformat.read;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.sent.MissingValues;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -144,16 +147,15 @@ final class RowBatch {
     }
     boolean done = false;
     try {
+      Map<String, BitSet> lacking = new LinkedHashMap<>();
       if (expressions) {
-        Map<String, BitSet> lacking = new LinkedHashMap<>();
         for (int i = 0; i < missing.length; i++) {
           lacking.put(columns.get(i).name(), missing[i]);
         }
-        new MissingValues(table, options.surroundings(), lacking, rows, allocator).fill(given);
       }
-      List<FieldVector> all = new ArrayList<>(given.values());
-      VectorSchemaRoot root =
-          new VectorSchemaRoot(all.stream().map(FieldVector::getField).toList(), all, rows);
+      SentValues sent = SentValues.of(rows, given.keySet(), lacking);
+      new MissingValues(table, options.surroundings(), lacking, rows, allocator).fill(given);
+      VectorSchemaRoot root = new SentBatch(new ArrayList<>(given.values()), sent);
       done = true;
       return root;
     } finally {

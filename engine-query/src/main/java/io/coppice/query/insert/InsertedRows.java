@@ -1,8 +1,11 @@
 package io.coppice.query.insert;
 
+import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.context.Context;
@@ -14,6 +17,8 @@ import io.coppice.rowformat.read.NullDefaults;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /** The rows of an INSERT's query, with defaults for the NULLs that their columns cannot hold. */
@@ -23,6 +28,7 @@ final class InsertedRows extends ColumnRows {
   private final Schema given;
   private final Schema schema;
   private final NullDefaults defaults;
+  private Optional<SentValues> sent = Optional.empty();
 
   private InsertedRows(
       Context context,
@@ -59,6 +65,11 @@ final class InsertedRows extends ColumnRows {
         : new InsertedRows(context, converted, given, columns, table);
   }
 
+  /** The values of the present batch that were not NULL; empty if none has got a default. */
+  static Optional<SentValues> sentOf(Rows rows) {
+    return rows instanceof InsertedRows own ? own.sent : Optional.empty();
+  }
+
   @Override
   public List<OutputColumn> columns() {
     return columns;
@@ -74,10 +85,11 @@ final class InsertedRows extends ColumnRows {
     while (from.next()) {
       ColumnBatch batch = from.columnBatch(memory);
       if (batch.rows() > 0) {
+        VectorSchemaRoot filled =
+            defaults.filledBatch(given.getFields(), batch.columns(), batch.rows(), memory);
+        sent = SentBatch.sentOf(filled);
         return batch.with(
-            schema,
-            defaults.filled(given.getFields(), batch.columns(), batch.rows(), memory),
-            batch.rows());
+            schema, BatchColumn.of(filled.getFieldVectors(), batch.rows(), memory), batch.rows());
       }
     }
     return null;

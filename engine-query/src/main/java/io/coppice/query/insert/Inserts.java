@@ -19,6 +19,8 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.BatchReader;
@@ -310,7 +312,7 @@ public final class Inserts {
               columns,
               ReplicationSettings.deduplicated(query, token().isPresent(), context.settings()))) {
         while (rows.next()) {
-          add(rows.batch(), named, into);
+          add(rows, named, into);
         }
         source.close();
         return into.finish();
@@ -321,15 +323,26 @@ public final class Inserts {
   }
 
   /** Adds a batch whose columns have the table's types, but names of their own, as blocks. */
-  private void add(VectorSchemaRoot batch, List<OutputColumn> named, StorageInsert into)
-      throws IOException {
+  private void add(Rows rows, List<OutputColumn> named, StorageInsert into) throws IOException {
+    VectorSchemaRoot batch = rows.batch();
     for (int from = 0; from < batch.getRowCount(); from += context.blockRows()) {
-      add(batch, from, Math.min(context.blockRows(), batch.getRowCount() - from), named, into);
+      add(
+          batch,
+          InsertedRows.sentOf(rows),
+          from,
+          Math.min(context.blockRows(), batch.getRowCount() - from),
+          named,
+          into);
     }
   }
 
   private void add(
-      VectorSchemaRoot batch, int from, int count, List<OutputColumn> named, StorageInsert into)
+      VectorSchemaRoot batch,
+      Optional<SentValues> sent,
+      int from,
+      int count,
+      List<OutputColumn> named,
+      StorageInsert into)
       throws IOException {
     List<FieldVector> vectors = Batches.vectors(named, context.allocator());
     try {
@@ -337,7 +350,10 @@ public final class Inserts {
         Gather.appendRange(batch.getVector(i), from, count, vectors.get(i), 0);
         Vectors.finish(vectors.get(i), count);
       }
-      into.add(Batches.of(Batches.schema(named), vectors, count));
+      into.add(
+          sent.isPresent()
+              ? new SentBatch(vectors, sent.get().range(from, from + count))
+              : Batches.of(Batches.schema(named), vectors, count));
     } finally {
       Vectors.close(vectors);
     }

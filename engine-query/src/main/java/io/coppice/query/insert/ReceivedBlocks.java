@@ -3,6 +3,7 @@ package io.coppice.query.insert;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.InsertBlocks;
@@ -98,7 +99,7 @@ final class ReceivedBlocks implements AutoCloseable {
           vector.makeTransferPair(target).transfer();
           moved.add(target);
         }
-        all.add(Batches.of(block.getSchema(), moved, block.getRowCount()));
+        all.add(SentBatch.ofCopy(moved, block, 0, block.getRowCount()));
       }
     }
     return all;

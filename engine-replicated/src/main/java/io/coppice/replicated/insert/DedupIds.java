@@ -46,6 +46,9 @@ public final class DedupIds {
     AUTO
   }
 
+  /** Stands for the partition in the id of rows that a retry may put into another. */
+  public static final String ANY_PARTITION = "any";
+
   private static final String GATHERED = "async_blocks/";
 
   private DedupIds() {}
@@ -271,7 +274,10 @@ public final class DedupIds {
   private static List<String> list(
       Coordinator session, TablePaths table, List<MovedParts.Origin> parts) {
     List<String> prefixes =
-        parts.stream().map(one -> one.part().partition() + "_").distinct().toList();
+        Stream.concat(Stream.of(ANY_PARTITION), parts.stream().map(one -> one.part().partition()))
+            .map(partition -> partition + "_")
+            .distinct()
+            .toList();
     Iterator<Optional<Znode>> listed =
         session
             .read(TablePaths.ID_DIRECTORIES.stream().map(table::of).map(Read::children).toList())

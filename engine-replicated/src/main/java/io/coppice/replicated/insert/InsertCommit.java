@@ -29,6 +29,7 @@ import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.QuorumEntry;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -62,6 +63,9 @@ public final class InsertCommit {
   private final int schemaVersion;
   private Optional<Marking> marking = Optional.empty();
   private int roundTrips;
+
+  /** The places of parts that are committed in one transaction, for each such group. */
+  private Collection<List<Integer>> groups = List.of();
 
   /**
    * What became of a part.
@@ -107,6 +111,20 @@ public final class InsertCommit {
   }
 
   /**
+   * Commits each of these groups of parts whole or not at all, and drops it if the table has one of
+   * its parts. No part is then abandoned for lack of a quorum, because a retry would not bring it.
+   *
+   * @param places in the list of {@link #run}
+   */
+  public InsertCommit joining(Collection<List<Integer>> places) {
+    groups = places;
+    if (!places.isEmpty()) {
+      quorum.neverAbandon();
+    }
+    return this;
+  }
+
+  /**
    * Commits parts.
    *
    * @throws EngineException TABLE_IS_READ_ONLY; TOO_FEW_LIVE_REPLICAS and
@@ -119,7 +137,7 @@ public final class InsertCommit {
     try {
       for (List<Slice> together :
           quorum.inLine() ? slices.stream().map(List::of).toList() : List.of(slices)) {
-        commit(together);
+        commitInOrder(together);
         together.forEach(slice -> slice.taken().ifPresent(part -> quorum.expect(part, 0)));
         quorum.await();
       }
@@ -161,14 +179,39 @@ public final class InsertCommit {
     }
   }
 
-  private void commit(List<Slice> slices) {
+  /** Later rows replace earlier ones in some engines, so a group waits for the parts before it. */
+  private void commitInOrder(List<Slice> slices) {
+    for (List<Integer> group : groups) {
+      commit(slices.subList(0, group.get(0)), false);
+      commit(group.stream().map(slices::get).toList(), true);
+    }
+    commit(slices, marking.isPresent());
+  }
+
+  /** Only a written id stands for its whole group: earlier releases commit part by part. */
+  private static void shareKnown(List<Slice> group) {
+    group.stream()
+        .filter(slice -> slice.part.ids().stream().anyMatch(slice.known::containsKey))
+        .findFirst()
+        .ifPresent(
+            found ->
+                group.stream()
+                    .filter(Slice::open)
+                    .forEach(slice -> slice.known.putAll(found.known)));
+  }
+
+  private void commit(List<Slice> slices, boolean atomic) {
     for (int attempt = 0; slices.stream().anyMatch(Slice::open); attempt++) {
       if (attempt == Znodes.MOST_ATTEMPTS) {
         throw Znodes.overtaken("commit a part of " + replica);
       }
       try {
         quorum.prepare();
-        tenures.during(tenure -> attempt(tenure, slices.stream().filter(Slice::open).toList()));
+        tenures.during(
+            tenure -> attempt(tenure, slices.stream().filter(Slice::open).toList(), atomic));
+        if (atomic) {
+          shareKnown(slices);
+        }
       } catch (SessionLostException e) {
         boolean back = tenures.await(replica.progress(), asked.patience(), tenure -> true);
         if (slices.stream().anyMatch(Slice::inDoubt)) {
@@ -193,7 +236,7 @@ public final class InsertCommit {
   private record Numbered(
       long number, Optional<BlockLocks.Lock> lock, ReservedNumbers.Commit reserving) {}
 
-  private Void attempt(Tenure tenure, List<Slice> slices) throws IOException {
+  private Void attempt(Tenure tenure, List<Slice> slices, boolean atomic) throws IOException {
     replica.requireNotRestoredSince(schemaVersion);
     Optional<ProducerZnodes.Step> step =
         marking.map(one -> one.znodes().step(tenure, one.change()));
@@ -220,8 +263,8 @@ public final class InsertCommit {
         lock.ifPresent(
             one -> numbered.put(slice, new Numbered(one.number(), lock, commits.get(slice))));
       }
-      if (step.isPresent() ? numbered.size() == slices.size() : !numbered.isEmpty()) {
-        publish(tenure, numbered, locks, step);
+      if (atomic ? numbered.size() == slices.size() : !numbered.isEmpty()) {
+        publish(tenure, numbered, locks, step, atomic);
       }
     } finally {
       commits.values().forEach(ReservedNumbers.Commit::close);
@@ -235,7 +278,8 @@ public final class InsertCommit {
       Tenure tenure,
       Map<Slice, Numbered> numbered,
       BlockLocks locks,
-      Optional<ProducerZnodes.Step> step)
+      Optional<ProducerZnodes.Step> step,
+      boolean atomic)
       throws IOException {
     List<Slice> slices = List.copyOf(numbered.keySet());
     List<PartName> names =
@@ -265,8 +309,8 @@ public final class InsertCommit {
       }
       roundTrips++;
       List<MultiResult> results =
-          step.isPresent()
-              ? together(tenure, transactions, step.get(), names)
+          atomic
+              ? together(tenure, transactions, step, names)
               : tenure.pipeline(transactions); // 1 RTT
       List<PartRegistry.Placed> committed = new ArrayList<>();
       for (int i = 0; i < slices.size(); i++) {
@@ -300,12 +344,15 @@ public final class InsertCommit {
   }
 
   /**
-   * Sends the transactions of all parts as one, behind the change of a position. A refusal has the
+   * Sends the transactions of all parts as one, behind any change of a position. A refusal has the
    * index -1 for each part that is not its cause.
    */
   private static List<MultiResult> together(
-      Tenure tenure, List<List<Op>> transactions, ProducerZnodes.Step step, List<PartName> names) {
-    List<Op> ops = new ArrayList<>(step.ops(names));
+      Tenure tenure,
+      List<List<Op>> transactions,
+      Optional<ProducerZnodes.Step> step,
+      List<PartName> names) {
+    List<Op> ops = new ArrayList<>(step.map(one -> one.ops(names)).orElse(List.of()));
     int first = ops.size();
     transactions.forEach(ops::addAll);
     if (ops.stream().mapToLong(Op::sizeBytes).sum() + tenure.fence().sizeBytes()
@@ -314,18 +361,18 @@ public final class InsertCommit {
           .replica()
           .error(
               ErrorCode.LIMIT_EXCEEDED,
-              "the %d parts of a producer's insert do not fit into one ZooKeeper transaction; send fewer partitions at once",
+              "the %d parts of the insert do not fit into one ZooKeeper transaction; send fewer partitions at once",
               names.size());
     }
     MultiResult result = tenure.pipeline(List.of(ops)).get(0);
     if (!(result instanceof Refused refused)) {
       if (result instanceof Committed) {
-        step.committed(names);
+        step.ifPresent(one -> one.committed(names));
       }
       return Collections.nCopies(transactions.size(), result);
     }
     if (refused.index() < first) {
-      step.refused();
+      step.ifPresent(ProducerZnodes.Step::refused);
     }
     List<MultiResult> results = new ArrayList<>();
     for (List<Op> own : transactions) {

@@ -121,6 +121,21 @@ public final class Shard {
     return allReadPartitionIds;
   }
 
+  /** Whether all replicas know an insert by its identity. A loader has ids of its own. */
+  public boolean allKnowIdentities() {
+    return known()
+        && peers.orElseThrow().values().stream()
+            .allMatch(
+                peer -> peer.mark().filter(mark -> mark.identities() || mark.loader()).isPresent());
+  }
+
+  /** Whether a replica has a release that knows only the former ids, and feeds views by them. */
+  public boolean hasReleaseWithoutIdentities() {
+    return peers.orElse(Map.of()).values().stream()
+        .flatMap(peer -> peer.mark().stream())
+        .anyMatch(mark -> !mark.identities() && !mark.loader());
+  }
+
   /** Finds out whether the table has deduplication ids of the old scheme. 1 RTT. */
   public void lookForOldIds(Tenure tenure) {
     oldIds = tenure.session().get(tenure.paths().blocks()).map(Znode::childCount).orElse(0) > 0;

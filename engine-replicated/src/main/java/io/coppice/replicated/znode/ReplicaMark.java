@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
  * role: replica                        or loader
  * deduplication: by partition          missing in release ba281d02
  * producers: by source                 missing in release ba281d02
+ * inserts: by identity                 missing up to release c3a5bef4
  * </pre>
  *
  * @param hostVersion of the replica's znode {@code host} when the mark was written. If that has
@@ -22,9 +23,15 @@ import java.util.regex.Pattern;
  * @param loader whether it only brings parts
  * @param partitionIds whether it looks for the deduplication ids of a partition's sorted rows
  * @param knowsSources whether it keeps the marks of producers by their source tables
+ * @param identities whether it knows an insert by what the client has sent
  */
 public record ReplicaMark(
-    int hostVersion, boolean loader, boolean partitionIds, boolean knowsSources) {
+    int hostVersion,
+    boolean loader,
+    boolean partitionIds,
+    boolean knowsSources,
+    boolean identities) {
+  private static final String IDENTITIES = "inserts: by identity\n";
   private static final String KNOWS_SOURCES = "producers: by source\n";
   private static final String PARTITION_IDS = "deduplication: by partition\n";
   private static final Pattern TEXT =
@@ -33,7 +40,12 @@ public record ReplicaMark(
 
   /** The mark of a replica of this release. */
   public ReplicaMark(int hostVersion, boolean loader) {
-    this(hostVersion, loader, true, true);
+    this(hostVersion, loader, true, true, true);
+  }
+
+  /** The mark of a release up to c3a5bef4. */
+  public ReplicaMark(int hostVersion, boolean loader, boolean partitionIds, boolean knowsSources) {
+    this(hostVersion, loader, partitionIds, knowsSources, false);
   }
 
   /** Reads the text; empty if it is no mark. */
@@ -46,7 +58,8 @@ public record ReplicaMark(
                     Integer.parseInt(mark.group(1)),
                     mark.group(2).equals("loader"),
                     text.contains("\n" + PARTITION_IDS),
-                    text.contains("\n" + KNOWS_SOURCES)));
+                    text.contains("\n" + KNOWS_SOURCES),
+                    text.contains("\n" + IDENTITIES)));
   }
 
   /** The text of the znode. */
@@ -57,6 +70,7 @@ public record ReplicaMark(
         + (loader ? "loader" : "replica")
         + "\n"
         + (partitionIds ? PARTITION_IDS : "")
-        + (knowsSources ? KNOWS_SOURCES : "");
+        + (knowsSources ? KNOWS_SOURCES : "")
+        + (identities ? IDENTITIES : "");
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
@@ -14,6 +15,7 @@ import io.coppice.simulation.SimWorld;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -289,6 +291,37 @@ class PartitionDedupStoriesTest extends TwoReplicas {
     assertThat(stored(b, some)).isZero();
     if (change.startsWith("ADD") || change.startsWith("RENAME")) {
       assertThat(stored(b, change.startsWith("ADD") ? all : all.replace(" v)", " w)"))).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/t', 'a')"})
+  @Tag("slow")
+  void aBlockThatTheClockDividesIsWholeAfterAPowerCutAtEveryOperation(String engine) {
+    a.sql(
+        "CREATE TABLE t (x Int32, at DateTime64(3) DEFAULT now64(3)) ENGINE = "
+            + engine
+            + " PARTITION BY cityHash64(x, at) % 2 ORDER BY x SETTINGS non_replicated_deduplication_window = 9, old_parts_lifetime = 1");
+    String insert = "INSERT INTO t (x) SELECT number FROM numbers(20) ORDER BY ALL";
+    boolean cut = true;
+    for (int operation = 0; cut; operation++) {
+      a.disk().crashAt(a.disk().operations() + operation);
+      try {
+        a.sql(insert);
+      } catch (EngineException e) {
+        assertThat(a.disk().crashed()).as("%s", e).isTrue();
+      }
+      cut = a.disk().crashed();
+      a.crash();
+      a.start();
+      world.settle();
+      seconds(1);
+      a.sql(insert);
+      assertThat(rows(a))
+          .as("operation %d", operation)
+          .isEqualTo(IntStream.range(0, 20).boxed().toList());
+      a.sql("TRUNCATE TABLE t");
+      seconds(60);
     }
   }
 }

@@ -12,10 +12,13 @@ import io.coppice.engine.WaitingInserts;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.view.RunningInserts;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -61,6 +64,7 @@ public final class AsyncInsertBatch {
   private final AtomicBoolean claimed = new AtomicBoolean();
   private final List<Runnable> outcomes = new ArrayList<>();
   private long sizeBytes;
+  private Set<String> varying = Set.of();
 
   public AsyncInsertBatch(Key key, InsertRoute route, long firstMillis, long dueNanos) {
     this.key = key;
@@ -102,6 +106,11 @@ public final class AsyncInsertBatch {
     sizeBytes += entry.sizeBytes();
   }
 
+  /** Names the columns that a retry may send with other values. */
+  void vary(Set<String> columns) {
+    varying = columns;
+  }
+
   public boolean full(AsyncInsertSettings settings) {
     return sizeBytes >= settings.maxBytes() || entries.size() >= settings.maxInserts();
   }
@@ -131,7 +140,13 @@ public final class AsyncInsertBatch {
           && !route.feedsViews()) {
         for (List<Entry> together :
             converted ? entries.stream().map(List::of).toList() : List.of(entries)) {
-          writeWithOwnIds(replica.get(), together);
+          Deque<Entry> waiting = new ArrayDeque<>(together);
+          while (!waiting.isEmpty()) {
+            writeWithOwnIds(replica.get(), waiting);
+            if (!waiting.isEmpty()) {
+              write(List.of(waiting.remove()));
+            }
+          }
         }
       } else if (key.deduplicate() || converted) {
         entries.forEach(entry -> write(List.of(entry)));
@@ -152,9 +167,10 @@ public final class AsyncInsertBatch {
     }
   }
 
+  /** Writes and removes the inserts before the first that can share no parts. */
   @SuppressWarnings("try") // the entry only has to be there
-  private void writeWithOwnIds(ReplicatedStorage replica, List<Entry> together) {
-    List<Entry> left = new ArrayList<>(together);
+  private void writeWithOwnIds(ReplicatedStorage replica, Deque<Entry> waiting) {
+    List<Entry> left = new ArrayList<>();
     RunningInserts running = route.context().running();
     try (RunningInserts.Entry counted = running.enter(replica)) {
       replica.inserts().waitForParts(key.settings());
@@ -164,19 +180,23 @@ public final class AsyncInsertBatch {
               () -> {
                 ReplicatedInsertBatch gathering =
                     new ReplicatedInsertBatch(
-                        key, replica, route.version().present().orElseThrow());
-                for (Entry entry : together) {
+                        key, replica, route.version().present().orElseThrow(), varying);
+                while (!waiting.isEmpty()) {
                   try {
-                    gathering.add(entry);
+                    if (!gathering.add(waiting.element())) {
+                      break;
+                    }
+                    left.add(waiting.remove());
                   } catch (EngineException e) {
-                    left.remove(entry);
-                    fail(List.of(entry), e, true);
+                    fail(List.of(waiting.remove()), e, true);
                   }
                 }
                 Iterator<InsertResult> results = gathering.write().iterator();
                 left.forEach(entry -> outcomes.add(() -> entry.result().complete(results.next())));
               });
     } catch (IOException | RuntimeException e) {
+      left.addAll(waiting);
+      waiting.clear();
       fail(left, e, true);
     }
   }
@@ -218,6 +238,7 @@ public final class AsyncInsertBatch {
     if (!key.deduplicate()) {
       into.withoutDeduplication();
     } else {
+      into.vary(varying);
       first.token().ifPresent(into::withToken);
     }
     return into;

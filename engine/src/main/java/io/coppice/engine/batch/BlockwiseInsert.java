@@ -167,6 +167,7 @@ public final class BlockwiseInsert implements StorageInsert {
         FeedingInsert insert = route.begin(settings);
         inserts.add(insert);
         insert.withOptions(options).ofColumns(columns);
+        insert.vary(options.varying());
         entry.token().ifPresent(insert::withToken);
         for (VectorSchemaRoot batch : entry.batches()) {
           insert.add(batch, false);
@@ -191,6 +192,7 @@ public final class BlockwiseInsert implements StorageInsert {
     List<AsyncInsertBatch.Entry> taken = List.copyOf(blocks);
     blocks.clear();
     taken.forEach(batch::add);
+    batch.vary(options.varying());
     batch.write();
     for (AsyncInsertBatch.Entry entry : taken) {
       try {

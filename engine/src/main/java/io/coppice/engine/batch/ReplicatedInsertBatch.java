@@ -2,26 +2,27 @@ package io.coppice.engine.batch;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.hash.Hash128;
 import io.coppice.engine.Event;
 import io.coppice.engine.InsertResult;
-import io.coppice.engine.TableInsert;
-import io.coppice.engine.insert.PartitionDedupIds;
+import io.coppice.engine.insert.InsertIds;
+import io.coppice.engine.insert.PartIds;
+import io.coppice.engine.insert.ReplicaIds;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartBuilder;
-import io.coppice.parts.write.PartitionHash;
+import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
-import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +45,8 @@ final class ReplicatedInsertBatch {
   private final TableState table;
   private final ReplicatedStorage replica;
   private final ReplicaSchema shape;
+  private final TableState.Present begun;
+  private final Set<String> varying;
 
   /** One moment for all attempts, so that rows with {@code now()} stay in their partitions. */
   private final Surroundings surroundings;
@@ -62,8 +65,11 @@ final class ReplicatedInsertBatch {
   private static final class Member {
     final AsyncInsertBatch.Entry entry;
     final Map<String, DedupIds.Ids> ids = new LinkedHashMap<>();
-    Map<String, Integer> rows = Map.of();
-    Map<String, PartitionHash> hashes = Map.of();
+
+    /** The znodes that stand for its whole block, in any release. */
+    final Set<String> ofBlock = new HashSet<>();
+
+    final Map<String, Integer> rows = new HashMap<>();
     long duplicateRows;
 
     Member(AsyncInsertBatch.Entry entry) {
@@ -72,7 +78,12 @@ final class ReplicatedInsertBatch {
   }
 
   ReplicatedInsertBatch(
-      AsyncInsertBatch.Key key, ReplicatedStorage replica, TableState.Present begun) {
+      AsyncInsertBatch.Key key,
+      ReplicatedStorage replica,
+      TableState.Present begun,
+      Set<String> varying) {
+    this.begun = begun;
+    this.varying = varying;
     this.key = key;
     this.table = replica.state();
     this.surroundings = Surroundings.on(table.resources().config().time()).atThisMoment();
@@ -87,19 +98,40 @@ final class ReplicatedInsertBatch {
             shape.definition(), temporary, 0, key.settings().withBlocks(ONE_BLOCK), surroundings);
   }
 
-  /** Takes an insert, or throws what is wrong with its rows. */
-  void add(AsyncInsertBatch.Entry entry) throws IOException {
-    Member member = new Member(entry);
+  /**
+   * Takes an insert, or throws what is wrong with its rows.
+   *
+   * @return false if it needs a commit of its own, because a retry may divide its rows otherwise
+   */
+  boolean add(AsyncInsertBatch.Entry entry) throws IOException {
+    List<PartIdentity> identities;
     try (PartBuilder survey =
         builder(table.temporary())
-            .hashingBlocks(key.columns())
+            .hashingBlocks(entry.token().isEmpty() ? key.columns() : List.of())
             .hashingPartitions(entry.token().isEmpty())
-            .surveying((hash, rows) -> identify(member, hash, rows))) {
+            .varying(varying)) {
       for (VectorSchemaRoot batch : entry.batches()) {
         survey.add(batch, false);
       }
-      member.hashes = survey.pendingPartitionHashes();
-      survey.finish();
+      identities = survey.pendingIdentities();
+    }
+    Member member = new Member(entry);
+    InsertIds insertIds = new InsertIds(table, begun);
+    ReplicaIds znodes =
+        new ReplicaIds(
+            replica.protocol().tenures().replica(), key.settings().replicated().version(), true);
+    for (PartIdentity part : identities) {
+      if (part.block().partitions() == BlockIdentity.Partitions.RANDOM
+          || (identities.size() > 1 && InsertIds.isRedivided(part))) {
+        return false;
+      }
+      member.rows.put(part.partition(), part.rows());
+      PartIds own = insertIds.next(part, entry.token());
+      member.ids.put(part.partition(), znodes.of(own, Optional.empty()));
+      member.ofBlock.addAll(znodes.ofWholeBlock(own));
+    }
+    if (identities.isEmpty() && entry.rows() > 0) {
+      return false; // its rows are more than a block
     }
     members.add(member);
     member.ids.forEach(
@@ -109,30 +141,7 @@ final class ReplicatedInsertBatch {
             leaveOut(member, partition);
           }
         });
-  }
-
-  private void identify(Member member, Hash128 hash, Map<String, Integer> rows) {
-    member.rows = rows;
-    for (String partition : rows.keySet()) {
-      String unified =
-          TableInsert.blockId(partition, new PartBuilder.Block(0, hash), member.entry.token());
-      String separate =
-          member
-              .entry
-              .token()
-              .map(token -> PartHeader.tokenBlockId(partition, token, 0))
-              .orElse(unified);
-      member.ids.put(
-          partition,
-          DedupIds.of(
-              replica.protocol().tenures().replica(),
-              key.settings().replicated().version(),
-              true,
-              separate,
-              unified,
-              new PartitionDedupIds(shape.history())
-                  .next(partition, Optional.ofNullable(member.hashes.get(partition)))));
-    }
+    return true;
   }
 
   private void leaveOut(Member member, String partition) {
@@ -219,8 +228,10 @@ final class ReplicatedInsertBatch {
       } else {
         settled.remove(partition);
         for (Member member : with) {
+          Set<String> ofOthers = new HashSet<>(outcome.known().keySet());
+          ofOthers.removeAll(member.ofBlock);
           member.ids.computeIfPresent(
-              partition, (any, own) -> DedupIds.withoutOtherBlocks(own, outcome.known().keySet()));
+              partition, (any, own) -> DedupIds.withoutOtherBlocks(own, ofOthers));
           if (member.ids.getOrDefault(partition, DedupIds.Ids.NONE).all().stream()
               .anyMatch(outcome.known()::containsKey)) {
             leaveOut(member, partition);

@@ -219,6 +219,9 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
             surroundings,
             allocator);
     ViewFeed.attach(insert, route, settings);
+    if (!options.varying().isEmpty()) {
+      insert.vary(options.varying());
+    }
     options.token().ifPresent(insert::withToken);
     return (options.deduplicates() ? insert : insert.withoutDeduplication()).withOptions(options);
   }
@@ -248,7 +251,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     return true;
   }
 
-  private StorageInsert spooled(
+  private SpooledInsert spooled(
       TableDefinition columns,
       InsertOptions options,
       Surroundings surroundings,

@@ -6,10 +6,13 @@ import io.coppice.engine.StorageInsert;
 import io.coppice.engine.view.PartlessInsert;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.SentBatch;
+import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -17,12 +20,12 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** An insert into a Distributed table that feeds materialized views, or is fed by one. */
 final class ForwardingInsert extends PartlessInsert {
-  private final StorageInsert spooled;
+  private final SpooledInsert spooled;
   private final List<ColumnDefinition> columns;
 
   /** The insert into the spool is taken over. */
   ForwardingInsert(
-      StorageInsert spooled,
+      SpooledInsert spooled,
       TableDefinition table,
       InsertSettings settings,
       Surroundings surroundings,
@@ -30,6 +33,11 @@ final class ForwardingInsert extends PartlessInsert {
     super(table, settings, surroundings, allocator);
     this.spooled = spooled;
     this.columns = table.storedColumns();
+  }
+
+  @Override
+  protected void take(VectorSchemaRoot block, SentValues sent) throws IOException {
+    take(new SentBatch(block.getFieldVectors(), sent));
   }
 
   /** Defaults are sent as the views have seen them. */
@@ -40,9 +48,14 @@ final class ForwardingInsert extends PartlessInsert {
             .filter(i -> columns.get(i).defaultKind() == DefaultKind.DEFAULT)
             .mapToObj(block::getVector)
             .toList();
-    spooled.add(
-        new VectorSchemaRoot(
-            sent.stream().map(FieldVector::getField).toList(), sent, block.getRowCount()));
+    views().ifPresent(any -> spooled.keepDefaults());
+    spooled.add(SentBatch.ofCopy(sent, block, 0, block.getRowCount()));
+  }
+
+  @Override
+  public void vary(Set<String> names) {
+    super.vary(names);
+    spooled.vary(varying());
   }
 
   @Override

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -24,6 +25,7 @@ final class SpooledInsert implements StorageInsert {
   private final Function<InsertOptions, DistributedInsert> begin;
   private final Supplier<Optional<String>> gone;
   private InsertOptions options;
+  private boolean keepsDefaults;
   private List<String> columns = List.of();
   private Optional<DistributedInsert> begun = Optional.empty();
 
@@ -45,8 +47,21 @@ final class SpooledInsert implements StorageInsert {
     if (begun.isEmpty()) {
       begun = Optional.of(begin.apply(options));
       begun.get().ofColumns(columns);
+      if (keepsDefaults) {
+        begun.get().keepDefaults();
+      }
     }
     return begun.get();
+  }
+
+  /** Names the columns that a retry may send with other values. */
+  void vary(Set<String> names) {
+    options = options.withVarying(names);
+  }
+
+  /** Sends the defaults that the batches have, because views have seen them. */
+  void keepDefaults() {
+    keepsDefaults = true;
   }
 
   private EngineException failed(Exception cause) {

@@ -16,7 +16,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -48,12 +51,15 @@ import java.util.stream.Stream;
  * TABLE-UUID \t mark \t KEY \t EPOCH FIRST NEXT \t NAME NAME
  * </pre>
  *
+ * <p>In version 3 each line ends with the name that the deduplication log has for its part.
+ *
  * <p>A file without its last line counts for nothing. Thread-safe.
  */
 public final class JointCommits {
   private static final String DIRECTORY = "view_commits";
   private static final String HEAD = "format version: 1\n";
   private static final String HEAD_WITH_POSITION = "format version: 2\n";
+  private static final String HEAD_WITH_NAMES = "format version: 3\n";
   private static final String END = "end\n";
   private static final int LIMIT_BYTES = 1 << 28;
   private static final Pattern MUTATION = Pattern.compile("mutation_([0-9]{1,18})\\.txt");
@@ -123,15 +129,21 @@ public final class JointCommits {
 
   /** Places the parts of some inserts in their tables. The caller activates them. */
   public Intent begin(List<PlainCommit> commits) throws IOException {
-    return begin(commits, Optional.empty());
+    return begin(commits, Optional.empty(), false);
+  }
+
+  /** Places parts that must keep their numbers after a crash. */
+  Intent beginNumbered(PlainCommit commit) throws IOException {
+    return begin(List.of(commit), Optional.empty(), true);
   }
 
   /** Places the parts of a producer's insert, and records its position with them. */
   Intent begin(PlainCommit commit, PositionChange position) throws IOException {
-    return begin(List.of(commit), Optional.of(position));
+    return begin(List.of(commit), Optional.of(position), false);
   }
 
-  private Intent begin(List<PlainCommit> commits, Optional<PositionChange> position)
+  private Intent begin(
+      List<PlainCommit> commits, Optional<PositionChange> position, boolean numbered)
       throws IOException {
     // In the order in which a statement about two tables takes their locks.
     List<PlainCommit> ordered = new ArrayList<>(commits);
@@ -143,7 +155,7 @@ public final class JointCommits {
       }
       if (position.isPresent()
           || commits.stream().mapToInt(commit -> commit.written().size()).sum() > 1) {
-        record(intent, position);
+        record(intent, position, numbered);
       }
       for (PlainCommit commit : commits) {
         commit.place();
@@ -159,20 +171,25 @@ public final class JointCommits {
     }
   }
 
-  private void record(Intent intent, Optional<PositionChange> position) throws IOException {
+  private void record(Intent intent, Optional<PositionChange> position, boolean numbered)
+      throws IOException {
     if (!directoryMade) {
       disk.createDirectories(DIRECTORY);
       disk.syncDirectory("");
       directoryMade = true;
     }
-    StringBuilder text = new StringBuilder(position.isPresent() ? HEAD_WITH_POSITION : HEAD);
+    StringBuilder text =
+        new StringBuilder(
+            position.isPresent() ? HEAD_WITH_POSITION : numbered ? HEAD_WITH_NAMES : HEAD);
     for (PlainCommit insert : intent.commits) {
       if (durable) {
         insert.directory().syncDirectory("");
       }
+      Iterator<PartName> numbers =
+          numbered ? insert.number().iterator() : Collections.emptyIterator();
       for (PartName part : insert.written()) {
         text.append(insert.table() + "\t" + insert.lastMutation() + "\t" + insert.prefix());
-        text.append("\t" + part.text() + "\n");
+        text.append("\t" + part.text() + (numbered ? "\t" + numbers.next().text() : "") + "\n");
       }
     }
     PlainCommit first = intent.commits.get(0);
@@ -238,7 +255,7 @@ public final class JointCommits {
       String path = DIRECTORY + "/" + file.name();
       String text = new String(disk.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8);
       if (text.endsWith("\n" + END) && text.indexOf('\0') < 0) {
-        if (!text.startsWith(HEAD) && !text.startsWith(HEAD_WITH_POSITION)) {
+        if (Stream.of(HEAD, HEAD_WITH_POSITION, HEAD_WITH_NAMES).noneMatch(text::startsWith)) {
           throw damaged(path);
         }
         List<String[]> lines =
@@ -248,6 +265,11 @@ public final class JointCommits {
                 .toList();
         if (text.startsWith(HEAD_WITH_POSITION)) {
           recoverMarked(lines, path);
+        } else if (text.startsWith(HEAD_WITH_NAMES)) {
+          for (String[] line : lines) {
+            PartName name = partName(line[line.length - 1]).orElseThrow(() -> damaged(path));
+            recover(Arrays.copyOf(line, line.length - 1), path, Optional.of(name));
+          }
         } else {
           for (String[] line : lines) {
             recover(line, path, Optional.empty());
@@ -262,7 +284,7 @@ public final class JointCommits {
   private EngineException damaged(String path) {
     return EngineException.of(
         ErrorCode.CORRUPTED_DATA,
-        "%s is not a list of parts in format version 1 or 2; deleting it leaves its insert out of some tables",
+        "%s is not a list of parts in format version 1 to 3; deleting it leaves its insert out of some tables",
         disk.describe(path));
   }
 

@@ -15,9 +15,11 @@ import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
 public final class LocalInserts {
@@ -99,38 +101,88 @@ public final class LocalInserts {
         () -> new TableInsert.Committed(positions.commit(commit, change), List.of(), 0));
   }
 
-  /** Puts the parts whose blocks are new into the table, all at once. */
+  /** As {@link #commitNew}, for parts that have one id each. */
   public TableInsert.Committed commit(
       String temporary, List<WrittenPart> written, List<String> blocks, long known)
       throws IOException {
+    return commitNew(
+        temporary,
+        written,
+        blocks.stream()
+            .map(id -> PartIds.of(new PartIds.Id(id, Optional.empty(), List.of())))
+            .toList(),
+        known);
+  }
+
+  /** Puts the parts whose ids are new into the table, all at once. */
+  public TableInsert.Committed commitNew(
+      String temporary, List<WrittenPart> written, List<PartIds> ids, long known)
+      throws IOException {
     synchronized (deduplication) {
       deduplication.window(remembered());
-      List<Optional<PartName>> earlier = blocks.stream().map(deduplication::find).toList();
-      revealWithRetry(earlier.stream().flatMap(Optional::stream).toList());
-      List<WrittenPart> fresh = new ArrayList<>();
-      List<String> freshBlocks = new ArrayList<>();
+      List<Optional<PartName>> earlier = findAll(ids);
+      revealWithRetry(ids.stream().flatMap(this::holders).toList());
+      List<List<String>> holders = new ArrayList<>();
+      List<Integer> fresh = new ArrayList<>();
       for (int i = 0; i < written.size(); i++) {
-        if (earlier.get(i).isPresent() || freshBlocks.contains(blocks.get(i))) {
+        holders.add(
+            ids.get(i)
+                .holders(
+                    id -> find(id).map(PartName::text),
+                    earlier.get(i).map(PartName::text).orElse("")));
+        if (earlier.get(i).isPresent()) {
           table.nextBlock(); // as ClickHouse, which finds out with a number in its hand
         } else {
-          fresh.add(written.get(i));
-          freshBlocks.add(blocks.get(i));
+          fresh.add(i);
         }
       }
       List<PartName> names =
-          committing(() -> commitRecorded(plan(temporary, fresh, known), freshBlocks));
-      List<PartName> all = new ArrayList<>();
-      List<String> holders = new ArrayList<>();
-      int next = 0;
-      for (WrittenPart part : written) {
-        boolean taken = next < fresh.size() && fresh.get(next).equals(part);
-        holders.add(
-            taken
-                ? names.get(next).text()
-                : earlier.get(all.size()).map(PartName::text).orElse(""));
-        all.add(taken ? names.get(next++) : null);
+          committing(
+              () ->
+                  commitRecorded(
+                      plan(temporary, fresh.stream().map(written::get).toList(), known),
+                      fresh.stream().map(ids::get).toList()));
+      List<PartName> all = new ArrayList<>(Collections.nCopies(written.size(), null));
+      for (int i = 0; i < names.size(); i++) {
+        int place = fresh.get(i);
+        all.set(place, names.get(i));
+        holders.set(
+            place, Collections.nCopies(ids.get(place).current().size(), names.get(i).text()));
       }
-      return new TableInsert.Committed(all, holders, 0);
+      return new TableInsert.Committed(
+          all, holders.stream().map(own -> own.get(0)).toList(), 0, holders);
+    }
+  }
+
+  /** For each part, one that has its rows or those of its group. */
+  private List<Optional<PartName>> findAll(List<PartIds> ids) {
+    List<Optional<PartName>> found = new ArrayList<>();
+    ids.forEach(part -> found.add(holders(part).findFirst()));
+    for (List<Integer> group : PartIds.groups(ids)) {
+      Optional<PartName> any =
+          group.stream()
+              .flatMap(i -> ids.get(i).written().stream())
+              .flatMap(id -> find(id).stream())
+              .findFirst();
+      group.forEach(i -> found.set(i, found.get(i).or(() -> any)));
+    }
+    return found;
+  }
+
+  private Stream<PartName> holders(PartIds part) {
+    return part.all().stream().flatMap(id -> find(id).stream());
+  }
+
+  private Optional<PartName> find(PartIds.Id id) {
+    return deduplication.find(id.unified());
+  }
+
+  /** Looks for the ids of some parts. */
+  public EarlierAttempts earlier(List<PartIds> ids) {
+    synchronized (deduplication) {
+      return new EarlierAttempts(
+          ids.stream().flatMap(this::holders).findAny().isPresent(),
+          ids.stream().anyMatch(part -> find(part.former()).isPresent()));
     }
   }
 
@@ -158,20 +210,36 @@ public final class LocalInserts {
         new PlainCommit(table, temporary, names(written), known, merged, Optional.empty()));
   }
 
-  /** A crash can leave some of the parts. The retry then knows their blocks, and adds the rest. */
-  private List<PartName> commitRecorded(PlainCommit commit, List<String> blocks)
-      throws IOException {
+  /**
+   * A crash can leave some of the parts, but not some of a group. The retry then knows their
+   * blocks, and adds the rest.
+   */
+  private List<PartName> commitRecorded(PlainCommit commit, List<PartIds> ids) throws IOException {
+    if (ids.stream().anyMatch(part -> part.group().isPresent())) {
+      jointCommits.requireNoneAbandoned();
+    }
     try (commit) {
       commit.lock();
       List<PartName> names = commit.number();
       List<DeduplicationLog.Entry> entries = new ArrayList<>();
-      for (PartName name : names) {
-        entries.add(new DeduplicationLog.Entry(blocks.get(entries.size()), name));
+      for (int i = 0; i < names.size(); i++) {
+        for (PartIds.Id id : ids.get(i).written()) {
+          entries.add(
+              new DeduplicationLog.Entry(
+                  id.unified(), names.get(i), ids.get(i).former().unified()));
+        }
       }
       deduplication.record(entries);
       try {
-        commit.place();
-        commit.activate();
+        if (PartIds.groups(ids).isEmpty()) {
+          commit.place();
+          commit.activate();
+        } else {
+          try (JointCommits.Intent intent = jointCommits.beginNumbered(commit)) {
+            commit.activate();
+            intent.fulfilled();
+          }
+        }
       } catch (IOException | RuntimeException | Error e) {
         deduplication.abandon(entries);
         commit.closeAfter(e);

@@ -99,6 +99,9 @@ public final class PlainCommit implements AutoCloseable {
 
   /** Keeps ALTERs out until this is closed, and lets the parts follow those that they missed. */
   void lock() throws IOException {
+    if (locked) {
+      return;
+    }
     if (written.isEmpty()) {
       return; // it may come after the locks of other tables, out of their order
     }

@@ -16,10 +16,14 @@ import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.background.BackgroundTask;
+import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.BlockOrigins;
+import io.coppice.engine.insert.EarlierAttempts;
 import io.coppice.engine.insert.InsertGroups;
+import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.insert.LocalPositions;
+import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Mutations.Mutation;
@@ -148,14 +152,25 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
         return offered(
             blocks.ids().isEmpty()
                 ? localInserts.commit(staged(written).orElseThrow())
-                : localInserts.commit(temporary, written, blocks.ids(), begun.lastMutation()),
+                : localInserts.commitNew(
+                    temporary, written, blocks.of(written), begun.lastMutation()),
             blocks,
             begun);
       }
 
       @Override
-      public InsertResult finish(
-          PartBuilder builder, Optional<TableInsert.PendingId> id, TableInsert.Finish alone)
+      public InsertIds ids() {
+        return new InsertIds(table, begun);
+      }
+
+      @Override
+      public EarlierAttempts earlier(List<PartIds> parts) {
+        return localInserts.earlier(parts);
+      }
+
+      @Override
+      public InsertResult finishWithIds(
+          PartBuilder builder, Optional<CatalogLock.Step<PartIds>> id, TableInsert.Finish alone)
           throws IOException {
         return merging() && id.isEmpty() && inserts().underWay() > GROUP_WRITERS
             ? groups.finish(begun, builder, partition -> DedupIds.Ids.NONE, alone)

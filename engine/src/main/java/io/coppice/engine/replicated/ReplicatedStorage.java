@@ -18,8 +18,11 @@ import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.CatalogLock;
+import io.coppice.engine.insert.EarlierAttempts;
 import io.coppice.engine.insert.InsertGroups;
-import io.coppice.engine.insert.PartitionDedupIds;
+import io.coppice.engine.insert.InsertIds;
+import io.coppice.engine.insert.PartIds;
+import io.coppice.engine.insert.ReplicaIds;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.RestoreList;
@@ -81,7 +84,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 
 /**
  * A replicated table. It checks and prepares statements as any table does, and commits them through
@@ -326,8 +328,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   @Override
   public PartBuilder builder(Function<String, PartBuilder> in, String temporary) {
-    PartBuilder builder =
-        in.apply("").staging(temporary + "_").hashingPartitions(!store.settings().classic());
+    PartBuilder builder = in.apply("").staging(temporary + "_").hashingPartitions(true);
     linkableFiles(builder.syncsFiles()).ifPresent(builder::reusing);
     return builder;
   }
@@ -390,22 +391,33 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       }
 
       @Override
-      public InsertResult finish(
-          PartBuilder builder, Optional<TableInsert.PendingId> id, TableInsert.Finish alone)
+      public boolean besideEarlierRelease() {
+        return replica.shard().hasReleaseWithoutIdentities();
+      }
+
+      @Override
+      public InsertIds ids() {
+        return new InsertIds(table, begun);
+      }
+
+      @Override
+      public EarlierAttempts earlier(List<PartIds> parts) {
+        return protocol
+            .tenures()
+            .during(
+                tenure -> new ReplicaIds(replica, asked.version(), false).earlier(tenure, parts));
+      }
+
+      @Override
+      public InsertResult finishWithIds(
+          PartBuilder builder, Optional<CatalogLock.Step<PartIds>> id, TableInsert.Finish alone)
           throws IOException {
         InsertGroups.MemberIds ids =
             partition ->
                 id.isEmpty()
                     ? DedupIds.Ids.NONE
-                    : DedupIds.ofGrouped(
-                        replica,
-                        asked.version(),
-                        id.get().in(partition),
-                        new PartitionDedupIds(begun.history().orElseThrow())
-                            .next(
-                                partition,
-                                Optional.ofNullable(
-                                    builder.pendingPartitionHashes().get(partition))));
+                    : new ReplicaIds(replica, asked.version(), false)
+                        .of(id.get().run(), Optional.empty());
         return mayGroup(asked, id.isPresent())
             ? groups.finish(begun, builder, ids, alone)
             : alone.run();
@@ -472,7 +484,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       ReplicatedInsert asked)
       throws IOException {
     List<NewPart> parts = new ArrayList<>();
-    PartitionDedupIds partitionIds = new PartitionDedupIds(history);
+    List<PartIds> ids = blocks.of(written);
+    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
     for (WrittenPart part : written) {
       int index = parts.size();
       String partition = part.name().partition();
@@ -481,23 +494,37 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
               temporary,
               part,
               history,
-              header -> ids(blocks, index, partition, header, partitionIds, asked)));
+              header ->
+                  ids.isEmpty()
+                      ? DedupIds.Ids.NONE
+                      : replica.loader()
+                          ? idsOfLoad(blocks, index, partition)
+                          : znodes.of(ids.get(index), Optional.of(header.blockId(partition)))));
     }
     if (parts.isEmpty()) {
       blocks.position().ifPresent(positions::change);
     }
-    InsertCommit commit = new InsertCommit(protocol.tenures(), asked);
+    InsertCommit commit =
+        new InsertCommit(protocol.tenures(), asked)
+            .joining(replica.loader() ? List.of() : znodes.groups(ids));
     InsertCommit.Result result =
         blocks
             .position()
             .map(change -> commit.run(parts, positions.znodes(), change))
             .orElseGet(() -> commit.run(parts));
+    List<String> holders = new ArrayList<>();
+    List<List<String>> holdersById = new ArrayList<>();
+    for (int i = 0; i < ids.size(); i++) {
+      InsertCommit.Outcome outcome = result.outcomes().get(i);
+      holders.add(holder(outcome, ids.get(i).former().unified()));
+      holdersById.add(
+          ids.get(i).holders(id -> ReplicaIds.find(id, outcome.known()), holders.get(i)));
+    }
     return new TableInsert.Committed(
         result.outcomes().stream().map(outcome -> outcome.part().orElse(null)).toList(),
-        IntStream.range(0, blocks.ids().size())
-            .mapToObj(i -> holder(result.outcomes().get(i), blocks.ids().get(i)))
-            .toList(),
-        result.roundTrips());
+        holders,
+        result.roundTrips(),
+        holdersById);
   }
 
   /**
@@ -513,31 +540,12 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         .orElse("");
   }
 
-  private DedupIds.Ids ids(
-      TableInsert.Blocks blocks,
-      int index,
-      String partition,
-      PartHeader header,
-      PartitionDedupIds partitionIds,
-      ReplicatedInsert asked) {
-    if (blocks.ids().isEmpty()) {
-      return DedupIds.Ids.NONE;
-    }
-    long number = blocks.blocks().get(index).number();
-    if (protocol.tenures().replica().loader()) {
-      return new DedupIds.Ids(
-          List.of(LoadIds.of(blocks.token().orElseThrow(), partition, number)), List.of());
-    }
-    return DedupIds.of(
-        replica,
-        asked.version(),
-        false,
-        blocks
-            .token()
-            .map(token -> PartHeader.tokenBlockId(partition, token, number))
-            .orElseGet(() -> header.blockId(partition)),
-        blocks.ids().get(index),
-        partitionIds.next(partition, blocks.blocks().get(index).partition()));
+  private static DedupIds.Ids idsOfLoad(TableInsert.Blocks blocks, int index, String partition) {
+    return new DedupIds.Ids(
+        List.of(
+            LoadIds.of(
+                blocks.token().orElseThrow(), partition, blocks.blocks().get(index).number())),
+        List.of());
   }
 
   /** A part that an insert has written, ready to be committed. */

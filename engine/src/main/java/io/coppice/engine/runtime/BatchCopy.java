@@ -2,6 +2,7 @@ package io.coppice.engine.runtime;
 
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.stream.DirectMemory;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,8 +42,26 @@ public final class BatchCopy {
         Vectors.close(vectors);
       }
     }
-    return new VectorSchemaRoot(
-        vectors.stream().map(FieldVector::getField).toList(), vectors, rows);
+    return SentBatch.ofCopy(vectors, batch, from, rows);
+  }
+
+  /** A copy of some rows, which the caller closes. */
+  public static VectorSchemaRoot of(VectorSchemaRoot batch, int[] rows, BufferAllocator allocator) {
+    List<FieldVector> vectors = new ArrayList<>();
+    boolean done = false;
+    try {
+      for (FieldVector vector : batch.getFieldVectors()) {
+        vectors.add(Gather.take(vector, rows, rows.length, allocator));
+      }
+      done = true;
+    } catch (OutOfMemoryException e) {
+      throw DirectMemory.lacking(e, "a copy of rows to insert");
+    } finally {
+      if (!done) {
+        Vectors.close(vectors);
+      }
+    }
+    return new VectorSchemaRoot(batch.getSchema(), vectors, rows.length);
   }
 
   /** Bytes in memory. */

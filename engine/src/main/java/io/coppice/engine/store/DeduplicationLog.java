@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,10 @@ import java.util.regex.Pattern;
  * come again, with tabs between. The last so many count as the table's
  * non_replicated_deduplication_window says.
  *
+ * <p>These lines have the id that ClickHouse and earlier releases know. If this release has
+ * another, a line of {@code 2}, the part and {@code identity-1:} with that id comes first. To those
+ * programs it takes back a block that never was.
+ *
  * <p>A record is durable before its part is. When a table is opened, records of parts that are not
  * there are taken back: the power went between the two, or the part was dropped.
  *
@@ -32,10 +37,11 @@ public final class DeduplicationLog implements AutoCloseable {
   static final String DIRECTORY = "deduplication_logs";
 
   private static final Pattern FILE = Pattern.compile("deduplication_log_([1-9][0-9]{0,17})\\.txt");
+  private static final String IDENTITY = "identity-1:";
   private static final int LIMIT_BYTES = 1 << 28;
 
   private final Disk directory;
-  private final Map<String, PartName> records = new LinkedHashMap<>();
+  private final Map<String, Entry> records = new LinkedHashMap<>();
 
   /** How many blocks each file remembers, by its number. */
   private final TreeMap<Long, Integer> files = new TreeMap<>();
@@ -47,8 +53,17 @@ public final class DeduplicationLog implements AutoCloseable {
   private boolean directorySynced;
   private Optional<WritableFile> open = Optional.empty();
 
-  /** A block that a part holds. */
-  public record Entry(String block, PartName part) {}
+  /**
+   * A block that a part holds.
+   *
+   * @param former its id in ClickHouse and earlier releases
+   */
+  public record Entry(String block, PartName part, String former) {
+    /** A block that has one id everywhere. */
+    public Entry(String block, PartName part) {
+      this(block, part, block);
+    }
+  }
 
   /**
    * Reads what is there.
@@ -68,16 +83,23 @@ public final class DeduplicationLog implements AutoCloseable {
         files.put(Long.parseLong(name.group(1)), 0);
       }
     }
+    Map<Entry, List<Entry>> byFormer = new HashMap<>();
     for (long number : List.copyOf(files.keySet())) {
       String text =
           new String(directory.readAll(path(number), LIMIT_BYTES), StandardCharsets.UTF_8);
       int lines = 0;
+      Optional<String[]> identity = Optional.empty();
       for (String line : text.split("\n")) {
         String[] fields = line.split("\t", -1);
+        if (fields.length == 3 && fields[2].startsWith(IDENTITY)) {
+          identity = Optional.of(fields);
+          continue;
+        }
         // The last line may be cut.
-        if (fields.length == 3 && read(fields) && fields[0].equals("1")) {
+        if (fields.length == 3 && read(fields, identity, byFormer) && fields[0].equals("1")) {
           lines++;
         }
+        identity = Optional.empty();
       }
       files.put(number, lines);
     }
@@ -87,23 +109,33 @@ public final class DeduplicationLog implements AutoCloseable {
     return DIRECTORY + "/deduplication_log_" + number + ".txt";
   }
 
-  private boolean read(String[] fields) {
+  private boolean read(
+      String[] fields, Optional<String[]> identity, Map<Entry, List<Entry>> byFormer) {
     Optional<PartName> part =
         PartName.tryParse(fields[1]).or(() -> PartName.tryParseWithDays(fields[1]));
     if (part.isEmpty()) {
       return false;
     }
+    Entry former = new Entry(fields[2], part.get());
     if (fields[0].equals("1")) {
-      remember(fields[2], part.get());
+      Entry entry =
+          identity
+              .filter(line -> line[1].equals(fields[1]))
+              .map(line -> new Entry(line[2].substring(IDENTITY.length()), part.get(), fields[2]))
+              .orElse(former);
+      byFormer.computeIfAbsent(former, any -> new ArrayList<>()).add(entry);
+      remember(entry);
+    } else if (byFormer.containsKey(former)) {
+      byFormer.remove(former).forEach(entry -> records.remove(entry.block(), entry));
     } else {
       records.remove(fields[2]);
     }
     return true;
   }
 
-  private void remember(String block, PartName part) {
-    records.remove(block);
-    records.put(block, part);
+  private void remember(Entry entry) {
+    records.remove(entry.block());
+    records.put(entry.block(), entry);
     while (records.size() > window) {
       records.remove(records.keySet().iterator().next());
     }
@@ -119,7 +151,7 @@ public final class DeduplicationLog implements AutoCloseable {
 
   /** The part that holds a block, if it is remembered. */
   public Optional<PartName> find(String block) {
-    return Optional.ofNullable(records.get(block));
+    return Optional.ofNullable(records.get(block)).map(Entry::part);
   }
 
   /** Remembers blocks; durable when this returns. After a failure they count as forgotten. */
@@ -144,7 +176,7 @@ public final class DeduplicationLog implements AutoCloseable {
 
   /** Remembers recorded blocks whose parts are committed. */
   public void remember(List<Entry> entries) {
-    entries.forEach(entry -> remember(entry.block(), entry.part()));
+    entries.forEach(this::remember);
   }
 
   /** Takes back recorded blocks whose parts were not committed; durable after {@link #save}. */
@@ -157,13 +189,8 @@ public final class DeduplicationLog implements AutoCloseable {
    * memory, and durably so after {@link #save}.
    */
   public void forget(Predicate<PartName> gone) throws IOException {
-    List<Entry> entries = new ArrayList<>();
-    records.forEach(
-        (block, part) -> {
-          if (gone.test(part)) {
-            entries.add(new Entry(block, part));
-          }
-        });
+    List<Entry> entries =
+        records.values().stream().filter(entry -> gone.test(entry.part())).toList();
     entries.forEach(entry -> records.remove(entry.block()));
     unsaved.addAll(entries);
     save();
@@ -205,12 +232,15 @@ public final class DeduplicationLog implements AutoCloseable {
   private void append(String operation, List<Entry> entries) throws IOException {
     StringBuilder lines = new StringBuilder();
     for (Entry entry : entries) {
+      if (operation.equals("1") && !entry.block().equals(entry.former())) {
+        lines.append("2\t" + entry.part().text() + "\t" + IDENTITY + entry.block() + "\n");
+      }
       lines
           .append(operation)
           .append('\t')
           .append(entry.part().text())
           .append('\t')
-          .append(entry.block())
+          .append(entry.former())
           .append('\n');
     }
     boolean full = !files.isEmpty() && files.lastEntry().getValue() >= 2 * window;

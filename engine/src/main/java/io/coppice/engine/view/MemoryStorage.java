@@ -175,7 +175,12 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
 
     @Override
     public InsertResult commitOwn() {
-      append(taken, begun, token().filter(any -> identified()).map(text -> text + holders(0)));
+      append(
+          taken,
+          begun,
+          token()
+              .filter(any -> identified())
+              .map(text -> sourceKeys().isEmpty() ? text + holders(0) : sourceKeys().toString()));
       return result();
     }
 

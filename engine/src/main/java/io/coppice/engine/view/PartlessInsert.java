@@ -6,6 +6,7 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.RowBlocks;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -54,6 +56,11 @@ public abstract class PartlessInsert extends FeedingInsert {
   /** Takes a block of all stored columns, which is borrowed for the call. */
   public abstract void take(VectorSchemaRoot block) throws IOException;
 
+  /** The same, for a table that passes on which values are defaults. */
+  protected void take(VectorSchemaRoot block, SentValues sent) throws IOException {
+    take(block);
+  }
+
   /**
    * Passes a block on while the next is gathered, so that {@link #take} runs on any thread. Before
    * the first batch.
@@ -64,7 +71,7 @@ public abstract class PartlessInsert extends FeedingInsert {
   }
 
   private void pass(GatheredBlock block) throws IOException {
-    take(block.rows());
+    take(block.rows(), block.origin().orElseThrow().sent());
     sizeBytes += BatchCopy.sizeBytes(block.rows());
     observer.observe(block);
   }
@@ -106,6 +113,12 @@ public abstract class PartlessInsert extends FeedingInsert {
   @Override
   public final Map<String, String> holders(long block) {
     return holders;
+  }
+
+  @Override
+  public final List<String> keys(
+      long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
+    return super.keys(block, partition, name + holders, origins);
   }
 
   @Override

@@ -29,6 +29,7 @@ import io.coppice.parts.write.Workers;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -47,9 +48,9 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * Those inserts have feeds of their own, so the inserts of a statement form a tree.
  *
  * <p>Source and views agree after a retry in one of two ways. If the source drops a repeated block,
- * each target gets a token made of the block's id, the parts that hold it, and the path of views; a
- * retry then gives each table just what it lacks. Otherwise nothing deduplicates, and the plain
- * tables commit together through {@link JointCommits}.
+ * each target knows its rows by the {@link ViewInputs} that they have come from, the parts that
+ * hold these, and the path of views; a retry then gives each table just what it lacks. Otherwise
+ * nothing deduplicates, and the plain tables commit together through {@link JointCommits}.
  *
  * <p>The insert of a producer has a third way: see {@code ProducerInsert}. In all three, readers
  * see the rows in the plain tables at once, through {@link JointPublications}.
@@ -95,6 +96,11 @@ public final class ViewFeed implements GatheredBlock.Observer {
   /** Present once this insert, or one that feeds it, has begun to commit. */
   private Optional<JointPublications.Publication> committing = Optional.empty();
 
+  /** The holders of the blocks of the tree, by the token of their inserts and their number. */
+  private final Map<String, Map<String, String>> holders = new HashMap<>();
+
+  private boolean isFed;
+  private boolean sharesToken;
   private boolean isEnding;
   private boolean targetsFirst;
   private boolean anyCommitted;
@@ -118,8 +124,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
     /** The insert that takes the results of all blocks, if they need no tokens. */
     Optional<FeedingInsert> shared = Optional.empty();
 
-    /** The delivery that it has begun for the present block. */
-    Optional<Delivery> begun = Optional.empty();
+    /** The deliveries that it has begun for the present block. */
+    final List<Delivery> begun = new ArrayList<>();
 
     boolean failed;
 
@@ -133,15 +139,13 @@ public final class ViewFeed implements GatheredBlock.Observer {
     }
   }
 
-  /** Rows of the source, and what identifies them; that is empty if they never come again. */
-  private record Block(VectorSchemaRoot rows, long number, Id id) {}
-
-  private interface Id {
-    String get() throws IOException;
-  }
+  /** Rows of the source, and how each view gets them. */
+  private record Block(
+      VectorSchemaRoot rows, long number, Map<Branch, List<ViewInputs.Input>> inputs) {}
 
   /** An insert into the target of a view, begun for a block of this feed's source. */
-  private record Delivery(ViewFeed feed, Branch branch, long block, FeedingInsert insert) {}
+  private record Delivery(
+      ViewFeed feed, Branch branch, long block, ViewInputs.Input input, FeedingInsert insert) {}
 
   private ViewFeed(
       FeedingInsert source,
@@ -255,7 +259,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
         branch,
         () -> {
           branch.shared = Optional.of(begin(branch.view, path, settings, options));
-          deliveries.add(new Delivery(this, branch, 0, branch.shared.get()));
+          deliveries.add(new Delivery(this, branch, 0, ViewInputs.UNKNOWN, branch.shared.get()));
         });
     return branch.shared;
   }
@@ -342,29 +346,23 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   @Override
   public void observe(GatheredBlock gathered) throws IOException {
-    Id id =
-        new Id() {
-          @Override
-          public synchronized String get() throws IOException {
-            Optional<String> given = source.token();
-            return given.isPresent()
-                ? "token-" + given.get()
-                : "hash-" + gathered.hash().get().numberHex();
-          }
-        };
+    ViewInputs divided = new ViewInputs(source, table.definition(), gathered, isFed, sharesToken);
+    Map<Branch, List<ViewInputs.Input>> inputs = new HashMap<>();
     VectorSchemaRoot rows = gathered.rows();
     blockValues = Math.max(blockValues, (long) rows.getRowCount() * rows.getFieldVectors().size());
     blockBytes = Math.max(blockBytes, BatchCopy.sizeBytes(rows));
     try (Cancellation.Binding bound = cancellation.bind()) {
-      run(new Block(rows, gathered.number(), id), false);
+      for (Branch branch : branches) {
+        inputs.put(branch, divided.of(branch.view));
+      }
+      run(new Block(rows, gathered.number(), inputs), false);
     }
     if (branches.stream().anyMatch(branch -> branch.late)) {
-      String known = source.repeat() == FeedingInsert.Repeat.TAKEN ? "" : id.get();
       held.add(
           new Block(
               BatchCopy.of(gathered.rows(), table.context().resources().allocator()),
               gathered.number(),
-              () -> known));
+              inputs));
     }
   }
 
@@ -385,8 +383,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
           });
     } finally {
       for (Branch branch : branches) {
-        branch.begun.ifPresent(deliveries::add);
-        branch.begun = Optional.empty();
+        deliveries.addAll(branch.begun);
+        branch.begun.clear();
       }
     }
   }
@@ -414,6 +412,21 @@ public final class ViewFeed implements GatheredBlock.Observer {
   }
 
   private void run(Branch branch, Block block) throws IOException {
+    for (ViewInputs.Input input : block.inputs().get(branch)) {
+      if (input.rows().isEmpty()) {
+        run(branch, block.rows(), block.number(), input);
+        continue;
+      }
+      try (VectorSchemaRoot some =
+          BatchCopy.of(block.rows(), input.rows().get(), table.context().resources().allocator())) {
+        run(branch, some, block.number(), input);
+      }
+    }
+  }
+
+  private void run(Branch branch, VectorSchemaRoot rows, long block, ViewInputs.Input input)
+      throws IOException {
+    int place = branch.begun.size();
     ViewDefinitions views = table.context().views();
     views.requireColumnsKept(
         branch.view.version(), branch.named, branch.view.target().definition());
@@ -424,41 +437,53 @@ public final class ViewFeed implements GatheredBlock.Observer {
             branch.named.name(),
             branch.named.definition().columns(),
             table.definition().columns(),
-            List.of(block.rows()),
+            List.of(rows),
             committing),
         branch.view.target().definition(),
         batch -> {
-          if (branch.shared.isEmpty() && branch.begun.isEmpty()) {
-            deliver(branch, block);
+          if (branch.shared.isEmpty() && branch.begun.size() == place) {
+            deliver(branch, block, input);
           }
-          branch.shared.orElseGet(() -> branch.begun.orElseThrow().insert()).add(batch);
+          branch.shared.orElseGet(() -> branch.begun.get(place).insert()).add(batch);
         });
-    if (branch.shared.isEmpty() && branch.begun.isPresent()) {
-      branch.begun.orElseThrow().insert().prepare();
+    if (branch.shared.isEmpty() && branch.begun.size() > place) {
+      branch.begun.get(place).insert().prepare();
     } else if (isEnding && !branch.late && branch.shared.isPresent()) {
       branch.shared.get().prepare();
     }
   }
 
-  private void deliver(Branch branch, Block block) throws IOException {
+  private void deliver(Branch branch, long block, ViewInputs.Input input) {
     FeedingInsert insert = begin(branch.view, path, settings, options);
-    branch.begun = Optional.of(new Delivery(this, branch, block.number(), insert));
-    insert.views().ifPresent(next -> next.committing = committing);
-    insert.ofColumns(List.of()); // its rows are never known by their hash
-    if (source.repeat() == FeedingInsert.Repeat.DROPPED) {
-      insert.identify(token(branch, block));
-    } else if (source.repeat() == FeedingInsert.Repeat.UNKNOWN
-        && insert.repeat() != FeedingInsert.Repeat.TAKEN) {
-      insert.withToken(token(branch, block));
-    } else {
+    boolean follows = source.repeat() == FeedingInsert.Repeat.DROPPED;
+    boolean known =
+        follows || (!input.token().isEmpty() && insert.repeat() != FeedingInsert.Repeat.TAKEN);
+    branch.begun.add(
+        new Delivery(this, branch, block, known ? input.done() : ViewInputs.UNKNOWN, insert));
+    insert
+        .views()
+        .ifPresent(
+            next -> {
+              next.committing = committing;
+              next.isFed = true;
+              next.sharesToken = sharesToken || input.rows().isPresent();
+            });
+    if (!known) {
       insert.withoutDeduplication();
       branch.shared = Optional.of(insert);
+      return;
+    }
+    insert.vary(VaryingResults.of(branch.links().query(), input.varying()));
+    if (follows) {
+      insert.identify(token(branch, input.token()));
+    } else {
+      insert.withToken(token(branch, input.token()));
     }
   }
 
   /** Names count and not UUIDs, so that a retry on another replica has the same token. */
-  private static String token(Branch branch, Block block) throws IOException {
-    return block.id().get() + ":block-" + block.number() + ":view-" + branch.label;
+  private static String token(Branch branch, String input) {
+    return input + ":view-" + branch.label;
   }
 
   /**
@@ -575,7 +600,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
       anyCommitted = true;
     }
     List<Delivery> local = new ArrayList<>();
-    for (Delivery delivery : tree()) {
+    for (Delivery delivery : inCommitOrder()) {
       FeedingInsert from = delivery.feed().source;
       if (committed.contains(delivery.insert())) {
         continue;
@@ -585,7 +610,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
       } else if (from.repeat() != FeedingInsert.Repeat.DROPPED) {
         commit(delivery, committed);
       } else if (committed.contains(from)) {
-        delivery.insert().identify(delivery.feed().holders(delivery.block()));
+        delivery.insert().identify(holders(delivery.feed(), delivery.block()));
         commit(delivery, committed);
       }
     }
@@ -606,14 +631,53 @@ public final class ViewFeed implements GatheredBlock.Observer {
     }
   }
 
-  /** The parts that have a block of the source, by partition. */
-  private Map<String, String> holders(long block) {
-    Map<String, String> parts = new TreeMap<>(source.holders(block));
-    parts.replaceAll((partition, part) -> origins.apply(part));
-    return parts;
+  /** All results of a divided block commit before those that they feed, for {@link #holders}. */
+  private List<Delivery> inCommitOrder() {
+    List<Delivery> all = tree();
+    if (all.stream().anyMatch(one -> one.input().rows().isPresent())) {
+      all.sort(Comparator.comparingInt(one -> one.feed().path.size()));
+    }
+    return all;
+  }
+
+  /**
+   * The parts that have a block of a feed's source, by partition. Earlier releases have made one
+   * insert of all that share its token.
+   */
+  private Map<String, String> holders(ViewFeed feed, long block) {
+    return holders.computeIfAbsent(
+        feed.source.token() + " " + block,
+        any -> {
+          Map<String, String> parts = new TreeMap<>(feed.source.holders(block));
+          if (feed.source.isOfSomeRows()) {
+            tree().stream()
+                .map(Delivery::insert)
+                .filter(insert -> insert.token().equals(feed.source.token()))
+                .forEach(insert -> parts.putAll(insert.holders(block)));
+          }
+          parts.replaceAll((partition, part) -> feed.origins.apply(part));
+          return parts;
+        });
+  }
+
+  /** Tells the insert of one of this feed's deliveries where its rows have come from. */
+  private void descend(Delivery delivery) {
+    ViewInputs.Input input = delivery.input();
+    delivery
+        .insert()
+        .descend(
+            input.partitions().stream()
+                .flatMap(
+                    partition ->
+                        source.keys(delivery.block(), partition, input.name(), origins).stream())
+                .map(key -> token(delivery.branch(), key))
+                .distinct()
+                .toList(),
+            input.rows().isPresent() || source.isOfSomeRows());
   }
 
   private void commit(Delivery delivery, Set<FeedingInsert> committed) throws IOException {
+    delivery.feed().descend(delivery);
     attempt(
         delivery.branch(),
         () -> {

@@ -1,4 +1,4 @@
-package io.coppice.parts.write;
+package io.coppice.parts.sent;
 
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.hash.Hash128;
@@ -36,7 +36,7 @@ import org.apache.arrow.vector.complex.ListVector;
  *
  * <p>Confined to one thread.
  */
-final class BlockHash {
+public final class BlockHash {
   private final SipHash hash = new SipHash();
   private final BufferAllocator allocator;
 
@@ -59,7 +59,7 @@ final class BlockHash {
    * Adds the names of an insert's columns to its hash, if earlier columns of the table could hold
    * the same bytes. All other inserts keep the hash that ClickHouse and earlier releases know.
    */
-  static Hash128 withNames(Hash128 values, TableDefinition table, List<String> names) {
+  public static Hash128 withNames(Hash128 values, TableDefinition table, List<String> names) {
     List<ColumnDefinition> free = new ArrayList<>(table.columns());
     free.removeIf(
         column -> column.defaultKind() != DefaultKind.DEFAULT && !names.contains(column.name()));

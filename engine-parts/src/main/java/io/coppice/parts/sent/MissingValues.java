@@ -1,4 +1,4 @@
-package io.coppice.rowformat.read;
+package io.coppice.parts.sent;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -27,7 +27,7 @@ import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Gives the rows of one batch that lack a value that of their column's DEFAULT. Used once. */
-final class MissingValues {
+public final class MissingValues {
   private final TableDefinition table;
   private final Surroundings surroundings;
   private final Map<String, BitSet> missing;
@@ -37,7 +37,7 @@ final class MissingValues {
   /**
    * @param missing by column, the rows that have only the default of its type; they are cleared
    */
-  MissingValues(
+  public MissingValues(
       TableDefinition table,
       Surroundings surroundings,
       Map<String, BitSet> missing,
@@ -51,7 +51,7 @@ final class MissingValues {
   }
 
   /** Replaces the vectors that lack values, and closes those. The caller owns all in the map. */
-  void fill(Map<String, FieldVector> given) {
+  public void fill(Map<String, FieldVector> given) {
     List<FieldVector> made = new ArrayList<>();
     try {
       missing.forEach(

@@ -1,0 +1,20 @@
+package io.coppice.parts.write;
+
+import io.coppice.base.check.Internal;
+import io.coppice.parts.sent.BlockIdentity;
+import io.coppice.parts.sent.InsertIdentity;
+import java.util.Optional;
+
+/**
+ * What the rows that a block has for one partition are known by.
+ *
+ * @param sorted their own identity, in the order of the sorting key; empty if only the block counts
+ * @param former the hash that release c3a5bef4 has in its place
+ */
+@Internal
+public record PartIdentity(
+    String partition,
+    int rows,
+    BlockIdentity block,
+    Optional<InsertIdentity> sorted,
+    Optional<PartitionHash> former) {}

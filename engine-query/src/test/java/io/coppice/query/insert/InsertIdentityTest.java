@@ -1,0 +1,555 @@
+package io.coppice.query.insert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.FeedingInsert;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.engine.StorageInsert;
+import io.coppice.engine.runtime.BatchCopy;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.text.DataFormat;
+import io.coppice.query.InsertBlocks;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import io.coppice.replicated.exchange.InProcessTransport;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.Schema;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Walks routes, defaults, views, kinds of retry and formats. A retry adds no row, another insert
+ * loses none, and each view has the rows of its source. The formats take turns, from one that the
+ * seed chooses; {@code -Dcoppice.count} gives each case more of them.
+ */
+class InsertIdentityTest {
+  private static final List<String> SHARDS = List.of("s1", "s2");
+  private static final String ASYNC =
+      ", async_insert = 1, async_insert_deduplicate = 1, async_insert_busy_timeout_max_ms = 1";
+  private static final String BLOCKS = "the native protocol";
+  private static final String JAVA = "the Java API";
+  private static final String QUERY = "INSERT SELECT";
+  private static final String OMITTED = "JSON without the field";
+
+  /** All formats that can say NULL for a column that holds none, and the ways without a format. */
+  private static final List<String> FORMATS =
+      Stream.concat(
+              Stream.of(BLOCKS, JAVA, QUERY, OMITTED),
+              Stream.of(DataFormat.values())
+                  .filter(format -> format.input() && format.output())
+                  .map(DataFormat::text)
+                  .filter(name -> !name.matches("RowBinary(WithNames)?")))
+          .toList();
+
+  private static int turn = new SplittableRandom(Seeds.seed()).nextInt(FORMATS.size());
+
+  @TempDir Path directory;
+  private Engine engine;
+  private Session session;
+  private Route route;
+  private boolean views;
+  private int rowCount;
+
+  enum Route {
+    PLAIN("s1.t", ""),
+    PLAIN_ASYNCHRONOUS("s1.t", ASYNC),
+    REPLICATED("s1.t", ""),
+    ASYNCHRONOUS("s1.t", ASYNC),
+    THROUGH_NULL("default.front", ""),
+    FOREGROUND("default.every", ", distributed_foreground_insert = 1"),
+    SPOOLED("default.every", ", prefer_localhost_replica = 0"),
+    PLAIN_SPOOLED("default.every", ", prefer_localhost_replica = 0"),
+    VIEW_TO_SHARDS("default.front", "");
+
+    final String table;
+    final String settings;
+
+    Route(String table, String settings) {
+      this.table = table;
+      this.settings = settings;
+    }
+
+    boolean isSharded() {
+      return compareTo(FOREGROUND) >= 0;
+    }
+  }
+
+  enum Default {
+    CONSTANT("7", "p", "k"),
+    CLOCK("toUnixTimestamp64Milli(now64(3))", "p", "rand()"),
+    CLOCK_IN_PARTITION("toUnixTimestamp64Milli(now64(3))", "d", "k"),
+    RANDOM_IN_PARTITION("rand64()", "d % 3", "rand()"),
+    RANDOM_IN_SHARDING_KEY("rand64()", "p", "d");
+
+    final String value;
+    final String partitionKey;
+    final String shardingKey;
+
+    Default(String value, String partitionKey, String shardingKey) {
+      this.value = value;
+      this.partitionKey = partitionKey;
+      this.shardingKey = shardingKey;
+    }
+  }
+
+  enum Retry {
+    REPEATED,
+    WITH_TOKEN,
+    AFTER_A_VIEW_HAS_MISSED_IT,
+    AFTER_A_SHARD_HAS_FAILED,
+    WITHIN_ANOTHER_INSERT
+  }
+
+  @BeforeEach
+  void open() {
+    engine =
+        Engine.open(
+            EngineConfig.at(directory.resolve("data"))
+                .withDurability(Durability.FAST)
+                .withClusters(
+                    new Cluster(
+                        "c",
+                        SHARDS.stream()
+                            .map(
+                                name ->
+                                    Cluster.Shard.of(
+                                        Cluster.Replica.thisEngine().withDefaultDatabase(name)))
+                            .toList()))
+                .withReplication(
+                    ReplicationConfig.of(new SimKeeper(TimeSource.system()).connect())
+                        .withTransport(new InProcessTransport())));
+    session = new Session(engine);
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private void run(String... statements) throws IOException {
+    for (String statement : statements) {
+      session.execute(statement).close();
+    }
+  }
+
+  private String value(String query) throws IOException {
+    return Texts.tsv(session, engine.allocator(), query);
+  }
+
+  private List<String> shards() {
+    return SHARDS.subList(0, route.isSharded() ? 2 : 1);
+  }
+
+  private String table(String name, String columns, String partitionKey) {
+    boolean plain = route.name().startsWith("PLAIN");
+    return "CREATE TABLE %s (%s) ENGINE = %s PARTITION BY %s ORDER BY k %s"
+        .formatted(
+            name,
+            columns,
+            plain ? "MergeTree" : "ReplicatedMergeTree('/" + name + "', 'r')",
+            partitionKey,
+            plain ? "SETTINGS non_replicated_deduplication_window = 1000" : "");
+  }
+
+  private void create(Route chosen, String columns, String partitionKey, String shardingKey)
+      throws IOException {
+    route = chosen;
+    for (String shard : shards()) {
+      run("CREATE DATABASE " + shard, "USE " + shard, table(shard + ".t", columns, partitionKey));
+      if (views) {
+        run(
+            table(shard + ".copy", columns, partitionKey),
+            table(shard + ".total", "k UInt64", "tuple()"),
+            "CREATE TABLE last (k UInt64) ENGINE = MergeTree ORDER BY k",
+            "CREATE MATERIALIZED VIEW copying TO copy AS SELECT * FROM t",
+            "CREATE MATERIALIZED VIEW counting TO total AS SELECT count() AS k FROM t",
+            "CREATE MATERIALIZED VIEW cascaded TO last AS SELECT count() AS k FROM copy");
+      }
+    }
+    run(
+        "USE default",
+        "CREATE TABLE every (%s) ENGINE = Distributed(c, '', t, %s)"
+            .formatted(columns, shardingKey));
+    if (route.table.equals("default.front")) {
+      run(
+          route.isSharded()
+              ? table("front", columns, partitionKey)
+              : "CREATE TABLE front (" + columns + ") ENGINE = Null",
+          "CREATE MATERIALIZED VIEW entry TO %s AS SELECT * FROM front"
+              .formatted(route.isSharded() ? "every" : "s1.t"));
+    }
+  }
+
+  private static String all(String table) {
+    return " FROM merge(REGEXP('^s[12]$'), '^" + table + "$')";
+  }
+
+  private void expect(int rows, String what) throws IOException {
+    run("SYSTEM FLUSH DISTRIBUTED every");
+    for (String table : views ? List.of("t", "copy") : List.of("t")) {
+      assertThat(value("SELECT count(), uniqExact(tuple(* EXCEPT d))" + all(table)))
+          .as("%s: %s", table, what)
+          .isEqualTo(rows + "\t" + rows);
+    }
+    for (String table : views ? List.of("total", "last") : List.<String>of()) {
+      assertThat(value("SELECT sum(k)" + all(table)))
+          .as("%s: %s", table, what)
+          .isEqualTo("" + rows);
+    }
+  }
+
+  /** Sends new rows, four for each p. Every third has a value for d, or none has. */
+  private void send(String format, int count, boolean some, Optional<String> token)
+      throws IOException {
+    String rows =
+        "SELECT number + %d AS k, intDiv(number, 4) AS p, if(%b AND number %% 3 = 0, number %% 2, NULL)::Nullable(UInt64) AS d FROM numbers(%d) ORDER BY ALL"
+            .formatted(rowCount, some, count);
+    String insert =
+        "INSERT INTO %s SETTINGS insert_deduplication_token = '%s'%s "
+            .formatted(route.table, token.orElse(""), route.settings);
+    switch (format) {
+      case QUERY -> run(insert + rows);
+      case OMITTED ->
+          session
+              .execute(
+                  insert + "FORMAT JSONEachRow",
+                  new ByteArrayInputStream(
+                      Files.readString(written(rows, "JSONEachRow"))
+                          .replace(",\"d\":null", "")
+                          .getBytes(StandardCharsets.UTF_8)))
+              .close();
+      case BLOCKS -> sendBlock(insert, batch(rows));
+      case JAVA -> {
+        String[] name = route.table.split("\\.", -1);
+        try (VectorSchemaRoot batch = batch("SELECT k, p FROM (" + rows + ")");
+            StorageInsert into =
+                engine
+                    .findStorage(TableName.of(name[0], name[1]))
+                    .orElseThrow()
+                    .insert(InsertSettings.DEFAULT)) {
+          token.ifPresent(into::withToken);
+          into.add(batch);
+          into.finish();
+        }
+      }
+      default -> {
+        try (InputStream data = Files.newInputStream(written(rows, format))) {
+          session.execute(insert + "FORMAT " + format, data).close();
+        }
+      }
+    }
+  }
+
+  private Path written(String rows, String format) throws IOException {
+    Path file = directory.resolve("rows");
+    Files.deleteIfExists(file);
+    run(
+        "INSERT INTO FUNCTION file(%s, '%s') %s"
+            .formatted(new Literal.StringLiteral(file.toString()).text(), format, rows));
+    if (!format.matches("RowBinary.*|Native|Arrow.*|Parquet")) {
+      Files.writeString(file, Files.readString(file).replace("Nullable(UInt64)", "UInt64"));
+    }
+    return file;
+  }
+
+  private VectorSchemaRoot batch(String query) throws IOException {
+    try (QueryResult result = session.execute(query)) {
+      assertThat(result.next()).isTrue();
+      return BatchCopy.of(result.batch(), engine.allocator());
+    }
+  }
+
+  private void sendBlock(String insert, VectorSchemaRoot block) throws IOException {
+    Deque<VectorSchemaRoot> left = new ArrayDeque<>(List.of(block));
+    InsertBlocks blocks =
+        new InsertBlocks() {
+          @Override
+          public void begin(Schema expected, List<ColumnDefinition> table) {}
+
+          @Override
+          public Optional<VectorSchemaRoot> next() {
+            return Optional.ofNullable(left.poll());
+          }
+        };
+    session.execute((Insert) Parser.statement(insert + "VALUES"), blocks).close();
+  }
+
+  static Stream<Arguments> cases() {
+    return Stream.of(Route.values())
+        .flatMap(
+            route ->
+                Stream.of(Default.values())
+                    // The view hands on the source's random values, which then choose the shards.
+                    .filter(
+                        kind ->
+                            route != Route.VIEW_TO_SHARDS || kind != Default.RANDOM_IN_SHARDING_KEY)
+                    .flatMap(
+                        kind ->
+                            Stream.of(false, true).map(views -> Arguments.of(route, kind, views))));
+  }
+
+  @ParameterizedTest
+  @MethodSource("cases")
+  @Tag("slow")
+  void aRetryAddsNoRowAndCompletesWhatIsMissing(Route chosen, Default kind, boolean withViews)
+      throws IOException {
+    views = withViews;
+    create(
+        chosen,
+        "k UInt64, p UInt64, d UInt64 DEFAULT " + kind.value,
+        kind.partitionKey,
+        kind.shardingKey);
+    SplittableRandom random = new SplittableRandom(Seeds.seed() + turn);
+    for (Retry retry : Retry.values()) {
+      for (int i = 0; i < Seeds.count(1, 4); i++) {
+        attempt(retry, kind, FORMATS.get(turn++ % FORMATS.size()), random);
+      }
+    }
+    if (route.isSharded() && kind == Default.RANDOM_IN_SHARDING_KEY) {
+      assertThat(value("SELECT countIf(d % 2 + 1 != _shard_num) FROM every")).isEqualTo("0");
+    }
+  }
+
+  private void attempt(Retry retry, Default kind, String format, SplittableRandom random)
+      throws IOException {
+    boolean some = random.nextBoolean();
+    boolean hasToken =
+        retry == Retry.WITH_TOKEN || (retry != Retry.REPEATED && random.nextBoolean());
+    Optional<String> token = Optional.of("rows from " + rowCount).filter(any -> hasToken);
+    if (retry == Retry.AFTER_A_VIEW_HAS_MISSED_IT && views) {
+      String view = List.of("s1.copying", "s1.counting", "s1.cascaded").get(random.nextInt(3));
+      run("DETACH TABLE " + view);
+      send(format, 8, some, token);
+      run("SYSTEM FLUSH DISTRIBUTED every", "ATTACH TABLE " + view);
+    } else if (retry == Retry.AFTER_A_SHARD_HAS_FAILED
+        && (route == Route.FOREGROUND || route == Route.VIEW_TO_SHARDS)) {
+      run("ALTER TABLE s2.t ADD CONSTRAINT closed CHECK k > 1000000");
+      try {
+        send(format, 8, some, token);
+      } catch (EngineException e) {
+        assertThat(e).hasMessageContaining("closed");
+      }
+      run("ALTER TABLE s2.t DROP CONSTRAINT closed");
+    } else if (retry == Retry.WITHIN_ANOTHER_INSERT
+        && kind == Default.CONSTANT
+        && (hasToken || route == Route.REPLICATED || route == Route.VIEW_TO_SHARDS)) {
+      send(format, 4, some, token);
+      send(format, 8, some, token);
+    } else {
+      send(format, 8, some, token);
+    }
+    send(format, 8, some, token);
+    rowCount += 8;
+    expect(rowCount, List.of(retry, format, some, token).toString());
+  }
+
+  @Test
+  void noFormatCountsADefault() throws IOException {
+    create(Route.REPLICATED, "k UInt64, p UInt64, d UInt64 DEFAULT rand64()", "tuple()", "k");
+    for (boolean some : List.of(false, true)) {
+      for (String format : FORMATS) {
+        if (!some || !format.equals(JAVA)) {
+          send(format, 8, some, Optional.empty());
+          expect(rowCount + 8, format);
+        }
+      }
+      rowCount += 8;
+    }
+  }
+
+  private void insertTwice(String columns, String data) throws IOException {
+    String insert =
+        "INSERT INTO %s %s SETTINGS insert_deduplicate = 1%s %s"
+            .formatted(route.table, columns, route.settings, data);
+    run(insert, insert, "SYSTEM FLUSH DISTRIBUTED every");
+  }
+
+  private List<String> tables() {
+    return Stream.concat(
+            shards().stream().map(shard -> shard + ".t"), Stream.of("default.every", route.table))
+        .distinct()
+        .toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Route.class)
+  void equalBytesOfOtherColumnsAreOtherRows(Route chosen) throws IOException {
+    views = true;
+    create(chosen, "k UInt32, a UInt32, b UInt32", "tuple()", "k");
+    insertTwice("(k, a, b)", "VALUES (1, 2, 3)");
+    insertTwice("(k, b, a)", "VALUES (1, 2, 3)");
+    insertTwice("(k)", "VALUES (1), (2), (3)");
+    insertTwice("(k, a)", "VALUES (2, 50)");
+    insertTwice("(k, b)", "VALUES (2, 50)");
+    insertTwice("", "FORMAT JSONEachRow {\"k\":4,\"a\":9} {\"k\":6}");
+    insertTwice("", "FORMAT JSONEachRow {\"k\":4} {\"k\":6,\"a\":9}");
+    expect(11, "columns");
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"THROUGH_NULL", "VIEW_TO_SHARDS"})
+  void anAlterKeepsRetriesAndOtherRowsApart(Route chosen) throws IOException {
+    create(chosen, "k UInt32, credit Decimal(9, 2), d UInt64 DEFAULT rand64()", "tuple()", "k");
+    String json = "FORMAT JSONEachRow {\"k\":2}";
+    insertTwice("", "VALUES (1, 10, 0)");
+    insertTwice("", json);
+    for (String table : tables()) {
+      run("ALTER TABLE " + table + " ADD COLUMN debit Decimal(9, 2) AFTER credit");
+    }
+    insertTwice("", json);
+    insertTwice("(k, credit, d)", "VALUES (1, 10, 0)");
+    insertTwice("(k, debit, d)", "VALUES (1, 10, 0)");
+    expect(3, "a new column");
+    for (String table : tables()) {
+      run("ALTER TABLE " + table + " MODIFY COLUMN credit Decimal(9, 3)");
+    }
+    insertTwice("(k, credit, d)", "VALUES (1, 1, 0)");
+    expect(4, "a new type");
+    if (!route.isSharded()) {
+      run("ALTER TABLE s1.t RENAME COLUMN credit TO paid");
+      insertTwice("(k, paid, d)", "VALUES (1, 1, 0)");
+      expect(4, "a new name");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Route.class)
+  void anEphemeralValueCountsThoughItsOnlyTraceIsRandom(Route chosen) throws IOException {
+    create(chosen, "k UInt8, e UInt8 EPHEMERAL, m UInt64 DEFAULT rand() * 10 + e", "tuple()", "k");
+    insertTwice("(k, e)", "VALUES (1, 1)");
+    insertTwice("(k, e)", "VALUES (1, 2)");
+    expect(2, "ephemeral");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"REPLICATED", "VIEW_TO_SHARDS"})
+  void viewsFollowRowsThatComeInAnotherOrder(Route chosen) throws IOException {
+    views = true;
+    create(chosen, "p UInt8, k UInt8", "p", "rand()");
+    for (String rows :
+        List.of(
+            "(1, 10), (1, 20)",
+            "(1, 20), (1, 10)",
+            "(1, 10), (1, 20), (2, 5)",
+            "(3, 1), (4, 1)",
+            "(4, 1)")) {
+      insertTwice("", "VALUES " + rows);
+    }
+    expect(5, "overlapping inserts");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void rowsWithoutAFixedPartitionMayComeAgainAfterTruncate(Route chosen) throws IOException {
+    create(chosen, "k UInt8, d UInt64 DEFAULT rand64()", "d % 4", "k");
+    insertTwice("(k)", "VALUES (1), (2), (3)");
+    run("DETACH TABLE s1.t", "ATTACH TABLE s1.t");
+    insertTwice("(k)", "VALUES (1), (2), (3)");
+    expect(3, "reopened");
+    run("TRUNCATE TABLE s1.t", "DETACH TABLE s1.t", "ATTACH TABLE s1.t");
+    insertTwice("(k)", "VALUES (1), (2), (3)");
+    expect(3, "truncated");
+  }
+
+  @Test
+  void anInsertThatAnotherOvertakesIsToldToRetry() throws IOException {
+    views = true;
+    create(Route.REPLICATED, "p UInt8, k UInt8", "p", "k");
+    try (VectorSchemaRoot rows = batch("SELECT toUInt8(number) AS p, p AS k FROM numbers(2)");
+        FeedingInsert slow = engine.route(TableName.of("s1", "t")).begin(InsertSettings.DEFAULT)) {
+      slow.add(rows);
+      slow.prepare();
+      insertTwice("", "VALUES (1, 1)");
+      assertThatThrownBy(slow::commit).hasMessageContaining("retry this one");
+    }
+    insertTwice("", "VALUES (0, 0), (1, 1)");
+    expect(2, "overtaken");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"generateUUIDv4()", "generateUUIDv7()"})
+  void equalInsertsReachTheSameShardsWithNewUuids(String uuid) throws IOException {
+    create(
+        Route.PLAIN_SPOOLED,
+        "k UInt8, d UUID DEFAULT " + uuid + ", s String DEFAULT toString(d)",
+        "tuple()",
+        "cityHash64(d)");
+    for (String shard : SHARDS) {
+      run("ALTER TABLE " + shard + ".t MODIFY SETTING non_replicated_deduplication_window = 0");
+    }
+    insertTwice("(k)", "SELECT number FROM numbers(100) ORDER BY ALL");
+    assertThat(
+            value(
+                "SELECT uniqExact(d), uniqExact(k, _shard_num), uniqExact(_shard_num), min(s = toString(d) AND cityHash64(d) % 2 + 1 = _shard_num) FROM every"))
+        .isEqualTo("200\t100\t2\t1");
+  }
+
+  @Test
+  void aTokenKeepsTheShardsOfRowsThatComeInAnotherOrder() throws IOException {
+    create(Route.FOREGROUND, "k UInt8", "tuple()", "rand()");
+    String rows = ", insert_deduplication_token = 'a' SELECT number FROM numbers(100)";
+    insertTwice("", rows);
+    run("TRUNCATE TABLE s2.t");
+    insertTwice("", rows + " ORDER BY number DESC");
+    expect(100, "reversed");
+  }
+
+  @Test
+  void oneRandomShardIsTheSameInARetry() throws IOException {
+    create(Route.FOREGROUND, "k UInt8", "tuple()", "k");
+    run("CREATE OR REPLACE TABLE every (k UInt8) ENGINE = Distributed(c, '', t)");
+    for (int k = 0; k < 10; k++) {
+      insertTwice("", ", insert_distributed_one_random_shard = 1 VALUES (" + k + ")");
+    }
+    expect(10, "no key");
+    assertThat(value("SELECT uniqExact(_shard_num) FROM every")).isEqualTo("2");
+  }
+
+  @Test
+  void aTokenIsRefusedIfTheClockChoosesTheShard() throws IOException {
+    create(Route.FOREGROUND, "k UInt8, d DateTime DEFAULT now()", "tuple()", "cityHash64(d)");
+    String token = ", insert_deduplication_token = 'a' ";
+    assertThatThrownBy(() -> insertTwice("(k)", token + "VALUES (1)"))
+        .hasMessageContaining("insert_deduplicate = 0");
+    insertTwice("", token + "VALUES (1, 5)");
+    run("INSERT INTO every (k) SETTINGS insert_deduplicate = 0" + token + "VALUES (2)");
+    expect(2, "forced");
+  }
+}

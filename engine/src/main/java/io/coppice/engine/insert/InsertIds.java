@@ -1,0 +1,169 @@
+package io.coppice.engine.insert;
+
+import io.coppice.base.hash.Hash128;
+import io.coppice.engine.TableInsert;
+import io.coppice.engine.store.Mutations;
+import io.coppice.engine.table.TableState;
+import io.coppice.language.statement.Alter;
+import io.coppice.parts.sent.BlockIdentity;
+import io.coppice.parts.sent.InsertIdentity;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.PartIdentity;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.replica.SchemaHistory;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/**
+ * Derives the {@link PartIds} of one insert from its identity or its token, part by part. Confined
+ * to one thread.
+ */
+public final class InsertIds {
+  /** A retry is known across so many renames of columns. */
+  private static final int MAX_RENAMES = 2;
+
+  private final PartitionDedupIds formerByRows;
+  private final List<Map<String, String>> earlierNames;
+  private final Map<Hash128, Integer> repeats = new HashMap<>();
+  private final Map<Long, Integer> partsOfBlocks = new HashMap<>();
+
+  public InsertIds(TableState table, TableState.Present begun) {
+    formerByRows = new PartitionDedupIds(begun.history().orElse(SchemaHistory.NONE));
+    earlierNames =
+        earlierNames(
+            begun.definition(),
+            begun
+                .history()
+                .map(history -> List.copyOf(history.changes().values()))
+                .orElseGet(
+                    () ->
+                        table.mutations().all().stream()
+                            .map(Mutations.Mutation::ofDefinition)
+                            .toList()));
+  }
+
+  /** What the columns were called before each of the last ALTERs that renamed any. */
+  private static List<Map<String, String>> earlierNames(
+      TableDefinition table, List<List<Alter.Command>> alters) {
+    List<Map<String, String>> all = new ArrayList<>();
+    Map<String, String> names = new HashMap<>();
+    Set<String> changedLater = new HashSet<>();
+    for (int i = alters.size() - 1; i >= 0 && all.size() < MAX_RENAMES; i--) {
+      boolean renamed = false;
+      for (Alter.Command command : alters.get(i)) {
+        if (command instanceof Alter.DropElement drop) {
+          changedLater.add(drop.name());
+        } else if (command instanceof Alter.RenameColumn rename) {
+          // A name that was used again has the ids of another column's values.
+          if (table.column(rename.from()).isPresent() || !changedLater.add(rename.from())) {
+            return all;
+          }
+          names.replaceAll((now, then) -> then.equals(rename.to()) ? rename.from() : then);
+          if (!changedLater.contains(rename.to())) {
+            names.put(rename.to(), rename.from());
+          }
+          renamed = true;
+        }
+      }
+      if (renamed) {
+        all.add(Map.copyOf(names));
+      }
+    }
+    return all;
+  }
+
+  /** The ids of the next part of a client's insert. */
+  public PartIds next(PartIdentity part, Optional<String> token) {
+    return token.isPresent()
+        ? ofTokens(part, PartIds.Kind.CLIENT, token.get(), List.of(token.get()))
+        : ofRows(part);
+  }
+
+  /** The ids of the next part, whose rows are known by each of some tokens. */
+  public PartIds ofTokens(
+      PartIdentity part, PartIds.Kind kind, String former, List<String> tokens) {
+    BlockIdentity block = part.block();
+    String place = ":part-" + (block.moves() ? nextPlace(block) : 0);
+    List<PartIds.Id> anywhere =
+        block.partitions() == BlockIdentity.Partitions.ONE
+            ? List.of()
+            : tokens.stream()
+                .map(
+                    token ->
+                        PartIds.Id.ofToken(DedupIds.ANY_PARTITION, token + place, block.number()))
+                .toList();
+    return new PartIds(
+        kind,
+        PartIds.Id.ofToken(part.partition(), former, block.number()),
+        tokens.stream()
+            .map(token -> PartIds.Id.ofToken(part.partition(), token, block.number()))
+            .toList(),
+        block.moves() ? anywhere : List.of(),
+        anywhere, // the first attempt may have left the partition to a default
+        // A retry may run a view over fewer parts, and its blocks then end elsewhere.
+        tokens.size() > 1 ? OptionalLong.of(0) : group(part));
+  }
+
+  private PartIds ofRows(PartIdentity part) {
+    BlockIdentity block = part.block();
+    // Equal blocks of one insert are all stored, so each has its own id.
+    int repeat =
+        part.sorted().map(rows -> repeats.merge(rows.hash(), 1, Integer::sum) - 1).orElse(0);
+    OptionalInt place = block.moves() ? OptionalInt.of(nextPlace(block)) : OptionalInt.empty();
+    return new PartIds(
+        PartIds.Kind.CLIENT,
+        new PartIds.Id(
+            id(part.partition(), block.number(), block.former()),
+            Optional.empty(),
+            formerByRows.next(part.partition(), part.former())),
+        List.of(ofRows(part, Map.of(), repeat, OptionalInt.empty())),
+        block.moves() ? List.of(ofRows(part, Map.of(), repeat, place)) : List.of(),
+        earlierNames.stream().map(names -> ofRows(part, names, repeat, place)).toList(),
+        group(part));
+  }
+
+  /**
+   * @param place of the part in its block, if that stands for its partition
+   */
+  private static PartIds.Id ofRows(
+      PartIdentity part, Map<String, String> names, int repeat, OptionalInt place) {
+    String partition = place.isPresent() ? DedupIds.ANY_PARTITION : part.partition();
+    Hash128 whole = numbered(part.block().whole().renamed(names), "part-", place.orElse(0));
+    return new PartIds.Id(
+        id(partition, part.block().number(), whole),
+        Optional.empty(),
+        part.sorted()
+            .map(
+                rows -> List.of(id(partition, 0, numbered(rows.renamed(names), "repeat-", repeat))))
+            .orElse(List.of()));
+  }
+
+  private static Hash128 numbered(InsertIdentity rows, String what, int number) {
+    return number == 0 ? rows.hash() : InsertIdentity.salted(rows.hash(), what + number);
+  }
+
+  private int nextPlace(BlockIdentity block) {
+    return partsOfBlocks.merge(block.number(), 1, Integer::sum) - 1;
+  }
+
+  /** Whether a retry may divide the rows of the part's block in another way. */
+  public static boolean isRedivided(PartIdentity part) {
+    return part.block().moves() && part.sorted().isEmpty();
+  }
+
+  private static OptionalLong group(PartIdentity part) {
+    return isRedivided(part) ? OptionalLong.of(part.block().number()) : OptionalLong.empty();
+  }
+
+  private static String id(String partition, long block, Hash128 hash) {
+    return TableInsert.blockId(partition, new PartBuilder.Block(block, hash), Optional.empty());
+  }
+}

@@ -1,0 +1,122 @@
+package io.coppice.engine.insert;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.Hash128;
+import io.coppice.engine.TableInsert;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.replicated.znode.PartHeader;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The deduplication ids of one part, for a table of any engine. The table writes one sort of them,
+ * and looks for all.
+ *
+ * @param former the id that ClickHouse and releases up to c3a5bef4 know
+ * @param current one id, or one for each part of a view's source that the rows have come from
+ * @param moving the same without the partition, if a retry may put the rows into another
+ * @param others that an earlier attempt may have written
+ * @param group parts with the same number are committed together, and known together
+ */
+public record PartIds(
+    Kind kind, Id former, List<Id> current, List<Id> moving, List<Id> others, OptionalLong group) {
+  /** Where the rows come from. */
+  public enum Kind {
+    CLIENT,
+    /** From a view over a whole block. */
+    VIEW,
+    /** From a view over some rows of a block. The former id stands for the whole block. */
+    VIEW_OF_SOME
+  }
+
+  /**
+   * An id in the forms that tables need.
+   *
+   * @param unified that of the block or its token
+   * @param separate that of a token in ClickHouse's old scheme
+   * @param byRows that of the partition's sorted rows, and others that these may have
+   */
+  public record Id(String unified, Optional<String> separate, List<String> byRows) {
+    static Id ofToken(String partition, String token, long block) {
+      return new Id(
+          TableInsert.blockId(
+              partition, new PartBuilder.Block(block, new Hash128(0, 0)), Optional.of(token)),
+          Optional.of(PartHeader.tokenBlockId(partition, token, block)),
+          List.of());
+    }
+  }
+
+  /** Those of a part that has nothing but a token. */
+  public static PartIds ofToken(String partition, String token, long block) {
+    return of(Id.ofToken(partition, token, block));
+  }
+
+  static PartIds of(Id id) {
+    return new PartIds(Kind.CLIENT, id, List.of(id), List.of(), List.of(), OptionalLong.empty());
+  }
+
+  /** These with another former id in ClickHouse's old scheme. */
+  public PartIds withSeparate(String id) {
+    return new PartIds(
+        kind,
+        new Id(former.unified(), Optional.of(id), former.byRows()),
+        current,
+        moving,
+        others,
+        group);
+  }
+
+  /** The ids that a table writes unless it has replicas that would not know them. */
+  public List<Id> written() {
+    return moving.isEmpty() ? current : moving;
+  }
+
+  public List<Id> all() {
+    return Stream.of(List.of(former), moving, current, others)
+        .flatMap(List::stream)
+        .distinct()
+        .toList();
+  }
+
+  /** The places of the parts of each group that has several, in their order. */
+  public static List<List<Integer>> groups(List<PartIds> parts) {
+    Map<Long, List<Integer>> groups = new LinkedHashMap<>();
+    for (int i = 0; i < parts.size(); i++) {
+      if (parts.get(i).group.isPresent()) {
+        groups.computeIfAbsent(parts.get(i).group.getAsLong(), any -> new ArrayList<>()).add(i);
+      }
+    }
+    return groups.values().stream().filter(group -> group.size() > 1).toList();
+  }
+
+  /**
+   * For each current id, the part that has its rows.
+   *
+   * @param known the part that an id named before the commit
+   * @param holder the part that the commit has made or found
+   * @throws EngineException UNKNOWN_STATUS_OF_INSERT if the part was dropped for some of its rows
+   */
+  public List<String> holders(Function<Id, Optional<String>> known, String holder) {
+    List<String> found =
+        current.size() == 1
+            ? List.of()
+            : current.stream().flatMap(id -> known.apply(id).stream()).toList();
+    if (found.isEmpty()) {
+      return Collections.nCopies(current.size(), holder);
+    }
+    if (found.size() < current.size()) {
+      throw new EngineException(
+          ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+          "another insert has brought some of the same rows meanwhile; retry this one, which then adds the others");
+    }
+    return found;
+  }
+}

@@ -1,0 +1,118 @@
+package io.coppice.engine.insert;
+
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Znodes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the znodes for the {@link PartIds} of one commit. A table writes the former ids for as
+ * long as a replica knows no others. Immutable.
+ */
+public final class ReplicaIds {
+  private final Replica replica;
+  private final DedupIds.Version version;
+  private final boolean gathered;
+  private final boolean allKnow;
+  private final boolean byIdentity;
+
+  /**
+   * @param gathered whether the inserts are asynchronous
+   */
+  public ReplicaIds(Replica replica, DedupIds.Version version, boolean gathered) {
+    this.replica = replica;
+    this.version = version;
+    this.gathered = gathered;
+    this.allKnow = replica.shard().allKnowIdentities();
+    this.byIdentity = allKnow && version == DedupIds.Version.AUTO && replica.allCurrent();
+  }
+
+  /**
+   * The znodes of a part.
+   *
+   * @param ofFiles the id that its files give; empty if it shares them with other inserts
+   */
+  public DedupIds.Ids of(PartIds part, Optional<String> ofFiles) {
+    List<PartIds.Id> written = written(part);
+    List<String> created = new ArrayList<>();
+    List<String> sought = new ArrayList<>();
+    for (PartIds.Id id : part.all()) {
+      DedupIds.Ids own = of(id, ofFiles.filter(any -> !byIdentity || id.equals(part.former())));
+      sought.addAll(own.all());
+      if (written.contains(id)) {
+        created.addAll(own.written());
+      }
+    }
+    return new DedupIds.Ids(created, sought);
+  }
+
+  /** The znodes of a gathered insert that do not come from the rows of a partition. */
+  public List<String> ofWholeBlock(PartIds part) {
+    return part.all().stream().flatMap(id -> of(id, Optional.empty()).written().stream()).toList();
+  }
+
+  private List<PartIds.Id> written(PartIds part) {
+    if (byIdentity) {
+      return part.written();
+    }
+    if (part.kind() == PartIds.Kind.CLIENT) {
+      return List.of(part.former());
+    }
+    return part.kind() == PartIds.Kind.VIEW && !allKnow
+        ? Stream.concat(Stream.of(part.former()), part.current().stream()).toList()
+        : part.current();
+  }
+
+  private DedupIds.Ids of(PartIds.Id id, Optional<String> ofFiles) {
+    return gathered || ofFiles.isPresent()
+        ? DedupIds.of(
+            replica,
+            version,
+            gathered,
+            id.separate().or(() -> ofFiles).orElse(id.unified()),
+            id.unified(),
+            id.byRows())
+        : DedupIds.ofGrouped(replica, version, id.unified(), id.byRows());
+  }
+
+  /** The places of the parts that are committed together. */
+  public List<List<Integer>> groups(List<PartIds> parts) {
+    return PartIds.groups(parts).stream()
+        .filter(group -> byIdentity || parts.get(group.get(0)).moving().isEmpty())
+        .toList();
+  }
+
+  /** The part that one of the known znodes names for an id. */
+  public static Optional<String> find(PartIds.Id id, Map<String, String> known) {
+    return Stream.concat(
+            Stream.concat(Stream.of(id.unified()), id.byRows().stream()).map(DedupIds::unified),
+            id.separate().map("blocks/"::concat).stream())
+        .map(known::get)
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /** Asks the coordinator for the ids of some parts. 1 RTT. */
+  public EarlierAttempts earlier(Tenure tenure, List<PartIds> parts) {
+    List<String> paths =
+        parts.stream()
+            .flatMap(part -> of(part, Optional.empty()).all().stream())
+            .distinct()
+            .toList();
+    Map<String, String> known = new HashMap<>();
+    Znodes.data(tenure.session(), tenure.paths().root(), paths)
+        .forEach((path, node) -> known.put(path, node.text()));
+    boolean former = parts.stream().anyMatch(part -> find(part.former(), known).isPresent());
+    // The ids that come from files were not asked for.
+    return new EarlierAttempts(
+        !known.isEmpty() || !byIdentity || replica.shard().hasOldIds(),
+        former || (known.isEmpty() && !byIdentity));
+  }
+}
