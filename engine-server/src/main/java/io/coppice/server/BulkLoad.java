@@ -1,5 +1,6 @@
 package io.coppice.server;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -35,9 +36,11 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.ViewsMark;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.ReplicaAddress;
+import io.coppice.replicated.znode.ReplicaMark;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.io.InputStream;
@@ -91,6 +94,7 @@ public final class BulkLoad implements AutoCloseable {
   private final Replication.Place place;
   private final Path scratch;
   private final int copies;
+  private final boolean withoutViews;
 
   /** The settings that may decide which rows a block has. */
   private final SortedMap<String, String> shaping;
@@ -165,6 +169,8 @@ public final class BulkLoad implements AutoCloseable {
     shaping = new TreeMap<>(target.settings());
     shaping.keySet().removeIf(LIMITS.asMatchPredicate());
     shaping.remove(COMPATIBILITY);
+    withoutViews = InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.inTexts(shaping);
+    shaping.remove(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.name());
     try {
       place = engine.requireReplication("load").place(target.path());
       session.execute(settings(target)).close();
@@ -249,6 +255,34 @@ public final class BulkLoad implements AutoCloseable {
     }
   }
 
+  private void requireNoViews() {
+    Coordinator zookeeper = place.ensemble().session();
+    for (Peer peer : withoutViews ? List.<Peer>of() : Peer.all(zookeeper, place.paths())) {
+      if (peer.mark().isPresent()
+          && ViewsMark.isIn(Znodes.text(zookeeper.get(peer.paths().mark())))) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "can't load into the table at %s: a materialized view on replica %s would not get the rows; INSERT them on a replica, detach the view, or load with %s = 1",
+            place.paths().root(),
+            peer.name(),
+            InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS);
+      }
+    }
+  }
+
+  /** The replicas that do not say whether their table feeds materialized views. */
+  @Internal
+  public List<String> replicasWithUnknownViews() {
+    return Peer.all(place.ensemble().session(), place.paths()).stream()
+        .filter(
+            peer ->
+                !withoutViews
+                    && !peer.loader()
+                    && peer.mark().filter(ReplicaMark::identities).isEmpty())
+        .map(Peer::name)
+        .toList();
+  }
+
   private CreateTable definition(Target target, String scheme) {
     Replication replication = engine.requireReplication("load");
     Coordinator zookeeper = place.ensemble().session();
@@ -278,6 +312,7 @@ public final class BulkLoad implements AutoCloseable {
       replication.dropReplica(target.path(), target.replica());
     }
     requireServers(zookeeper, target, scheme);
+    requireNoViews();
     CreateTable given = target.definition().orElseGet(schema::definition);
     Definition kind =
         given
@@ -343,6 +378,7 @@ public final class BulkLoad implements AutoCloseable {
    *     parts, so that nobody can tell which rows are missing
    */
   public InsertResult commit(PartImport parts, Optional<String> id) throws IOException {
+    requireNoViews();
     if (id.isEmpty()) {
       return parts.commit();
     }
@@ -412,6 +448,7 @@ public final class BulkLoad implements AutoCloseable {
   }
 
   private InsertResult insert(Path file, DataFormat format, boolean reload) throws IOException {
+    requireNoViews();
     String token = token(file, format);
     if (InsertKeys.INSERT_DEDUPLICATE.inTexts(shaping)) {
       settle(token, reload);

@@ -1,9 +1,11 @@
 package io.coppice.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.Engine;
@@ -13,6 +15,7 @@ import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import io.coppice.replicated.exchange.InProcessTransport;
 import io.coppice.replicated.replica.PartForms;
+import io.coppice.replicated.replica.ViewsMark;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.ReplicaAddress;
 import java.io.IOException;
@@ -71,6 +74,37 @@ class BulkLoadTest {
 
   private void load(BulkLoad loader, String rows) throws IOException {
     loader.add(Files.writeString(directory.resolve("rows.csv"), rows), Optional.empty(), false);
+  }
+
+  private void awaitMark(boolean views) {
+    try (SimEnsemble ensemble = keeper.connect()) {
+      while (ViewsMark.isIn(
+              ensemble.session().get("/t/replicas/server/coppice").orElseThrow().text())
+          != views) {
+        TimeSource.system().pause(Duration.ofMillis(10));
+      }
+    }
+  }
+
+  @Test
+  void theSourceOfAViewIsLoadedOnlyByForce() throws IOException {
+    try (BulkLoad early = loader(Map.of())) {
+      run("CREATE MATERIALIZED VIEW copy ENGINE = Memory AS SELECT x FROM t");
+      awaitMark(true);
+      assertThatThrownBy(() -> load(early, "1,1\n")).hasMessageContaining("would not get the rows");
+    }
+    run("SYSTEM RESTART REPLICA t");
+    awaitMark(true);
+    assertThatThrownBy(() -> loader(Map.of())).hasMessageContaining("would not get the rows");
+    try (BulkLoad forced = loader(Map.of("materialized_views_ignore_errors", "1"))) {
+      load(forced, "2,2\n");
+    }
+    run("DROP VIEW copy");
+    awaitMark(false);
+    try (BulkLoad loader = loader(Map.of())) {
+      load(loader, "3,3\n");
+    }
+    assertThat(server.table("t").rowCount()).isEqualTo(2);
   }
 
   @Test

@@ -181,6 +181,11 @@ public abstract class FeedingInsert implements StorageInsert {
     counted = Optional.of(entry);
   }
 
+  /** Tells who waits for the rows that the table has them. */
+  public final void noteCommitted() {
+    counted.ifPresent(RunningInserts.Entry::committed);
+  }
+
   public final Optional<ViewFeed> views() {
     return views;
   }

@@ -145,6 +145,12 @@ public final class LoadCommand implements Callable<Integer> {
     try (ReplicaLinks open = new ReplicaLinks(links.read(), 0);
         BulkLoad load = new BulkLoad(open.replication(), target, scratch)) {
       load.onNote(shell::note);
+      for (String other : load.replicasWithUnknownViews()) {
+        shell.note(
+            "if the table has materialized views on replica "
+                + other
+                + ", they do not get these rows");
+      }
       for (Path file : files) {
         InsertResult result = load.add(file, named, reload);
         shell.line(

@@ -103,6 +103,11 @@ final class CatalogStatements {
           }
 
           @Override
+          public Optional<Query.Body> query() {
+            return Optional.of(source.body());
+          }
+
+          @Override
           public void open() {
             context.snapshot().release(); // the rows that waited in buffers are in their tables now
           }

@@ -20,6 +20,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
@@ -231,6 +232,7 @@ final class ClusterStatements {
     if (!(statement instanceof CreateTable create) || create.attach()) {
       return statement;
     }
+    requireFilledOnce(create, cluster);
     if (create.uuid().isEmpty()
         && version < 3
         && create.engine().filter(ExistingUuids::pathHasUuid).isPresent()) {
@@ -254,6 +256,34 @@ final class ClusterStatements {
                 named.from(
                     Optional.of(view.withInnerUuidOf(UUID.fromString(named.uuid().orElseThrow())))))
         .orElse(named);
+  }
+
+  /** Each host runs the query of a CREATE, so no two may be replicas of the new table. */
+  private void requireFilledOnce(CreateTable create, Cluster cluster) {
+    Optional<Definition> engine =
+        create.engine().filter(one -> one.name().startsWith("Replicated"));
+    boolean empty =
+        create.source().orElse(null) instanceof CreateTable.Source.Rows rows && rows.empty();
+    if (engine.isEmpty() || empty || !DdlStatements.writesRows(create, Map.of())) {
+      return;
+    }
+    if (create.ifNotExists()
+        && context.engine().findStorage(create.name().in(context.database())).isPresent()) {
+      return; // a new replica gets the rows from the others
+    }
+    boolean onePath =
+        engine.get().arguments().stream()
+            .limit(1)
+            .anyMatch(
+                path ->
+                    path instanceof Literal.StringLiteral
+                        && !path.text().replaceAll("\\{(uuid|database|table)}", "").contains("{"));
+    if (cluster.shards().stream().anyMatch(shard -> shard.replicas().size() > 1)
+        || (onePath && cluster.shards().size() > 1)) {
+      throw new EngineException(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "AS SELECT and POPULATE are not supported for a replicated table ON CLUSTER, because each replica would add the rows; create it empty, then INSERT SELECT");
+    }
   }
 
   /** A Replicated database whose path has its UUID must get that of its replicas on a new host. */

@@ -38,11 +38,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import org.apache.arrow.vector.BigIntVector;
@@ -438,6 +442,50 @@ class InsertsDuringDdlTest {
     assertThatThrownBy(() -> createWithSeven(create.formatted("", "k FROM seven"), faster))
         .hasMessageContaining("already exists");
     assertThat(a.tsv("SELECT k FROM n")).isEqualTo("1");
+  }
+
+  @Test
+  void populateWaitsForARunningInsertAndLaterOnesFeedTheView() throws Exception {
+    ExecutorService threads = Executors.newCachedThreadPool();
+    List<Future<?>> others = new ArrayList<>();
+    TableName source = TableName.of("default", "t");
+    InsertRoute stale = a.engine.route(source);
+    Step meanwhile =
+        () -> {
+          others.add(
+              threads.submit(
+                  () ->
+                      new Session(a.engine)
+                          .update(
+                              "CREATE MATERIALIZED VIEW v ENGINE = Memory POPULATE AS SELECT k FROM t")));
+          while (a.engine.route(source).routes().viewsOf(source).size() < 2
+              && !others.get(0).isDone()) {
+            TimeSource.system().pause(Duration.ofMillis(1));
+          }
+          others.add(
+              threads.submit(() -> new Session(a.engine).update("INSERT INTO t VALUES (10)")));
+        };
+    try {
+      new Session(a.engine).execute("INSERT INTO t FORMAT TSV", seven(meanwhile)).close();
+      for (Future<?> other : others) {
+        other.get();
+      }
+    } finally {
+      threads.shutdownNow();
+    }
+    assertThat(a.tsv("SELECT sum(k) FROM v")).isEqualTo("17");
+    assertThatThrownBy(() -> stale.begin(InsertSettings.DEFAULT))
+        .hasMessageContaining("repeat the insert");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cluster(c, default.t)", "clusterAllReplicas(c, 'default', 't')", "far"})
+  void aTableThatIsReplacedThroughItsClusterTakesNoRows(String source) throws IOException {
+    a.run("INSERT INTO t VALUES (1)", "CREATE VIEW far AS SELECT k FROM cluster(c, default.t)");
+    createWithSeven(
+        REPLACE_FROM_ITSELF.replace("FROM t", "FROM " + source),
+        () -> a.refuses(ErrorCode.TABLE_IS_READ_ONLY, "INSERT INTO t VALUES (9)"));
+    assertThat(a.tsv("SELECT sum(k) FROM t")).isEqualTo("8");
   }
 
   @Test

@@ -85,7 +85,13 @@ public final class Activation {
     }
     ops.add(Op.create(Op.Kind.CREATE_EPHEMERAL, own.active(), identity(replica)));
     ops.add(Op.set(own.host(), address.text(), host.version()));
-    ops.add(Op.set(own.mark(), new ReplicaMark(host.version() + 1, replica.loader()).text()));
+    ops.add(
+        Op.set(
+            own.mark(),
+            replica
+                .shard()
+                .views()
+                .in(new ReplicaMark(host.version() + 1, replica.loader()).text())));
     if (classic && replica.settings().flag(ReplicaSettings.CAN_LEAD)) {
       ops.add(
           Op.create(

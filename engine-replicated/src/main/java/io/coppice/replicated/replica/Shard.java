@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Shard {
   private final EntryTimes times = new EntryTimes(this);
 
+  private final ViewsMark views = new ViewsMark();
   private final LostPartCount lostParts = new LostPartCount();
   private final RestoresZnode restores = new RestoresZnode();
 
@@ -44,6 +45,7 @@ public final class Shard {
    */
   public void follow(Tenure tenure) {
     new Following(tenure).read();
+    views.follow(tenure);
   }
 
   private final class Following {
@@ -100,6 +102,11 @@ public final class Shard {
             return now;
           });
     }
+  }
+
+  /** What this replica tells the others of its materialized views. */
+  public ViewsMark views() {
+    return views;
   }
 
   /** The parts that no replica had. */

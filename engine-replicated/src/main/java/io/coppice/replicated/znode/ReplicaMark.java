@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
  * deduplication: by partition          missing in release ba281d02
  * producers: by source                 missing in release ba281d02
  * inserts: by identity                 missing up to release c3a5bef4
+ * views: fed                           only if the table feeds materialized views
  * </pre>
  *
  * @param hostVersion of the replica's znode {@code host} when the mark was written. If that has

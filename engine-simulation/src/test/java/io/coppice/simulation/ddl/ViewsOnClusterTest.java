@@ -1,7 +1,9 @@
 package io.coppice.simulation.ddl;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +38,24 @@ class ViewsOnClusterTest {
       assertThat(grid.failures()).isEmpty();
       assertThat(grid.c.sql("SHOW TABLES FROM d")).containsExactly("t", "total");
       assertThat(grid.world.keeper().paths()).noneMatch(path -> path.matches("/v/.*/replicas/.*"));
+    }
+  }
+
+  @Test
+  void noCreateLetsEachReplicaAddTheRows() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      String replicated = " ON CLUSTER grid ENGINE = " + DdlWorld.REPLICATED + " ORDER BY k ";
+      grid.sql(grid.a, "CREATE TABLE t" + replicated + "EMPTY AS SELECT 1 AS k");
+      for (String create :
+          List.of(
+              "TABLE u" + replicated,
+              "TABLE IF NOT EXISTS u" + replicated,
+              "MATERIALIZED VIEW u" + replicated + "POPULATE ")) {
+        assertThatThrownBy(
+                () -> grid.sql(grid.a, "CREATE " + create + "AS SELECT k FROM t"), "%s", create)
+            .hasMessageContaining("each replica would add the rows");
+      }
+      assertThat(grid.b.sql("SHOW TABLES")).containsExactly("t");
     }
   }
 }

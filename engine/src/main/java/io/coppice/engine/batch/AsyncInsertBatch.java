@@ -172,7 +172,7 @@ public final class AsyncInsertBatch {
   private void writeWithOwnIds(ReplicatedStorage replica, Deque<Entry> waiting) {
     List<Entry> left = new ArrayList<>();
     RunningInserts running = route.context().running();
-    try (RunningInserts.Entry counted = running.enter(replica)) {
+    try (RunningInserts.Entry counted = running.enter(replica, route.routes())) {
       replica.inserts().waitForParts(key.settings());
       replica
           .state()

@@ -16,12 +16,14 @@ import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.Routes;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.table.MergingKind;
 import java.io.Closeable;
@@ -33,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * The CREATE statements of tables and views. One that comes with rows is staged: it is filled under
@@ -40,6 +43,9 @@ import java.util.function.Predicate;
  */
 public record TableCreation(TableRegistry registry, WaitingRows waiting) {
   private static final System.Logger LOG = System.getLogger(TableCreation.class.getName());
+
+  private static final Pattern SHARD_FUNCTION =
+      Pattern.compile("\\b(remote(Secure)?|cluster(AllReplicas)?)\\(");
 
   /** Creates a table or view; with IF NOT EXISTS it returns the one that exists. */
   ManagedStorage create(CreateTable create, Map<String, Literal> allowing) {
@@ -125,15 +131,21 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
           requireSameSources(complete, rows.sources(), names);
         };
     waiting.flush(name -> registry.routes().reads(rows.sources(), name::equals));
-    Optional<ManagedStorage> read =
+    boolean readsReplaced =
         replaced(complete)
-            .filter(old -> registry.routes().reads(rows.sources(), old.name()::equals));
+            .filter(old -> registry.routes().reads(rows.sources(), old.name()::equals))
+            .isPresent();
+    Optional<ManagedStorage> read =
+        replaced(complete).filter(old -> readsReplaced || asksServers(rows));
     if (read.isEmpty()) {
       return staged(complete, allowing, rows, check, false);
     }
     // A row that came after the query has read the table would be in neither of the two.
     ManagedStorage old = read.get();
-    if (old instanceof ReplicatedStorage && Replication.of(complete) && old.sharesInserts()) {
+    if (readsReplaced
+        && old instanceof ReplicatedStorage
+        && Replication.of(complete)
+        && old.sharesInserts()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "can't replace table %s with its own rows: it has other replicas, and each would add all rows again. Create a new table on all of them, fill it once with INSERT SELECT, then EXCHANGE TABLES",
@@ -151,8 +163,31 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
                       // An insert into a local shard ends before the insert that feeds it shows its
                       // rows.
                       registry.newTables().context().publications().await(old.uuid());
-                      return staged(complete, allowing, rows, check, true);
+                      return staged(complete, allowing, rows, check, readsReplaced);
                     }));
+  }
+
+  /**
+   * Whether the rows may come from any table of this server, by way of its address or a cluster.
+   */
+  private boolean asksServers(FirstRows rows) {
+    Predicate<Query.Body> asks = query -> SHARD_FUNCTION.matcher(query.text(0)).find();
+    Routes routes = registry.routes();
+    return rows.query().filter(asks).isPresent()
+        || routes.reads(
+            rows.sources(),
+            name ->
+                routes
+                    .find(name)
+                    .filter(
+                        table ->
+                            table.storage() instanceof DistributedStorage
+                                || table
+                                    .view()
+                                    .map(ViewStorage.Links::query)
+                                    .filter(asks)
+                                    .isPresent())
+                    .isPresent());
   }
 
   /**
@@ -251,9 +286,40 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
           Tables.inDefault(create.name()).text());
       return Optional.empty();
     }
-    rows.open();
-    registry.newTables().feed(made);
+    openAndFeed(create, made, rows);
     return Optional.of(rows.insert(registry.route(made.get(0))));
+  }
+
+  /** Each insert into the source of a view is either in its first rows or feeds it. */
+  private void openAndFeed(CreateTable create, List<ManagedStorage> made, FirstRows rows)
+      throws IOException {
+    Routes before = registry.routes();
+    Optional<TableVersion> source =
+        ViewStorage.sourceOf(Tables.inDefault(create.name()), create)
+            .flatMap(before::find)
+            .map(before::storing)
+            .filter(
+                table -> table.present().isPresent() || table.storage() instanceof MemoryStorage);
+    if (source.isEmpty()) {
+      rows.open();
+      registry.newTables().feed(made);
+      return;
+    }
+    waiting.during(
+        source.get().name()::equals,
+        () -> {
+          registry
+              .running()
+              .between(
+                  source.get().storage(),
+                  registry.routes(),
+                  () -> {
+                    registry.newTables().feed(made);
+                    return registry.routes();
+                  },
+                  rows::open);
+          return Optional.empty();
+        });
   }
 
   /** Whether other replicas have the rows of a table that only this server has is not known. */

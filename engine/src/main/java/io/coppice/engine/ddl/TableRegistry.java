@@ -27,6 +27,7 @@ import io.coppice.engine.producer.FreedNames;
 import io.coppice.engine.producer.PositionHandOver;
 import io.coppice.engine.replicated.AbandonedReplicas;
 import io.coppice.engine.replicated.ReplicatedFactory;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.replicated.SharedDrops;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.snapshot.CatalogVersion;
@@ -340,6 +341,17 @@ public final class TableRegistry implements Tables {
             snapshots.restrictionMoves());
     snapshots.publish(next); // first, so that no insert uses a definition that readers lack
     view = next;
+    for (ManagedStorage table : served.values()) {
+      if (table instanceof ReplicatedStorage replica) {
+        replica
+            .protocol()
+            .tenures()
+            .replica()
+            .shard()
+            .views()
+            .set(!next.routes().viewsOf(table.name()).isEmpty());
+      }
+    }
     objects.lookups().releaseUnused();
     watches.published(before == null ? Map.of() : before.tables(), served);
   }

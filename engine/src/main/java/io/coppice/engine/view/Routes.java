@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -22,6 +23,11 @@ import java.util.stream.Stream;
  * routes that it began with, so no statement shows it half a change. Thread-safe.
  */
 public final class Routes {
+  private static final AtomicLong COUNT = new AtomicLong();
+
+  /** Later routes have higher numbers. */
+  final long number = COUNT.incrementAndGet();
+
   private final Map<TableName, TableVersion> byName = new HashMap<>();
   private final IdentityHashMap<ManagedStorage, TableVersion> byStorage = new IdentityHashMap<>();
   private final Map<TableName, List<TableVersion>> bySource = new HashMap<>();
@@ -80,6 +86,15 @@ public final class Routes {
   /** The keys that {@code ProducerKeys} has matched with the views of these routes. */
   public Map<List<Object>, String> matchedKeys() {
     return matchedKeys;
+  }
+
+  /** The table that stores the rows of a view or a Buffer table; any other stands for itself. */
+  public TableVersion storing(TableVersion table) {
+    TableVersion last = table;
+    for (Set<TableName> seen = new HashSet<>(); seen.add(last.name()); ) {
+      last = last.target().flatMap(this::find).orElse(last);
+    }
+    return last;
   }
 
   /** The tables that feed materialized views. */

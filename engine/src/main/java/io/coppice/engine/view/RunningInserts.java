@@ -11,8 +11,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Counts the running inserts and other changes of tables, for statements that wait. Thread-safe.
@@ -30,6 +35,18 @@ public final class RunningInserts {
   @GuardedBy("this")
   private final List<ManagedStorage> closed = new ArrayList<>();
 
+  /** The inserts whose rows are not in their tables yet. */
+  @GuardedBy("this")
+  private final Set<Routed> uncommitted = new HashSet<>();
+
+  /** While a view is added to a table, inserts with later routes than these wait. */
+  @GuardedBy("this")
+  private final Map<ManagedStorage, Long> held = new HashMap<>();
+
+  /** The first routes that have all populated views of a table. */
+  @GuardedBy("this")
+  private final Map<ManagedStorage, Long> oldestRoutes = new WeakHashMap<>();
+
   public RunningInserts(Signal ended) {
     this.ended = ended;
   }
@@ -38,6 +55,111 @@ public final class RunningInserts {
   public interface Entry extends AutoCloseable {
     @Override
     void close();
+
+    /** Says that the table has the rows, while the insert goes on for its views. */
+    default void committed() {}
+  }
+
+  /** An insert that feeds the views of some routes. */
+  private final class Routed implements Entry {
+    final ManagedStorage table;
+    private final Entry counted;
+
+    Routed(ManagedStorage table) {
+      this.table = table;
+      this.counted = enter(table);
+    }
+
+    @Override
+    public void committed() {
+      boolean awaited;
+      synchronized (RunningInserts.this) {
+        awaited = uncommitted.remove(this) && held.containsKey(table);
+      }
+      if (awaited) {
+        ended.raise();
+      }
+    }
+
+    @Override
+    public void close() {
+      committed();
+      counted.close();
+    }
+  }
+
+  /** Counts an insert that feeds the views of some routes. It waits for {@link #between}. */
+  public Entry enter(ManagedStorage table, Routes routes) {
+    while (true) {
+      synchronized (this) {
+        if (routes.number < oldestRoutes.getOrDefault(table, 0L)) {
+          throw EngineException.of(
+              ErrorCode.ABORTED,
+              "a materialized view of table %s was populated after this insert had begun, and would miss its rows; repeat the insert",
+              table.name().text());
+        }
+        if (!isHeld(table, routes)) {
+          Routed entry = new Routed(table);
+          uncommitted.add(entry);
+          return entry;
+        }
+      }
+      Cancellation.current().await(ended, TIMEOUT, () -> !isHeld(table, routes));
+    }
+  }
+
+  private synchronized boolean isHeld(ManagedStorage table, Routes routes) {
+    return routes.number > held.getOrDefault(table, Long.MAX_VALUE);
+  }
+
+  /**
+   * Adds a view to a table, and reads the table when it has just the rows that the view will not
+   * get.
+   *
+   * @param adding returns routes that have the view
+   */
+  public void between(
+      ManagedStorage table, Routes before, Supplier<Routes> adding, IoAction reading)
+      throws IOException {
+    while (!hold(table, before)) {
+      awaitOrFail(table, () -> isFree(table));
+    }
+    try {
+      Routes after = adding.get();
+      awaitOrFail(table, () -> endRoutesBefore(table, after));
+      reading.run();
+    } finally {
+      synchronized (this) {
+        held.remove(table);
+      }
+      ended.raise();
+    }
+  }
+
+  private synchronized boolean isFree(ManagedStorage table) {
+    return !held.containsKey(table);
+  }
+
+  private synchronized boolean hold(ManagedStorage table, Routes last) {
+    return held.putIfAbsent(table, last.number) == null;
+  }
+
+  private synchronized boolean endRoutesBefore(ManagedStorage table, Routes first) {
+    if (uncommitted.stream().anyMatch(insert -> insert.table.equals(table))) {
+      return false;
+    }
+    oldestRoutes.put(table, first.number);
+    return true;
+  }
+
+  private void awaitOrFail(ManagedStorage table, BooleanSupplier condition) {
+    if (!Cancellation.current().await(ended, TIMEOUT, condition)) {
+      throw EngineException.of(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "table %s still has a running insert or other change after %d s, which would be lost; try again when it has ended",
+          table.name().text(),
+          TIMEOUT.toSeconds());
+    }
   }
 
   public synchronized Entry enter(ManagedStorage table) {
@@ -78,13 +200,7 @@ public final class RunningInserts {
       closed.add(table);
     }
     try {
-      if (!Cancellation.current().await(ended, TIMEOUT, () -> idle(table))) {
-        throw EngineException.of(
-            ErrorCode.TIMEOUT_EXCEEDED,
-            "table %s still has a running insert or other change after %d s, which would be lost; try again when it has ended",
-            table.name().text(),
-            TIMEOUT.toSeconds());
-      }
+      awaitOrFail(table, () -> idle(table));
       return work.run();
     } finally {
       synchronized (this) {

@@ -177,7 +177,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     InsertRoute table = resolve(named, path, branches, settings);
     List<PassedRows> buffers = buffers(path.subList(before.size(), path.size()), table, settings);
     ManagedStorage storage = table.version().storage();
-    RunningInserts.Entry counted = table.context().running().enter(storage);
+    RunningInserts.Entry counted = table.context().running().enter(storage, table.routes());
     FeedingInsert insert;
     try {
       insert = storage.insertAlone(table.version(), settings, options);
@@ -570,6 +570,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   /** Runs the views whose sources have committed by now; false if there is none. */
   private boolean runLate(Set<FeedingInsert> committed) throws IOException {
+    committed.forEach(FeedingInsert::noteCommitted);
     List<ViewFeed> due =
         Stream.concat(
                 Stream.of(this), tree().stream().flatMap(one -> one.insert().views().stream()))
