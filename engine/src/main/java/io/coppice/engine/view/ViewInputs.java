@@ -5,8 +5,8 @@ import io.coppice.engine.FeedingInsert;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.insert.EarlierAttempts;
 import io.coppice.engine.insert.InsertIds;
+import io.coppice.engine.insert.InsertPipeline;
 import io.coppice.engine.insert.PartIds;
-import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.sent.Variation;
@@ -173,7 +173,7 @@ final class ViewInputs {
 
   private static boolean mayDeduplicate(TableVersion table) {
     return table.storage() instanceof DistributedTable
-        || (table.storage() instanceof AbstractMergeTreeStorage parts
+        || (table.storage() instanceof InsertPipeline.Target parts
             && parts.deduplicationWindow() > 0);
   }
 
