@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -30,6 +31,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -262,6 +264,27 @@ class UpgradeTest {
     clients.add(new Client(PLAIN_CLIENTS + 1, "r.front", shard, true));
   }
 
+  @Test
+  void aRetryOfEachFormCountsOnceWhicheverReleasesTakeIt() throws Exception {
+    Release.LAST.build();
+    Stream.of("a", "b", "c").forEach(name -> servers.add(new ServerProcess(directory, name)));
+    startAll(Release.LAST);
+    createLogs();
+    sendLogs(0);
+    List<ServerProcess> order = new ArrayList<>(servers);
+    Collections.shuffle(order, new Random(new SplittableRandom(Seeds.seed()).nextLong()));
+    for (ServerProcess server : order) {
+      server.stop();
+      server.start(yaml(server));
+      sendLogs(0);
+      sendLogs(1);
+    }
+    for (String insert : logs) {
+      eventually(() -> servers.get(0).sql(insert));
+    }
+    checkLogs();
+  }
+
   /** Tables with partitions, a default from the clock, and cascaded views. */
   private void createLogs() throws IOException {
     String table =
@@ -283,15 +306,13 @@ class UpgradeTest {
     }
   }
 
-  /** Sends new rows in each form to one replica, and then all earlier inserts to the other too. */
+  /** Sends new rows in each form to one replica, and then to the other. */
   private void sendLogs(int first) throws Exception {
     for (String form : LOG_FORMS) {
       long k = 3L * logs.size();
       String insert = "INSERT INTO " + form.formatted(k + 2, k, k + 1);
       logs.add(insert);
       eventually(() -> servers.get(first).sql(insert));
-    }
-    for (String insert : logs) {
       eventually(() -> servers.get(1 - first).sql(insert));
     }
   }
@@ -330,7 +351,7 @@ class UpgradeTest {
     }
   }
 
-  private void upgrade(Release release) throws Exception {
+  private void startAll(Release release) throws Exception {
     for (int id = 1; id <= KEEPERS; id++) {
       startKeeper(id, release::of);
     }
@@ -338,6 +359,10 @@ class UpgradeTest {
     for (ServerProcess server : servers) {
       server.start(yaml(server), release::of);
     }
+  }
+
+  private void upgrade(Release release) throws Exception {
+    startAll(release);
     ServerProcess a = servers.get(0);
     String columns = "(client UInt8, k UInt64, v UInt8) ENGINE = ReplicatedMergeTree ORDER BY k";
     a.sql("CREATE TABLE t ON CLUSTER c " + columns);
@@ -356,10 +381,7 @@ class UpgradeTest {
     SplittableRandom random = new SplittableRandom(Seeds.seed());
     List<String> left = new ArrayList<>(List.of("1", "2", "3", "a", "b", "c"));
     int steps = left.size();
-    if (release == Release.LAST) {
-      createLogs();
-      sendLogs(0);
-    }
+
     while (!left.isEmpty()) {
       String next = left.remove(random.nextInt(left.size()));
       System.out.println("seed " + Seeds.seed() + ": upgrading " + next);
@@ -380,10 +402,7 @@ class UpgradeTest {
       for (Client client : clients) {
         client.awaitMore();
       }
-      if (!logs.isEmpty() && next.matches("[abc]")) {
-        sendLogs(0);
-        sendLogs(1);
-      }
+
       servers
           .get(random.nextInt(servers.size()))
           .sql("ALTER TABLE t ON CLUSTER c UPDATE v = v + 1 WHERE client = 9");
@@ -398,9 +417,7 @@ class UpgradeTest {
     if (minio != null) {
       checkProducers();
     }
-    if (!logs.isEmpty()) {
-      checkLogs();
-    }
+
     StringBuilder expected = new StringBuilder();
     for (int id = 0; id < PLAIN_CLIENTS; id++) {
       long rows = clients.get(id).running.get();
