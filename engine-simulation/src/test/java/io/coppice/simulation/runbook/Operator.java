@@ -381,19 +381,29 @@ final class Operator {
           return table;
         });
     cluster.must(() -> alone, "CHECK TABLE r.dst");
+    cluster.sync(alone, List.of("r.dst"));
+    // The operator gives the lost rows up, so each producer goes on after its acknowledged ones.
+    for (Writer writer : producers(one -> one.shard() == 2)) {
+      writer.hold();
+      writer
+          .stoppedBy()
+          .filter("r.dst"::equals)
+          .ifPresent(rows -> statePosition(writer, rows, writer.next()));
+      writer.release();
+    }
   }
 
   /** Finds each unknown position from the rows of the table that the error names. */
   void stateUnknownPositions() {
     for (Writer writer : producers(any -> true)) {
       writer.hold();
-      writer.stoppedBy().ifPresent(rows -> statePosition(writer, rows));
+      writer.stoppedBy().ifPresent(rows -> statePosition(writer, rows, 0));
       writer.release();
     }
   }
 
-  private void statePosition(Writer writer, String rows) {
-    long next = 0;
+  private void statePosition(Writer writer, String rows, long least) {
+    long next = least;
     for (int shard = 1; shard <= 2; shard++) {
       SimReplica reader = cluster.any(cluster.shard(shard));
       cluster.sync(reader, List.of(rows));

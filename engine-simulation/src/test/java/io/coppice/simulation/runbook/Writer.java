@@ -53,6 +53,10 @@ final class Writer {
     return shard;
   }
 
+  long next() {
+    return next;
+  }
+
   boolean stopped() {
     return stopped;
   }
