@@ -69,9 +69,12 @@ public final class SimReplica {
     return process.engine();
   }
 
-  /** A table of the engine of now. */
+  /** A table of the running engine, as {@code table} or {@code database.table}. */
   public Table table(String table) {
-    return engine().table(TableName.of("default", table));
+    String[] names = table.split("\\.", -1);
+    return engine()
+        .table(
+            names.length == 2 ? TableName.of(names[0], names[1]) : TableName.of("default", table));
   }
 
   /** Its way to the coordinator, until the next start. */

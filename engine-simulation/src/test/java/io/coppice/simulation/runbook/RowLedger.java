@@ -1,5 +1,7 @@
 package io.coppice.simulation.runbook;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -119,6 +121,11 @@ final class RowLedger {
 
   private boolean mayDouble(Row row, Span insert) {
     return !producers.contains(row.who) && lossesOfIds.stream().anyMatch(insert::overlaps);
+  }
+
+  void requireExact(String table, List<Row> found) {
+    assertThat(surplus(table, found)).as("surplus rows of %s", table).isEmpty();
+    assertThat(missing(table, found)).as("missing rows of %s", table).isEmpty();
   }
 
   long acknowledgedCount() {

@@ -115,7 +115,7 @@ final class RunbookRun {
     return reported;
   }
 
-  private static List<RowLedger.Row> rows(RunbookWorld cluster, String machine, String table) {
+  static List<RowLedger.Row> rows(RunbookWorld cluster, String machine, String table) {
     return cluster.machine(machine).sql("SELECT who, n FROM " + table + " ORDER BY who, n").stream()
         .map(row -> row.split("\t", -1))
         .map(row -> new RowLedger.Row(Integer.parseInt(row[0]), Long.parseLong(row[1])))

@@ -129,7 +129,7 @@ class RunbookSimulationTest {
     return new Op(op.kind(), op.path(), text.getBytes(StandardCharsets.UTF_8), op.version());
   }
 
-  private static Coordinator changing(Coordinator sound, UnaryOperator<Op> change) {
+  static Coordinator changing(Coordinator sound, UnaryOperator<Op> change) {
     return new ForwardingCoordinator(sound) {
       @Override
       public List<MultiResult> pipeline(List<List<Op>> transactions) {

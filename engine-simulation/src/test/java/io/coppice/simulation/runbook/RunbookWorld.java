@@ -50,14 +50,18 @@ final class RunbookWorld implements AutoCloseable {
   /** The machines that a job keeps down, or that must stay up for it. */
   final Set<SimReplica> reserved = new HashSet<>();
 
-  private final Disk backups;
+  final Disk backups;
   private final String createDatabase;
 
   RunbookWorld(long seed, UnaryOperator<Coordinator> sessions) {
+    this(seed, sessions, new SimDisk(seed));
+  }
+
+  RunbookWorld(long seed, UnaryOperator<Coordinator> sessions, Disk backups) {
     world = new SimWorld(seed);
     random = world.random().split();
     bucket = new SimBucket(world);
-    backups = new SimDisk(seed);
+    this.backups = backups;
     createDatabase =
         "CREATE DATABASE IF NOT EXISTS r ENGINE = Replicated('/r', '{shard}', '{replica}') SETTINGS logs_to_keep = "
             + (random.nextInt(3) == 0 ? 4 : 1000);
@@ -137,6 +141,30 @@ final class RunbookWorld implements AutoCloseable {
   void restart(SimReplica machine) {
     machine.start();
     startWorker(machine);
+  }
+
+  /**
+   * Starts the machines that are down, and waits until the replicas and the backups are at rest.
+   */
+  void recover() {
+    machines.stream().filter(one -> !one.up()).forEach(this::restart);
+    assertThat(
+            world.runUntil(
+                Duration.ofMinutes(15),
+                () -> world.keeper().paths().stream().noneMatch(path -> path.contains("/alive|"))))
+        .as("all hosts leave their operations")
+        .isTrue();
+    world.settle();
+  }
+
+  /** The error of a statement that may fail for any reason. */
+  Optional<EngineException> failure(SimReplica machine, String statement) {
+    try {
+      machine.sql(statement);
+      return Optional.empty();
+    } catch (EngineException e) {
+      return Optional.of(e);
+    }
   }
 
   /** Makes a machine a replica of the database. */
