@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
@@ -97,6 +98,7 @@ final class BlockWriter implements AutoCloseable {
   /**
    * Writes the parts of a block, whose vectors are borrowed, with numbers from {@code first} on.
    *
+   * @param known the result of {@link #rowsByPartition}, or nothing
    * @param limit of its partitions, asked before anything is written
    * @param taking gets the parts that were written, with their hashes after {@link #hashing}, in
    *     the order of their numbers, also when another failed
@@ -104,6 +106,7 @@ final class BlockWriter implements AutoCloseable {
   void write(
       List<FieldVector> block,
       int rows,
+      Collection<int[]> known,
       long first,
       PartitionLimit limit,
       BiConsumer<WrittenPart, Optional<PartIdentity>> taking)
@@ -114,7 +117,8 @@ final class BlockWriter implements AutoCloseable {
       List<DataType> partitionTypes = partitionTypes();
       PartitionId ids = ids(partition);
       TtlTimes.Evaluated times = ttl.over(block, rows, allocator);
-      List<int[]> selections = PartitionSplitter.split(partition.vectors(), rows);
+      List<int[]> selections =
+          known.isEmpty() ? PartitionSplitter.split(partition.vectors(), rows) : List.copyOf(known);
       limit.check(table.name(), rows, selections.size());
       Optional<byte[]> sources = patch.map(p -> p.sources(block, rows));
       WrittenPart[] made = new WrittenPart[selections.size()];

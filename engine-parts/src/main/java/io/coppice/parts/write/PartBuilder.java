@@ -28,6 +28,7 @@ import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -537,13 +538,13 @@ public final class PartBuilder implements AutoCloseable {
             ? writer.rowsByPartition(block, rows)
             : Map.of();
     if (observer.isEmpty()) {
-      writeParts(block, rows);
+      writeParts(block, rows, selections.values());
     } else if (workers.forValues((long) rows * columns.size()).several()
         && allocator.getHeadroom() > ROOM_FOR_BOTH * allocator.getAllocatedMemory()) {
       FutureTask<Void> writing =
           workers.begin(
               () -> {
-                writeParts(block, rows);
+                writeParts(block, rows, selections.values());
                 return null;
               });
       try {
@@ -554,7 +555,7 @@ public final class PartBuilder implements AutoCloseable {
       }
       Workers.end(writing);
     } else {
-      writeParts(block, rows);
+      writeParts(block, rows, selections.values());
       show(block, rows, selections, Optional.empty());
     }
     blockCount++;
@@ -596,7 +597,8 @@ public final class PartBuilder implements AutoCloseable {
         .observe(GatheredBlock.of(block, rows, blockCount, hasher.map(any -> origin)));
   }
 
-  private void writeParts(List<FieldVector> block, int rows) throws IOException {
+  private void writeParts(List<FieldVector> block, int rows, Collection<int[]> selections)
+      throws IOException {
     if (survey.isPresent()) {
       Map<String, Integer> counts = new LinkedHashMap<>();
       writer.rowsByPartition(block, rows).forEach((id, own) -> counts.put(id, own.length));
@@ -607,7 +609,7 @@ public final class PartBuilder implements AutoCloseable {
       writer.placing(placement);
       writer.syncing(syncs);
       writer.hashing(hasher);
-      writer.write(block, rows, nextBlock, partitions, this::keep);
+      writer.write(block, rows, selections, nextBlock, partitions, this::keep);
     }
   }
 
