@@ -57,4 +57,14 @@ public record GranuleRange(int from, int to) {
   public int size() {
     return to - from;
   }
+
+  /** Adds granules behind the last of some ranges, which grows if they follow it directly. */
+  static void append(List<GranuleRange> ranges, int from, int to) {
+    int last = ranges.size() - 1;
+    if (last >= 0 && ranges.get(last).to() == from) {
+      ranges.set(last, new GranuleRange(ranges.get(last).from(), to));
+    } else {
+      ranges.add(new GranuleRange(from, to));
+    }
+  }
 }

@@ -56,8 +56,6 @@ final class PartPruning implements Pruning {
    * asked about once more, each of its sides by all indexes: a granule stays if one of the sides keeps it.
    */
 
-  private static final int SPLIT = 8;
-
   /** Sides of an OR beyond which it is not looked at side by side. */
   private static final int MAX_SIDES = 50;
 
@@ -375,7 +373,7 @@ final class PartPruning implements Pruning {
     for (GranuleRange range : ranges) {
       for (int granule = range.from(); granule < range.to(); granule++) {
         if (!failing.get(granule)) {
-          add(certain, granule, granule + 1);
+          GranuleRange.append(certain, granule, granule + 1);
         }
       }
     }
@@ -439,7 +437,7 @@ final class PartPruning implements Pruning {
     for (GranuleRange range : ranges) {
       for (int granule = range.from(); granule < range.to(); granule++) {
         if (wanted.get(granule)) {
-          add(kept, granule, granule + 1);
+          GranuleRange.append(kept, granule, granule + 1);
         }
       }
     }
@@ -613,10 +611,7 @@ final class PartPruning implements Pruning {
     }
     Keys keys = reading.primary();
     KeyCondition.Bound bound = condition.over(keys.values(), keys.rows());
-    List<GranuleRange> ranges = new ArrayList<>();
-    KeySearch search = new KeySearch(bound, keys.values(), keys.rows() > granules);
-    search(search, 0, granules, granules, ranges);
-    return ranges;
+    return new KeySearch(primarySpace, bound, keys.values(), keys.rows()).among(granules);
   }
 
   private static String primaryFile(LoadedPart part) {
@@ -664,106 +659,6 @@ final class PartPruning implements Pruning {
     }
   }
 
-  /** Adds the granules of [from, to) that may hold rows of interest, halving while some may not. */
-  private void search(KeySearch keys, int from, int to, int granules, List<GranuleRange> found) {
-    if (!keys.mayMatch(from, to, granules)) {
-      return;
-    }
-    if (to - from == 1) {
-      add(found, from, to);
-      return;
-    }
-    int step = Math.max(1, (to - from + SPLIT - 1) / SPLIT);
-    for (int at = from; at < to; at += step) {
-      search(keys, at, Math.min(to, at + step), granules, found);
-    }
-  }
-
-  private static void add(List<GranuleRange> ranges, int from, int to) {
-    int last = ranges.size() - 1;
-    if (last >= 0 && ranges.get(last).to() == from) {
-      ranges.set(last, new GranuleRange(ranges.get(last).from(), to));
-    } else {
-      ranges.add(new GranuleRange(from, to));
-    }
-  }
-
-  /** Asks about the rows between two keys of the primary index. */
-  private final class KeySearch {
-    private final KeyCondition.Bound bound;
-    private final List<FieldVector> values;
-    private final boolean endKnown;
-    private final KeyBox box = new KeyBox(primarySpace.size());
-
-    KeySearch(KeyCondition.Bound bound, List<FieldVector> values, boolean endKnown) {
-      this.bound = bound;
-      this.values = values;
-      this.endKnown = endKnown;
-    }
-
-    boolean mayMatch(int from, int to, int granules) {
-      box.unbound(0);
-      return between(from, to < granules || endKnown ? to : -1, 0);
-    }
-
-    /**
-     * Rows are ordered by tuples: between two of them lie, after an equal start, those that are
-     * strictly between in the next element, and those equal to one end there and beyond it in the
-     * elements behind.
-     *
-     * @param left row of the lower key, or -1
-     * @param right row of the upper key, or -1
-     */
-    private boolean between(int left, int right, int from) {
-      int size = primarySpace.size();
-      int column = from;
-      if (left >= 0 && right >= 0) {
-        while (column < size && same(column, left, right)) {
-          box.point(column, left);
-          column++;
-        }
-      }
-      if (column == size || left < 0 && right < 0) {
-        return bound.ask(box).mayBeTrue();
-      }
-      if (column + 1 == size) {
-        interval(column, left, true, right, true);
-        boolean may = bound.ask(box).mayBeTrue();
-        box.unbound(column);
-        return may;
-      }
-      interval(column, left, false, right, false);
-      box.unbound(column + 1);
-      boolean may = bound.ask(box).mayBeTrue();
-      if (!may && left >= 0) {
-        box.point(column, left);
-        may = between(left, -1, column + 1);
-      }
-      if (!may && right >= 0) {
-        box.point(column, right);
-        may = between(-1, right, column + 1);
-      }
-      box.unbound(column);
-      return may;
-    }
-
-    private void interval(int column, int left, boolean withLeft, int right, boolean withRight) {
-      if (primarySpace.descending().get(column)) {
-        box.set(column, right, withRight, left, withLeft);
-      } else {
-        box.set(column, left, withLeft, right, withRight);
-      }
-    }
-
-    private boolean same(int column, int a, int b) {
-      return primarySpace
-              .operators()
-              .get(column)
-              .compare(values.get(column), a, values.get(column), b)
-          == 0;
-    }
-  }
-
   private List<GranuleRange> byIndex(IndexUse use, List<GranuleRange> ranges, Reading reading)
       throws IOException {
     Optional<ByteReader> content =
@@ -793,7 +688,7 @@ final class PartPruning implements Pruning {
     for (GranuleRange range : ranges) {
       for (int granule = range.from(); granule < range.to(); granule++) {
         if (may[granule / granularity] || broken.get(granule)) {
-          add(kept, granule, granule + 1);
+          GranuleRange.append(kept, granule, granule + 1);
         }
       }
     }

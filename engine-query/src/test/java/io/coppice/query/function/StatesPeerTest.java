@@ -270,7 +270,14 @@ class StatesPeerTest {
       // The default of an Enum is its least element. 26.7 takes 0, which it then cannot print.
       boolean leastElement =
           function.equals("maxOrDefault(a)") && theirs.equals("error 691") && ours.equals("x\n");
-      if (keepsHashes && !theirs.equals(ours)) {
+      // A count beyond the argument's 8 bits wraps in 26.7.
+      boolean wraps =
+          query.startsWith("SELECT " + merged)
+              && ours.startsWith("error 321")
+              && ours.matches("(?s).*groupBitmap: U?Int8 cannot hold the count.*");
+      if (wraps) {
+        compared.merge("count beyond 8 bits", 1, Integer::sum);
+      } else if (keepsHashes && !theirs.equals(ours)) {
         compared.merge("uniqUpTo with hashes", 1, Integer::sum);
       } else if (leastElement) {
         compared.merge("default of an Enum", 1, Integer::sum);
