@@ -33,7 +33,9 @@ final class WideTimes {
 
   private static final Set<String> SECONDS = Set.of("toUnixTimestamp", "toRelativeSecondNum");
   private static final Set<String> ARITHMETIC =
-      Set.of("plus", "minus", "multiply", "divide", "intDiv");
+      Set.of("plus", "minus", "multiply", "divide", "intDiv", "least", "greatest", "if", "multiIf");
+  private static final Set<String> CONVERSIONS =
+      Set.of("toUInt32", "toInt32", "toUInt64", "toInt64", "CAST");
 
   private WideTimes() {}
 
@@ -76,13 +78,17 @@ final class WideTimes {
   /** Arithmetic in which the seconds of times have 64 bits. */
   private static Expression withWideSeconds(FunctionCall call, ExpressionCompiler compiler) {
     String name = ExpressionCompiler.canonicalName(call.name());
-    if (SECONDS.contains(name) && call.arguments().size() == 1) {
+    if (CONVERSIONS.contains(name)
+        && compiler.typeOf(call).bare().widthBytes() >= Integer.BYTES
+        && compiler.typeOf(call.arguments().get(0)).bare().isDateOrInstant()) {
+      return FunctionCall.of("toInt64", widened(call.arguments().get(0), compiler));
+    }
+    if (SECONDS.contains(name)) {
+      List<Expression> arguments = new ArrayList<>(call.arguments()); // a zone may follow the time
+      arguments.set(0, widened(arguments.get(0), compiler));
+      arguments.add(1, Literal.IntegerLiteral.of(0));
       return FunctionCall.of(
-          "toUnixTimestamp64Second",
-          FunctionCall.of(
-              "toDateTime64",
-              widened(call.arguments().get(0), compiler),
-              Literal.IntegerLiteral.of(0)));
+          "toUnixTimestamp64Second", new FunctionCall("toDateTime64", List.of(), arguments, false));
     }
     return ARITHMETIC.contains(name)
             && call.arguments().stream().allMatch(one -> compiler.typeOf(one).bare().isNumber())
