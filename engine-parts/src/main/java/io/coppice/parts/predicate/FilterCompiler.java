@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ConstantExpressions;
@@ -90,17 +91,33 @@ public final class FilterCompiler {
 
   /** Whether a condition is known not to hold where its only variable part has a constant value. */
   public boolean failsFor(Expression condition, Expression part, Expression value) {
-    return !truth(replace(condition, part, value)).orElse(true);
+    return !mayCompareNames(condition, part)
+        && !truth(replace(condition, part, value)).orElse(true);
   }
 
   /**
    * As {@link #replace}, with the value in the part's declared type. A function may give another
-   * result for a value that is not Nullable.
+   * result for a value that is not Nullable. The part stays if no constant can stand for it.
    */
   public Expression substitute(Expression given, Expression part, Expression value) {
     return compile(part)
+        .filter(any -> !mayCompareNames(given, part))
         .map(one -> replace(given, part, ExpressionCompiler.stored(value, one.declaredType())))
         .orElse(given);
+  }
+
+  /**
+   * Whether an expression may compare a text with a constant enum. No constant can then stand for
+   * the text: it would be ordered by its number, and a column is ordered by name.
+   */
+  boolean mayCompareNames(Expression expression, Expression text) {
+    return type(text).filter(DataType::isStringOrFixedString).isPresent()
+        && ExpressionRewriter.any(
+            expression,
+            one ->
+                one instanceof FunctionCall
+                    && !namesColumn(one)
+                    && type(one).filter(DataType::isEnum).isPresent());
   }
 
   /** Whether an expression is a constant NULL. */
@@ -188,12 +205,26 @@ public final class FilterCompiler {
     if (own.contains(DataType::isSemiStructured) || ignoresZeroBytes(own, type.bare())) {
       return false;
     }
+    if (own.isContainer() && reordersElements(own, type)) {
+      return false;
+    }
     if (own.isFixedString()) {
       return type.bare().isFixedString();
     }
+    // An enum is ordered by its names beside a text that is none of its elements.
     return own != PlainType.STRING
-        || !isNumber(type.bare())
+        || !(isNumber(type.bare()) || type.bare().isEnum())
         || converted(constant, type.bare()).value().isPresent();
+  }
+
+  /**
+   * Whether containers compare their enums by name, or round elements so that later ones decide.
+   */
+  private static boolean reordersElements(DataType constant, DataType type) {
+    return !constant.equals(type.bare())
+        && (constant.contains(DataType::isFloat)
+            || (type.contains(DataType::isEnum)
+                && constant.contains(DataType::isStringOrFixedString)));
   }
 
   /** CAST may miss the decimal that equals a float: it cuts 19.99 to 19.98. */

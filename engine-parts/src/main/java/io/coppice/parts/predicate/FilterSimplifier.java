@@ -139,6 +139,7 @@ public final class FilterSimplifier {
         || common == null
         || own.isContainer()
         || own.isSemiStructured()
+        || compiler.mayCompareNames(compare.constant(), call)
         || !comparesAlike(own, common, compare.constant())) {
       return Optional.empty();
     }

@@ -461,6 +461,10 @@ final class KeyCondition {
     Comparison op = compare.comparison();
     Expression name = Identifier.of(KeySpace.name(index));
     Expression applied = compiler.substitute(key, compare.subject(), value);
+    if ((function.type().holdsNull() || floating(function.type()))
+        && !compiler.holds(applied, Comparison.EQUAL, applied)) {
+      return Optional.empty(); // the constant's key is NULL or NaN, which no comparison finds
+    }
     // Integers stay distinct also where they wrap round.
     boolean strict =
         (increasing.isPresent() || type.isInteger())
