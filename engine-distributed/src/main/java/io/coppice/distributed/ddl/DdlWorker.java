@@ -11,7 +11,6 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
-import io.coppice.engine.runtime.Cleanup;
 import io.coppice.language.statement.TableName;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -291,11 +290,14 @@ final class DdlWorker {
       }
       missed = pending.values().stream().filter(one -> one.missed).toList();
       if (isLive() && !offline.tables().isEmpty()) {
-        Cleanup.run(
-            "forget the inserts without ZooKeeper",
-            () ->
-                offline.removeIf(
-                    table -> missed.stream().noneMatch(one -> one.harms(List.of(table)))));
+        try {
+          offline.removeIf(table -> missed.stream().noneMatch(one -> one.harms(List.of(table))));
+        } catch (EngineException e) {
+          DdlContext.LOG.log(
+              System.Logger.Level.WARNING,
+              "can't forget the inserts without ZooKeeper: {0}",
+              e.getMessage());
+        }
       }
     }
     starting.forEach(
