@@ -336,10 +336,30 @@ class StoreDialectsTest {
         Files.copy(file, copy.resolve(first.relativize(file)), LinkOption.NOFOLLOW_LINKS);
       }
     }
+    // The file system's clock may not have ticked since the original was made.
+    String id = "disks/s3/coppice_disk_id.txt";
+    while (copy.getFileSystem().supportedFileAttributeViews().contains("unix")
+        && Files.getAttribute(first.resolve(id), "unix:ctime")
+            .equals(Files.getAttribute(copy.resolve(id), "unix:ctime"))) {
+      Files.setLastModifiedTime(copy.resolve(id), Files.getLastModifiedTime(first.resolve(id)));
+    }
     assertThatThrownBy(() -> Engine.open(at(copy)).close())
         .hasMessageContainingAll("is a copy", "coppice_disk_place.txt");
     Engine.open(at(Files.move(first, directory.resolve("renamed")))).close();
     Files.delete(copy.resolve("disks/s3/coppice_disk_place.txt"));
     Engine.open(at(copy)).close();
+  }
+
+  @Test
+  void newInodeNumbersAloneOrANewOwnerAloneMakeNoCopy() throws IOException {
+    Path data = directory.resolve("mounted");
+    Path place = data.resolve("disks/s3/coppice_disk_place.txt");
+    Engine.open(at(data)).close();
+    List<String> lines = Files.readAllLines(place);
+    for (String fact : lines.subList(1, 3)) {
+      Files.writeString(place, Files.readString(place).replace("\n" + fact + "\n", "\n1 2\n"));
+      Engine.open(at(data)).close();
+      assertThat(Files.readAllLines(place)).isEqualTo(lines);
+    }
   }
 }

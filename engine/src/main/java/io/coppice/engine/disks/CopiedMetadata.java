@@ -17,7 +17,8 @@ import java.nio.file.Path;
  *
  * <p>The file {@code coppice_disk_place.txt} has the line {@code format version: 1}, and one with
  * the inode numbers of the directory and of the disk's id. A rename keeps those, and a copy does
- * not.
+ * not. A third line has the time of the id's last status change, which no copy keeps either. It
+ * identifies the directory where each mount gives new numbers.
  */
 final class CopiedMetadata {
   private static final String FILE = "coppice_disk_place.txt";
@@ -30,27 +31,34 @@ final class CopiedMetadata {
    */
   static void refuse(String disk, Path directory, String idFile) throws IOException {
     Disk files = new LocalDisk(directory);
-    String place = HEAD + inode(directory) + " " + inode(directory.resolve(idFile)) + "\n";
-    if (!files.exists(FILE)) {
-      Cleanup.run(
-          "write " + FILE,
-          () -> AtomicFile.write(files, FILE, place.getBytes(StandardCharsets.UTF_8)));
+    Path id = directory.resolve(idFile);
+    String inodes = HEAD + attribute(directory, "ino") + " " + attribute(id, "ino") + "\n";
+    String changed = attribute(isUnix(id) ? id : directory, "ctime") + "\n";
+    String place = inodes + changed;
+    String stored =
+        files.exists(FILE) ? new String(files.readAll(FILE, 1024), StandardCharsets.UTF_8) : inodes;
+    if (stored.isBlank() || stored.equals(place)) {
       return;
     }
-    String stored = new String(files.readAll(FILE, 1024), StandardCharsets.UTF_8);
-    if (!stored.isBlank() && !stored.equals(place)) {
+    if (!stored.startsWith(inodes) && !stored.endsWith("\n" + changed)) {
       throw EngineException.of(
           ErrorCode.INVALID_CONFIG_PARAMETER,
-          "disk %s: %s is a copy, and would delete objects that the original needs. If no server will use the original again, delete %s",
+          "disk %s: %s is a copy, and would delete objects that the original needs. If no server will use the original again, as after a move to another volume, delete %s",
           disk,
           directory,
           files.describe(FILE));
     }
+    Cleanup.run(
+        "write " + FILE,
+        () -> AtomicFile.write(files, FILE, place.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** On Windows the time of creation stands for it. */
-  private static String inode(Path path) throws IOException {
-    boolean unix = path.getFileSystem().supportedFileAttributeViews().contains("unix");
-    return Files.getAttribute(path, unix ? "unix:ino" : "creationTime").toString();
+  private static String attribute(Path path, String name) throws IOException {
+    return Files.getAttribute(path, isUnix(path) ? "unix:" + name : "creationTime").toString();
+  }
+
+  private static boolean isUnix(Path path) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("unix");
   }
 }
