@@ -9,6 +9,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.spool.Destination;
+import io.coppice.distributed.spool.ShardServers;
 import io.coppice.distributed.spool.SpoolDirectory;
 import io.coppice.distributed.spool.SpoolReader;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
@@ -41,6 +43,7 @@ public final class Spool {
   private final SpoolServices services;
   private final Signal changed;
   private final ShardDirectories directories;
+  private final AtomicBoolean ownsRecords = new AtomicBoolean();
 
   @GuardedBy("this")
   private final Map<String, Sender> senders = new TreeMap<>();
@@ -103,6 +106,10 @@ public final class Spool {
       boolean writing)
       throws IOException {
     Spool spool = new Spool(disk, cluster, settings, services);
+    if (writing) {
+      spool.deleteUnusedRecords();
+      spool.ownsRecords.set(true);
+    }
     for (Sender sender : spool.discover()) {
       if (writing) {
         sender.directory().disk().deleteRecursively(SpoolDirectory.TEMPORARY);
@@ -543,6 +550,20 @@ public final class Spool {
       senders().forEach(Sender::abort);
       directSends().forEach(Runnable::run);
       changed.await(FOR_EVER, this::idle);
+    }
+    if (ownsRecords.getAndSet(false)) {
+      deleteUnusedRecords();
+    }
+  }
+
+  private void deleteUnusedRecords() {
+    try {
+      ShardServers.deleteUnused(disk);
+    } catch (IOException | EngineException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "can't delete the record of an empty spool directory: {0}",
+          e);
     }
   }
 

@@ -77,6 +77,26 @@ public record ShardServers(Destination destination, Set<String> own, Set<String>
     return line.isEmpty() ? Set.of() : new TreeSet<>(List.of(line.split(" ")));
   }
 
+  /**
+   * Deletes the records of the directories without files. ClickHouse or an earlier release may fill
+   * those for other servers.
+   */
+  public static void deleteUnused(Disk table) throws IOException {
+    for (Disk.Entry record :
+        table.exists("") ? table.list("", name -> name.endsWith(SUFFIX)) : List.<Disk.Entry>of()) {
+      String name = record.name().substring(0, record.name().length() - SUFFIX.length());
+      SpoolDirectory directory = new SpoolDirectory(table.within(name), () -> false);
+      if (directory.pendingFiles().isEmpty() && directory.brokenFiles().isEmpty()) {
+        for (String emptied : List.of(name, name + "/" + SpoolDirectory.BROKEN)) {
+          if (table.exists(emptied)) {
+            table.syncDirectory(emptied); // no sent file may come back without the record
+          }
+        }
+        table.delete(record.name());
+      }
+    }
+  }
+
   /** Writes the file of a directory durably. */
   public void write(Disk table, Destination directory) throws IOException {
     String text =

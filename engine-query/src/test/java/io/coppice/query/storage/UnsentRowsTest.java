@@ -492,4 +492,39 @@ class UnsentRowsTest {
     open(true);
     assertThat(sql("SELECT is_blocked FROM system.distribution_queue")).isEqualTo("0");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"DROP DATABASE a", "DROP TABLE a.d, a.t"})
+  void aDropOfTheirOnlyTargetTakesThemAlong(String drop) throws IOException {
+    sql(
+        "CREATE DATABASE a",
+        "CREATE TABLE a.t AS t",
+        "USE a",
+        "CREATE TABLE d (k Int64, s String) ENGINE = Distributed(c, a, t)",
+        "SYSTEM STOP DISTRIBUTED SENDS d");
+    breakFile("(20, 'b')");
+    assertThat(sql("USE default", drop, "SELECT count() FROM system.tables WHERE database = 'a'"))
+        .isEqualTo("0");
+  }
+
+  /**
+   * An earlier release would not update the record when it fills the directory for other servers.
+   */
+  @Test
+  void anEmptyDirectoryKeepsNoRecordOfItsServers() throws IOException {
+    create("default");
+    spool("(1, 'a')");
+    sql("SYSTEM FLUSH DISTRIBUTED d");
+    String record = store() + "/shard1_replica1.servers";
+    assertThat(data.exists(record)).isTrue();
+    engine.close();
+    assertThat(data.exists(record)).isFalse();
+    AtomicFile.write(data, record, new byte[] {1, 2});
+    open(true);
+    sql("SYSTEM STOP DISTRIBUTED SENDS d");
+    breakFile("(20, 'b')");
+    engine.close();
+    assertThat(data.exists(record)).isTrue();
+    open(true);
+  }
 }

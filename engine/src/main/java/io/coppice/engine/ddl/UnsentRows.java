@@ -8,8 +8,10 @@ import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.StorageDisk;
 import io.coppice.engine.distributed.DistributedStorage;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
+import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.TableName;
@@ -65,13 +67,19 @@ record UnsentRows(EngineResources resources, TableRegistry registry) {
   }
 
   /** Whether the statement also drops, on all shards, the table that the rows are for. */
-  private static boolean dropsShardsToo(DistributedStorage table, List<TableName> dropped) {
+  private boolean dropsShardsToo(DistributedStorage table, List<TableName> dropped) {
     try {
-      return dropped.contains(table.remoteTable())
-          && table.cluster().shards().stream()
-              .flatMap(shard -> shard.replicas().stream())
-              .map(replica -> new HostId(replica.host(), replica.port()))
-              .allMatch(RunningEntry.currentHosts()::contains);
+      if (!dropped.contains(table.remoteTable())) {
+        return false;
+      }
+      boolean replicated =
+          registry.findAnywhere(table.remoteTable()).map(Tables::holder).orElse(null)
+              instanceof ReplicatedStorage;
+      return table.cluster().shards().stream()
+          .flatMap(shard -> shard.replicas().stream())
+          .filter(replica -> replicated || !replica.local())
+          .map(replica -> new HostId(replica.host(), replica.port()))
+          .allMatch(RunningEntry.currentHosts()::contains);
     } catch (EngineException noCluster) {
       return false;
     }
