@@ -366,7 +366,7 @@ public final class ReplicatedDatabases {
     lock.change(
         "create database " + database.name(),
         () -> lock.get().requireFree(database.name(), database.uuid()));
-    forgetPosition(identity);
+    resetPosition(identity);
     join(identity, Map.of());
     registry.get().databases().create(database.create());
     start(database);
@@ -398,9 +398,9 @@ public final class ReplicatedDatabases {
             tables);
   }
 
-  private void forgetPosition(DatabaseReplica.Identity identity) {
+  private void resetPosition(DatabaseReplica.Identity identity) {
     try {
-      DatabaseReplica.forgetPosition(identity, resources.disk());
+      DatabaseReplica.resetPosition(identity, resources.disk());
     } catch (IOException e) {
       throw IoFailures.ofWrite("delete " + identity.directory(), e);
     }
@@ -536,7 +536,7 @@ public final class ReplicatedDatabases {
                 () -> {
                   Coordinator session = identity.ensemble().session();
                   session.sync();
-                  forgetPosition(identity);
+                  resetPosition(identity);
                   boolean listed =
                       identity.nodes().members(session).stream()
                           .anyMatch(member -> member.name().equals(identity.fullName()));

@@ -13,12 +13,14 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -129,6 +131,17 @@ public final class DatabaseReplica {
     if (disk.exists(identity.directory())) {
       disk.deleteRecursively(identity.directory());
       disk.syncDirectory(DiskPath.parent(identity.directory()));
+    }
+  }
+
+  /** As {@link #forgetPosition}, for a replica that keeps its tables. */
+  public static void resetPosition(Identity identity, Disk disk) throws IOException {
+    if (disk.exists(identity.directory())) {
+      Disk own = disk.within(identity.directory());
+      for (Disk.Entry entry : own.list("", name -> !name.equals(RowChanges.FILE))) {
+        own.deleteRecursively(entry.name());
+      }
+      own.syncDirectory("");
     }
   }
 
@@ -373,16 +386,18 @@ public final class DatabaseReplica {
     if (fromBackup) {
       children.add(DatabaseLog.BACKUP);
     }
+    Map<String, Literal> settings = new LinkedHashMap<>(entry.settings());
+    String query = LossPermissions.move(DdlStatements.forLog(statement), settings).text();
     String name =
         parts
             .log()
             .append(
                 new DdlEntry(
                     entry.version(),
-                    DdlStatements.forLog(statement).text(),
+                    query,
                     List.of(),
                     parts.server(),
-                    entry.settings(),
+                    settings,
                     entry.queryId(),
                     entry.user(),
                     entry.trace()),

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -128,7 +129,17 @@ final class DatabaseTask {
     if (outcome.tookEffect() && statement instanceof Alter alter) {
       follow(alter.table().table());
     }
+    if (outcome.tookEffect() && changedPlainTable().isPresent()) {
+      new RowChanges(parts.nodes()).noteRun(session, parts.directory(), DatabaseLog.number(name));
+    }
     return outcome;
+  }
+
+  private Optional<UUID> changedPlainTable() {
+    return tables().stream()
+        .findFirst()
+        .filter(any -> DdlStatements.losesValues(statement))
+        .flatMap(parts.host()::plainTable);
   }
 
   /** Another replica of the shard may have run the ALTER. */
@@ -252,12 +263,9 @@ final class DatabaseTask {
       }
     }
     RowChanges changes = new RowChanges(parts.nodes());
-    if (DdlStatements.losesValues(statement)) {
-      tables().stream()
-          .findFirst()
-          .flatMap(host::plainTable)
-          .ifPresent(table -> ops.add(changes.adding(session, table, DatabaseLog.number(name))));
-    } else if (DdlStatements.endsTable(statement)) {
+    changedPlainTable()
+        .ifPresent(table -> ops.add(changes.adding(session, table, DatabaseLog.number(name))));
+    if (DdlStatements.endsTable(statement)) {
       replaced
           .values()
           .forEach(

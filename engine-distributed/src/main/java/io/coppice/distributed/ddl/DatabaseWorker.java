@@ -493,7 +493,9 @@ final class DatabaseWorker {
         parts.database(),
         Long.toString(snapshot.entry()),
         Long.toString(pointer));
-    new DatabasePosition(pointer, snapshot.entry(), true).write(parts.directory());
+    RowChanges changes = new RowChanges(nodes);
+    long run = lastRun(changes.lastRun(session, parts.directory()));
+    new DatabasePosition(Math.min(pointer, run), snapshot.entry(), true).write(parts.directory());
     parts.receipts().delete(receipt -> true); // the recovery takes their effects back
     Set<StoredDefinition> newest = new HashSet<>(snapshot.newest());
     parts
@@ -501,8 +503,9 @@ final class DatabaseWorker {
         .recover(
             snapshot.tables(),
             table -> !newest.contains(table),
-            new RowChanges(nodes).between(session, pointer, snapshot.entry()),
+            changes.between(session, run, snapshot.entry()),
             snapshot.entry());
+    changes.noteRun(session, parts.directory(), snapshot.entry());
     long from =
         pointer > 0
             ? pointer
@@ -518,6 +521,18 @@ final class DatabaseWorker {
     commit(session, "advance " + own, advance(snapshot.entry()));
     advanced(snapshot.entry());
     new DatabasePosition(pointer, pointer, false).write(parts.directory());
+  }
+
+  /**
+   * The entry up to which the plain tables have all changes. The pointer is too low after a second
+   * join, and too high for a directory from a snapshot.
+   */
+  private long lastRun(long noted) throws IOException {
+    long onDisk =
+        DatabasePosition.read(parts.directory())
+            .map(last -> last.recovering() ? last.from() : last.to())
+            .orElse(pointer);
+    return pointer == 0 ? noted : Math.min(pointer, Math.max(noted, onDisk));
   }
 
   /** Returns false if the entry waits for another replica; a watch then wakes the worker. */
@@ -679,8 +694,10 @@ final class DatabaseWorker {
         refusedEntry = number;
         // A replica that came after a table was detached does not have it.
         boolean missing = error.code() == ErrorCode.UNKNOWN_TABLE;
-        if (!missing
-            && (parts.settings().retries() == 0 || refusals < parts.settings().retries())) {
+        // Attempts keep all inserts out, while a spool that is set aside goes on sending.
+        long attempts =
+            error.code() == ErrorCode.TABLE_WAS_NOT_DROPPED ? 1 : parts.settings().retries();
+        if (!missing && (parts.settings().retries() == 0 || refusals < attempts)) {
           throw new Refusal(error);
         }
         recover(session, number, missing ? HostStatus.OK : outcome.status());

@@ -5,7 +5,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
-import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.text.ByteText;
 import java.util.ArrayDeque;
@@ -26,7 +25,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  * version: 8
- * query: ESCAPED TEXT, with its ON CLUSTER
+ * query: ESCAPED TEXT, with its ON CLUSTER, after any {@link LossPermissions}
  * hosts: ['a:9000','b:9000']
  * initiator: a:9000
  * settings: a = 1, b = 'x'      from version 2, if there are any
@@ -96,10 +95,7 @@ public record DdlEntry(
   public static Map<String, Literal> forwarded(Map<String, Literal> settings) {
     Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
     forwarded.keySet().removeIf(name -> NOT_FORWARDED.matcher(name).matches());
-    // Each host refuses a loss by itself, so it needs the permission.
-    Stream.of(ChangeKeys.COPPICE_ALLOW_ROW_LOSS, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS)
-        .filter(key -> key.in(settings))
-        .forEach(key -> forwarded.put(key.name(), Literal.IntegerLiteral.of(1)));
+    LossPermissions.copy(settings, forwarded);
     return forwarded;
   }
 
@@ -119,12 +115,15 @@ public record DdlEntry(
 
   byte[] bytes() {
     StringBuilder out = new StringBuilder("version: " + (version == 3 ? 2 : version) + "\n");
-    out.append("query: ").append(Escapes.escape(query)).append('\n');
+    out.append("query: ")
+        .append(Escapes.escape(LossPermissions.comments(settings) + query))
+        .append('\n');
     out.append("hosts: [").append(listed(hosts)).append("]\n");
     out.append("initiator: ").append(initiator.id()).append('\n');
-    if (version >= 2 && !settings.isEmpty()) {
+    Map<String, Literal> listed = LossPermissions.without(settings);
+    if (version >= 2 && !listed.isEmpty()) {
       out.append("settings: ")
-          .append(new SetSettings(settings).text().substring("SET ".length()))
+          .append(new SetSettings(listed).text().substring("SET ".length()))
           .append('\n');
     }
     if (version >= 4) {
@@ -163,10 +162,11 @@ public record DdlEntry(
       throw Lines.expected("a version number");
     }
     int version = Integer.parseInt(number);
-    String query = Escapes.unescape(lines.require("query"));
+    Map<String, Literal> settings = new LinkedHashMap<>();
+    String query = LossPermissions.read(Escapes.unescape(lines.require("query")), settings);
     lines.take("hosts");
     HostId initiator = HostId.parse(lines.take("initiator").orElse(""));
-    Map<String, Literal> settings = lines.take("settings").map(DdlEntry::settings).orElse(Map.of());
+    lines.take("settings").map(DdlEntry::settings).ifPresent(settings::putAll);
     TraceContext trace =
         lines
             .take("tracing")

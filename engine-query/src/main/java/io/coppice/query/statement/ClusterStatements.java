@@ -10,6 +10,7 @@ import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.distributed.ddl.EntryState;
 import io.coppice.distributed.ddl.HostId;
 import io.coppice.distributed.ddl.HostResult;
+import io.coppice.distributed.ddl.LossPermissions;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ClusterKeys;
@@ -100,7 +101,8 @@ final class ClusterStatements {
     if (!context.access().reachesAll() && DdlStatements.writesRows(on.statement(), settings)) {
       addLimits(forwarded, version);
     }
-    String query = new OnCluster(on.cluster(), normalized(on.statement(), cluster, version)).text();
+    Statement sent = LossPermissions.move(normalized(on.statement(), cluster, version), forwarded);
+    String query = new OnCluster(on.cluster(), sent).text();
     List<HostResult> results = new ArrayList<>();
     if (ClusterKeys.COPPICE_DDL_FIRST_SHARD_FIRST.in(settings) && cluster.shards().size() > 1) {
       List<HostId> first = firstShard(cluster, node.self());

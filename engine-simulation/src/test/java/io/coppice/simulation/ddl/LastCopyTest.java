@@ -506,6 +506,7 @@ class LastCopyTest {
 
     cluster.restart(b);
 
+    db.sql(a, "SYSTEM START MERGES"); // the sync also waits for those that b plans
     assertThat(fetched("r.t")).hasSize(7).contains("100");
   }
 
@@ -653,5 +654,19 @@ class LastCopyTest {
     cluster.restart(d);
     assertThat(cluster.sql(d, "SYSTEM SYNC REPLICA t", "SELECT k FROM t")).containsExactly("1");
     assertNothingKept(b);
+  }
+
+  @Test
+  void aSpoolThatCannotBeDroppedDoesNotHoldUpItsDatabase() {
+    db.sql(
+        b,
+        "CREATE TABLE t " + TABLE,
+        "CREATE TABLE every AS t ENGINE = Distributed(r, r, t, 1) SETTINGS flush_on_detach = 0",
+        "SYSTEM STOP DISTRIBUTED SENDS every",
+        "INSERT INTO every VALUES (5)");
+    cluster.submit(a, "DROP TABLE r.every");
+    world.run(Duration.ofSeconds(10));
+    assertThat(db.sql(b, "SHOW TABLES FROM r_broken_tables")).hasSize(1);
+    assertThat(db.sql(b, "INSERT INTO t VALUES (6)", "SELECT k FROM t")).containsExactly("6");
   }
 }

@@ -2,10 +2,14 @@ package io.coppice.simulation.ddl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.Op;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -127,6 +131,85 @@ class MissedRemovalsTest {
       assertThat(db.setAside(db.b)).containsExactly("r_broken_tables.t 1");
       db.sql(db.a, "DROP TABLE t", "CREATE OR REPLACE TABLE u" + PLAIN);
       assertThat(db.world.keeper().children(DatabaseWorld.ROOT + "/coppice_v1_trimmed")).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplicaThatJoinsAgainKeepsTheTablesWhoseChangesItHasRun(boolean planted)
+      throws IOException {
+    try (DatabaseWorld db = new DatabaseWorld(SEED, "")) {
+      db.sql(
+          db.b,
+          "CREATE TABLE t" + PLAIN,
+          "CREATE TABLE u" + PLAIN,
+          "TRUNCATE TABLE t",
+          "INSERT INTO t VALUES (1, 1)",
+          "INSERT INTO u VALUES (1, 1)");
+      if (planted) {
+        for (Disk.Entry one : db.b.disk().list("replicated_databases")) {
+          db.b.disk().deleteRecursively("replicated_databases/" + one.name() + "/row_changes.txt");
+          db.b.disk().syncDirectory("replicated_databases/" + one.name());
+        }
+      }
+      db.takeAway(db.b);
+      db.sql(db.a, "SYSTEM DROP DATABASE REPLICA '1|b' FROM DATABASE r", "TRUNCATE TABLE u");
+      db.cluster.restart(db.b);
+      db.sql(db.b, "SYSTEM RESTORE DATABASE REPLICA r");
+      db.assertSame("after the restore");
+      assertThat(db.sql(db.b, ROWS)).hasSize(planted ? 0 : 1);
+      assertThat(db.setAside(db.b)).contains("r_broken_tables.u 1").hasSize(planted ? 2 : 1);
+    }
+  }
+
+  @Test
+  void aDirectoryThatIsOlderThanItsPointerHasSkippedTheChangesBetween() {
+    try (DatabaseWorld db = new DatabaseWorld(SEED, "")) {
+      db.sql(
+          db.b,
+          "CREATE TABLE t" + PLAIN,
+          "CREATE TABLE u" + PLAIN,
+          "TRUNCATE TABLE u",
+          "INSERT INTO t VALUES (1, 1)",
+          "INSERT INTO u VALUES (1, 1)");
+      db.takeAway(db.b);
+      db.sql(db.a, "TRUNCATE TABLE t");
+      // As if b had run it, and then got a snapshot of its volume back.
+      String last = db.world.keeper().get(DatabaseWorld.ROOT + "/max_log_ptr").orElseThrow().text();
+      db.world.keeper().apply(Op.set(DatabaseWorld.ROOT + "/replicas/1|b/log_ptr", last));
+      db.assertSame("after the recovery");
+      assertThat(db.setAside(db.b)).containsExactly("r_broken_tables.t 1");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SET coppice_allow_value_loss = 1, coppice_allow_row_loss = 1; %s",
+        "SET coppice_allow_value_loss = 1, distributed_ddl_entry_format_version = 1; %s",
+        "%s SETTINGS coppice_allow_value_loss = 1"
+      })
+  void aPermissionReachesEachHostInAFormThatClickHouseIgnores(String form) {
+    try (DatabaseWorld db = new DatabaseWorld(SEED, "")) {
+      for (String table : List.of("default.t ON CLUSTER grid", "r.t")) {
+        String name = table.split(" ", -1)[0];
+        db.sql(db.b, "CREATE TABLE " + table + PLAIN, "INSERT INTO " + name + " VALUES (1, 255)");
+        db.sql(db.a, form.formatted("ALTER TABLE " + table + " MODIFY COLUMN v Int8").split("; "));
+        assertThat(db.sql(db.b, "SELECT v FROM " + name)).containsExactly("-1");
+      }
+      assertThat(
+              db.world.keeper().paths().stream()
+                  .filter(path -> path.matches(".*/query-[0-9]+"))
+                  .map(
+                      path ->
+                          db.world
+                              .keeper()
+                              .get(path)
+                              .orElseThrow()
+                              .text()
+                              .replaceAll("/\\*.*\\*/", "")))
+          .isNotEmpty()
+          .noneMatch(entry -> entry.contains("coppice_"));
     }
   }
 }
