@@ -34,3 +34,12 @@ OPTIMIZE TABLE t FINAL;
 SELECT toYear(at), a FROM t;
 -- expect:
 -- 2110	1
+
+-- case avg_beside_a_projection: a projection answers an average only if its sums cannot have wrapped
+CREATE TABLE t (k UInt8, i Int64, small Int64, PROJECTION p (SELECT k, avg(i), avg(small) GROUP BY k)) ORDER BY ();
+INSERT INTO t SELECT 1, -4611686018427387904, 7 FROM numbers(40);
+SELECT log2(-avg(i)) FROM t GROUP BY k;
+SELECT avg(small) FROM t GROUP BY k SETTINGS max_rows_to_read = 5;
+-- expect:
+-- 62
+-- 7

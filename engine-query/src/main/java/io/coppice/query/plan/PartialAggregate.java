@@ -66,11 +66,15 @@ public record PartialAggregate(
     }
   }
 
+  /** Whether a call is an average of 64-bit integers, whose sum can wrap in its state. */
+  public static boolean averagesLongs(String function, List<DataType> types) {
+    return function.matches("(?i)avg(If|OrNull|OrDefault)*")
+        && Set.of(PlainType.INT64, PlainType.UINT64).contains(types.get(0).bare());
+  }
+
   /** An average of 64-bit integers in a form whose state cannot wrap; empty for other calls. */
   static Optional<FunctionCall> withWideSum(FunctionCall call, ExpressionCompiler compiler) {
-    if (!call.name().matches("(?i)avg(If|OrNull|OrDefault)*")
-        || !Set.of(PlainType.INT64, PlainType.UINT64)
-            .contains(compiler.typeOf(call.arguments().get(0)).bare())) {
+    if (!averagesLongs(call.name(), call.arguments().stream().map(compiler::typeOf).toList())) {
       return Optional.empty();
     }
     List<Expression> arguments = new ArrayList<>(call.arguments());

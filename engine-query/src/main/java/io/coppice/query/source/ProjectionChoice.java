@@ -207,7 +207,16 @@ final class ProjectionChoice {
                 .explain(context.allocator());
         long cost = reports.stream().mapToLong(ScanReport::rowsChosen).sum();
         boolean there = reports.size() == 1 || reports.get(0).parts() > 0;
-        if (there && cost < least) {
+        if (there
+            && cost < least
+            && (settings.insists()
+                || !WrappedAverages.mayOccur(
+                    context,
+                    candidate.wish(),
+                    scan,
+                    held.parts().stream()
+                        .filter(part -> rows.containsKey(part.name()))
+                        .toList()))) {
           least = cost;
           best = Optional.of(candidate.node());
         }
