@@ -182,7 +182,8 @@ public final class LocalInserts {
     synchronized (deduplication) {
       return new EarlierAttempts(
           ids.stream().flatMap(this::holders).findAny().isPresent(),
-          ids.stream().anyMatch(part -> find(part.former()).isPresent()));
+          ids.stream().anyMatch(part -> find(part.former()).isPresent()),
+          true);
     }
   }
 

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -108,7 +109,10 @@ public record PartIds(
     List<String> found =
         current.size() == 1
             ? List.of()
-            : current.stream().flatMap(id -> known.apply(id).stream()).toList();
+            : IntStream.range(0, current.size())
+                .mapToObj(i -> known.apply(written().get(i)).or(() -> known.apply(current.get(i))))
+                .flatMap(Optional::stream)
+                .toList();
     if (found.isEmpty()) {
       return Collections.nCopies(current.size(), holder);
     }

@@ -111,8 +111,8 @@ public final class ReplicaIds {
         .forEach((path, node) -> known.put(path, node.text()));
     boolean former = parts.stream().anyMatch(part -> find(part.former(), known).isPresent());
     // The ids that come from files were not asked for.
+    boolean certain = byIdentity && !replica.shard().hasOldIds();
     return new EarlierAttempts(
-        !known.isEmpty() || !byIdentity || replica.shard().hasOldIds(),
-        former || (known.isEmpty() && !byIdentity));
+        !known.isEmpty() || !certain, former || (known.isEmpty() && !byIdentity), certain);
   }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /** Finds the columns of a view that may have other values in a retry. It may name too many. */
 final class VaryingResults extends QueryRewriter {
@@ -23,13 +24,18 @@ final class VaryingResults extends QueryRewriter {
    * @param ofSource the columns of the source that may
    */
   static Set<String> of(Query.Body query, Set<String> ofSource) {
+    return of(query, ofSource, Variation::isVarying);
+  }
+
+  /** The columns that depend on those of the source, or on some functions. */
+  static Set<String> of(Query.Body query, Set<String> ofSource, Predicate<String> functions) {
     VaryingResults walk = new VaryingResults();
     walk.query(query, NameScope.of(source -> Optional.empty()));
     Set<String> varying = new TreeSet<>(ofSource);
     for (int before = -1; before < varying.size(); ) {
       before = varying.size();
       for (Expression.Aliased alias : walk.aliases) {
-        if (varies(alias.inner(), varying)) {
+        if (varies(alias.inner(), varying, functions)) {
           varying.add(alias.alias());
         }
       }
@@ -37,12 +43,13 @@ final class VaryingResults extends QueryRewriter {
     return varying;
   }
 
-  private static boolean varies(Expression expression, Set<String> names) {
-    return (expression instanceof Expression.FunctionCall call && Variation.isVarying(call.name()))
+  private static boolean varies(
+      Expression expression, Set<String> names, Predicate<String> functions) {
+    return (expression instanceof Expression.FunctionCall call && functions.test(call.name()))
         || (expression instanceof Expression.Identifier name
             && (!Collections.disjoint(name.parts(), names)
                 || names.contains(String.join(".", name.parts()))))
-        || expression.children().stream().anyMatch(child -> varies(child, names));
+        || expression.children().stream().anyMatch(child -> varies(child, names, functions));
   }
 
   @Override

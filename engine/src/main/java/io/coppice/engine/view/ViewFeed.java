@@ -99,8 +99,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
   /** The holders of the blocks of the tree, by the token of their inserts and their number. */
   private final Map<String, Map<String, String>> holders = new HashMap<>();
 
-  private boolean isFed;
-  private boolean sharesToken;
+  private ViewInputs.Feeding feeding = ViewInputs.Feeding.DIRECT;
   private boolean isEnding;
   private boolean targetsFirst;
   private boolean anyCommitted;
@@ -346,7 +345,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   @Override
   public void observe(GatheredBlock gathered) throws IOException {
-    ViewInputs divided = new ViewInputs(source, table.definition(), gathered, isFed, sharesToken);
+    ViewInputs divided = new ViewInputs(source, table.definition(), gathered, feeding);
     Map<Branch, List<ViewInputs.Input>> inputs = new HashMap<>();
     VectorSchemaRoot rows = gathered.rows();
     blockValues = Math.max(blockValues, (long) rows.getRowCount() * rows.getFieldVectors().size());
@@ -465,8 +464,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
         .ifPresent(
             next -> {
               next.committing = committing;
-              next.isFed = true;
-              next.sharesToken = sharesToken || input.rows().isPresent();
+              next.feeding = feeding.next(input, follows);
             });
     if (!known) {
       insert.withoutDeduplication();
@@ -478,6 +476,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
       insert.identify(token(branch, input.token()));
     } else {
       insert.withToken(token(branch, input.token()));
+      descend(branch.begun.get(branch.begun.size() - 1)); // these keys name no parts
     }
   }
 

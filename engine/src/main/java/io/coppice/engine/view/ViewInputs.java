@@ -10,6 +10,7 @@ import io.coppice.engine.insert.PartIds;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.sent.Variation;
+import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartIdentity;
@@ -25,13 +26,21 @@ import java.util.Set;
  * Divides one block among the runs of a view. A source keeps or drops each partition of a block by
  * itself, so a target must be able to do the same with the results.
  *
- * <p>A view runs once for each partition. It runs once for all if the source has none of the rows
- * yet and no target has partitions; the one part of a target then has an id for each. Confined to
- * one thread, and valid while the block is observed.
+ * <p>A view runs once for a block that is new to its source, and each part of a target gets an id
+ * for each partition. A retry runs it for each partition. Where the targets cannot take so many
+ * ids, the {@link Division} decides: all attempts are divided if that stores the same rows, and
+ * otherwise the targets know only the whole block. Confined to one thread, and valid while the
+ * block is observed.
  */
 final class ViewInputs {
   /** Bounds the ids in one transaction of the coordinator. */
   private static final int MAX_KEYS = 256;
+
+  /** Each partition of a target has all keys, which take room in its window. */
+  private static final int MAX_KEYS_IN_PARTITIONS = 4;
+
+  /** Bounds the parts that a new block gives to one partition of a target. */
+  private static final int MAX_RUNS = 16;
 
   private static final List<Optional<String>> WHOLE = List.of(Optional.empty());
 
@@ -41,9 +50,31 @@ final class ViewInputs {
   private final FeedingInsert source;
   private final TableDefinition table;
   private final GatheredBlock block;
-  private final boolean isFed;
-  private final boolean sharesToken;
+  private final Feeding feeding;
   private Optional<EarlierAttempts> earlier = Optional.empty();
+
+  /** How the source has got its rows. */
+  enum Feeding {
+    /** Through no table that deduplicates, so its ids are known before the commit. */
+    DIRECT,
+    /** From a view whose input is never divided. */
+    UNDIVIDED,
+    /** From a view over several new partitions at once. */
+    JOINED,
+    /** From a view over one of several partitions. Inserts with other rows have the same token. */
+    DIVIDED;
+
+    /** That of the target of a view. */
+    Feeding next(Input input, boolean deduplicates) {
+      if (input.rows().isPresent()) {
+        return DIVIDED;
+      }
+      if (input.partitions().size() > 1) {
+        return JOINED;
+      }
+      return this == DIRECT && deduplicates ? UNDIVIDED : this;
+    }
+  }
 
   /**
    * The rows of one run.
@@ -66,21 +97,11 @@ final class ViewInputs {
     }
   }
 
-  /**
-   * @param isFed whether the source is the target of a view
-   * @param sharesToken whether inserts with other rows have the token of the source
-   */
-  ViewInputs(
-      FeedingInsert source,
-      TableDefinition table,
-      GatheredBlock block,
-      boolean isFed,
-      boolean sharesToken) {
-    this.sharesToken = sharesToken;
+  ViewInputs(FeedingInsert source, TableDefinition table, GatheredBlock block, Feeding feeding) {
     this.source = source;
     this.table = table;
     this.block = block;
-    this.isFed = isFed;
+    this.feeding = feeding;
   }
 
   /** The inputs of a view. */
@@ -96,7 +117,11 @@ final class ViewInputs {
     boolean leaves = reached.stream().anyMatch(one -> one.storage() instanceof DistributedTable);
     // A shard gets one token and no keys, so the token must tell the rows apart.
     boolean byIdentity = leaves && source.token().isEmpty() && !keepsFormerToken();
-    if (byIdentity && origin().parts().stream().anyMatch(part -> part.sorted().isPresent())) {
+    Map<String, int[]> partitions = origin().partitions();
+    Division division = partitions.size() <= 1 ? Division.SAME : Division.of(view, reorders());
+    if (byIdentity
+        && origin().parts().stream().anyMatch(part -> part.sorted().isPresent())
+        && mayAlwaysDivide(division, reached)) {
       return bySortedRows();
     }
     String token =
@@ -105,20 +130,32 @@ final class ViewInputs {
                 : "hash-" + origin().identity().former().numberHex())
             + ":block-"
             + block.number();
-    Map<String, int[]> partitions = origin().partitions();
+
     if (partitions.size() <= 1 || origin().parts().stream().anyMatch(InsertIds::isRedivided)) {
       return List.of(input(Optional.empty(), WHOLE, token));
     }
-    if (leaves || (!sharesToken && source.besideEarlierRelease())) {
-      return List.of(input(Optional.empty(), List.of(), token));
+    List<Input> whole = List.of(input(Optional.empty(), List.of(), token));
+    List<Input> joined =
+        List.of(
+            input(
+                Optional.empty(), partitions.keySet().stream().map(Optional::of).toList(), token));
+    if (leaves) {
+      return whole;
     }
-    if (!isFed
-        && partitions.size() <= MAX_KEYS
-        && partitions.size() == origin().parts().size()
-        && reached.stream().allMatch(ViewInputs::takesSeveralKeys)
-        && !earlier().mayHaveRows()) {
-      return List.of(
-          input(Optional.empty(), partitions.keySet().stream().map(Optional::of).toList(), token));
+    if (feeding == Feeding.JOINED) {
+      return joined;
+    }
+    if (feeding != Feeding.DIVIDED) {
+      if (source.besideEarlierRelease()) {
+        return whole;
+      }
+      if (mayJoin(division, view.routes(), reached)) {
+        if (!earlier().mayHaveRows()) {
+          return joined;
+        }
+      } else if (!mayAlwaysDivide(division, reached)) {
+        return whole;
+      }
     }
     List<Input> inputs = new ArrayList<>();
     for (Map.Entry<String, int[]> partition : partitions.entrySet()) {
@@ -177,10 +214,72 @@ final class ViewInputs {
             && parts.deduplicationWindow() > 0);
   }
 
-  private static boolean takesSeveralKeys(TableVersion table) {
-    return table.target().isPresent()
-        || table.storage() instanceof NullStorage
-        || (table.present().isPresent() && table.definition().partitionKey().isEmpty());
+  /** Whether the partitions of the block may be mixed. A token stands for rows in any order. */
+  private boolean reorders() {
+    if (source.token().isPresent()) {
+      return true;
+    }
+    int next = 0;
+    for (int[] rows : origin().partitions().values()) {
+      next += rows.length;
+      if (rows[rows.length - 1] != next - 1) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether a new block can have one run although its retry has several. */
+  private boolean mayJoin(Division division, Routes routes, List<TableVersion> reached)
+      throws IOException {
+    int keys = origin().partitions().size();
+    long partitioned = reached.stream().filter(ViewInputs::isPartitioned).count();
+    return feeding == Feeding.DIRECT
+        && division != Division.DIFFERENT
+        && (partitioned == 0
+            ? keys <= MAX_KEYS
+            : partitioned == 1 && keys <= MAX_KEYS_IN_PARTITIONS && division != Division.SAME)
+        && keys == origin().parts().size()
+        && reached.stream()
+            .allMatch(
+                one ->
+                    takesSeveralKeys(routes, one)
+                        && remembers(one, partitioned == 0 ? keys : keys * keys))
+        && earlier().isCertain();
+  }
+
+  private boolean mayAlwaysDivide(Division division, List<TableVersion> reached) {
+    int runs = origin().partitions().size();
+    return division.compareTo(Division.SAME_WHEN_MERGED) <= 0
+        && reached.stream()
+            .allMatch(
+                one ->
+                    remembers(one, runs)
+                        && (runs <= MAX_RUNS
+                            || storesNothing(one)
+                            || one.definition().partitionKey().equals(table.partitionKey())));
+  }
+
+  private static boolean remembers(TableVersion table, int ids) {
+    return !(table.storage() instanceof InsertPipeline.Target parts)
+        || parts.deduplicationWindow() == 0
+        || parts.deduplicationWindow() >= ids;
+  }
+
+  private static boolean isPartitioned(TableVersion table) {
+    return table.present().isPresent() && !table.definition().partitionKey().isEmpty();
+  }
+
+  private static boolean storesNothing(TableVersion table) {
+    return table.target().isPresent() || table.storage() instanceof NullStorage;
+  }
+
+  /** Sums of zero leave no part by which further views could know a retry. */
+  private static boolean takesSeveralKeys(Routes routes, TableVersion table) {
+    return storesNothing(table)
+        || (table.present().isPresent()
+            && (table.definition().kind() != MergingKind.SUMMING
+                || routes.viewsOf(table).isEmpty()));
   }
 
   private Input input(Optional<int[]> rows, List<Optional<String>> partitions, String token)

@@ -1,0 +1,181 @@
+package io.coppice.query.insert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import io.coppice.replicated.exchange.InProcessTransport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A view stores the same rows whether or not its source deduplicates partition by partition. */
+class ViewsOfPartitionsTest {
+  private static final String COLUMNS = " (p Int64, k Int64, v Int64, s Int8 DEFAULT 1) ENGINE = ";
+  private static final List<String> QUERIES =
+      List.of(
+          "* FROM t",
+          "* FROM t ORDER BY v DESC",
+          "k, sum(v) AS v FROM t GROUP BY k",
+          "k, max(v) AS v FROM t GROUP BY k",
+          "k, count() + 1 AS v FROM t GROUP BY k",
+          "count() AS k FROM t",
+          "k FROM t GROUP BY k HAVING count() < 3",
+          "DISTINCT k FROM t",
+          "* FROM t ORDER BY v LIMIT 1",
+          "* FROM t ORDER BY v LIMIT 1 BY k",
+          "k, row_number() OVER (ORDER BY t.v) AS v FROM t",
+          "k, rowNumberInBlock() AS v FROM t",
+          "* FROM t WHERE v IN (SELECT max(v) FROM t)",
+          "n AS k, v FROM t RIGHT JOIN (SELECT toInt64(7) AS n) r ON k = n",
+          "k FROM t ANY INNER JOIN (SELECT toInt64(1) AS n) r ON k = n",
+          "0 AS k, if(v = 1, 1, -1) AS s FROM t WHERE v IN (1, 3)");
+
+  @TempDir Path directory;
+  private Engine engine;
+  private Session session;
+
+  @BeforeEach
+  void open() {
+    engine =
+        Engine.open(
+            EngineConfig.at(directory)
+                .withDurability(Durability.FAST)
+                .withReplication(
+                    ReplicationConfig.of(new SimKeeper(TimeSource.system()).connect())
+                        .withTransport(new InProcessTransport())));
+    session = new Session(engine);
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private void run(String... statements) throws IOException {
+    for (String statement : statements) {
+      session.execute(statement).close();
+    }
+  }
+
+  private String value(String query) throws IOException {
+    return Texts.tsv(session, engine.allocator(), query);
+  }
+
+  private void insert(String table, int rows, int partitions) throws IOException {
+    run(
+        "INSERT INTO "
+            + table
+            + " (v, p, k) SELECT number, number % "
+            + partitions
+            + ", number % 2 FROM numbers("
+            + rows
+            + ") ORDER BY ALL");
+  }
+
+  private void createSource() throws IOException {
+    run("CREATE TABLE t" + COLUMNS + "ReplicatedMergeTree('/t', 'r') PARTITION BY p ORDER BY v");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "MergeTree ORDER BY k, 3, t", "MergeTree PARTITION BY k ORDER BY k, 3, t",
+        "MergeTree PARTITION BY k ORDER BY k, 5, t",
+    "MergeTree ORDER BY k, 3, front", "ReplacingMergeTree PARTITION BY k ORDER BY k, 3, t",
+        "ReplacingMergeTree PARTITION BY k ORDER BY k, 5, t",
+    "SummingMergeTree(v) PARTITION BY k ORDER BY k, 5, t",
+        "CollapsingMergeTree(s) ORDER BY k, 3, t", "Memory, 3, t"
+  })
+  void aFirstInsertIsOneBlockAndItsRetryAddsNothing(String target, int partitions, String entry)
+      throws IOException {
+    List<List<String>> stored = new ArrayList<>();
+    for (boolean deduplicates : List.of(false, true)) {
+      run("CREATE DATABASE db_" + deduplicates, "USE db_" + deduplicates);
+      if (deduplicates) {
+        createSource();
+      } else {
+        run("CREATE TABLE t" + COLUMNS + "Null");
+      }
+      run(
+          "CREATE TABLE front" + COLUMNS + "Null",
+          "CREATE MATERIALIZED VIEW entry TO t AS SELECT * FROM front");
+      for (int i = 0; i < QUERIES.size(); i++) {
+        run(
+            "CREATE TABLE t" + i + COLUMNS + target,
+            "CREATE MATERIALIZED VIEW v" + i + " TO t" + i + " AS SELECT " + QUERIES.get(i));
+      }
+      for (int attempt = 0; attempt < (deduplicates ? 2 : 1); attempt++) {
+        insert(entry, 16, partitions);
+        List<String> rows = new ArrayList<>();
+        for (int i = 0; i < QUERIES.size(); i++) {
+          rows.add(
+              QUERIES.get(i)
+                  + value(
+                      "SELECT arraySort(groupArray((k, v, s))) FROM t"
+                          + i
+                          + (target.startsWith("Summing") ? " FINAL" : "")));
+        }
+        stored.add(rows);
+      }
+    }
+    assertThat(stored.get(1)).as("first").containsExactlyElementsOf(stored.get(0));
+    assertThat(stored.get(2)).as("retried").containsExactlyElementsOf(stored.get(0));
+  }
+
+  @Test
+  void aHundredPartitionsGiveOnePartToEachPartitionOfATarget() throws IOException {
+    createSource();
+    List<String> targets =
+        List.of(
+            "ORDER BY k",
+            "PARTITION BY k ORDER BY k",
+            "ORDER BY k SETTINGS non_replicated_deduplication_window = 10");
+    for (int i = 0; i < targets.size(); i++) {
+      run(
+          "CREATE TABLE t" + i + COLUMNS + "MergeTree " + targets.get(i),
+          "SYSTEM STOP MERGES t" + i,
+          "CREATE MATERIALIZED VIEW v" + i + " TO t" + i + " AS SELECT * FROM t");
+    }
+    insert("t", 100, 100);
+    insert("t", 100, 100);
+    for (int i = 0; i < targets.size(); i++) {
+      assertThat(value("SELECT count(), uniqExact(_part) - uniqExact(_partition_id) FROM t" + i))
+          .as(targets.get(i))
+          .isEqualTo("100\t0");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "MergeTree PARTITION BY k",
+        "ReplicatedSummingMergeTree('/u', 'r') PARTITION BY k",
+        "ReplicatedMergeTree('/u', 'r') PARTITION BY r"
+      })
+  void groupsFollowOverlappingInserts(String target) throws IOException {
+    createSource();
+    run(
+        "CREATE TABLE u (k Int64, v Int64, r UInt8 DEFAULT rand() % 2) ENGINE = "
+            + target
+            + " ORDER BY k",
+        "CREATE MATERIALIZED VIEW counting TO u AS SELECT k, count() AS v FROM t GROUP BY k");
+    for (int rows : List.of(3, 2, 1, 4, 3, 4)) {
+      insert("t", rows, 4);
+    }
+    assertThat(value("SELECT sum(v) FROM u")).isEqualTo("4");
+  }
+}
