@@ -52,6 +52,7 @@ record Options(Map<String, String> values) {
           "replica",
           "quorum",
           "quorumTimeoutMillis",
+          "ignoreViews",
           "loadId");
 
   private static final List<String> ALL =

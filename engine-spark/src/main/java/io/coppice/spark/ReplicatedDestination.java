@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.PartImport;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.server.BulkLoad;
 import io.coppice.server.ReplicaLinks;
 import io.coppice.server.ServerConfig;
@@ -36,7 +37,9 @@ record ReplicatedDestination(Options options, Overwrite overwrite) implements De
             options.text("replica").orElse("spark"),
             options.text("create").map(Parser::createTable),
             (int) options.number("quorum", 1, Short.MAX_VALUE, 1),
-            Map.of());
+            options.flag("ignoreViews", false)
+                ? Map.of(InsertKeys.MATERIALIZED_VIEWS_IGNORE_ERRORS.name(), "1")
+                : Map.of());
     Duration timeout =
         Duration.ofMillis(
             options.number("quorumTimeoutMillis", 1, Integer.MAX_VALUE, QUORUM_TIMEOUT_MILLIS));

@@ -8,9 +8,11 @@ import io.coppice.engine.Engine;
 import io.coppice.server.CoppiceServer;
 import io.coppice.server.ServerConfig;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.apache.spark.sql.DataFrameWriter;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.streaming.Trigger;
@@ -105,6 +107,33 @@ class SparkStreamTest {
               Sql.run(
                   engine, "SELECT count() FROM system.zookeeper WHERE path = '/t/coppice_loads'"))
           .containsExactly("0");
+      Sql.run(engine, "CREATE MATERIALIZED VIEW v ENGINE = Memory AS SELECT id FROM t");
+      Sparks.await(
+          "the replica tells of its view",
+          () -> {
+            try {
+              return !Sql.run(
+                      engine,
+                      "SELECT name FROM system.zookeeper WHERE path = '/t/replicas/r1' AND value LIKE '%views: fed%'")
+                  .isEmpty();
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+      DataFrameWriter<Row> writer =
+          input()
+              .sparkSession()
+              .range(1)
+              .toDF()
+              .write()
+              .format("coppice")
+              .option("zookeeper", "127.0.0.1:" + zookeeper.port())
+              .option("tablePath", "/t")
+              .option("staging", directory.resolve("staging").toString())
+              .mode("append");
+      assertThatThrownBy(writer::save).hasStackTraceContaining("would not get the rows");
+      writer.option("ignoreViews", true).save();
+      assertThat(Sql.run(engine, "SELECT count() FROM t")).containsExactly("9");
     }
   }
 }

@@ -439,14 +439,19 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     List<PartIds> all = new ArrayList<>();
     for (PartIdentity part : parts) {
       Optional<String> former = token.map(text -> text + origin(part.partition()));
+      // The former token depends on the partition, which a retry may change.
+      List<String> keys =
+          sourceKeys().isEmpty() && !sourceHolders.isEmpty() && part.block().moves()
+              ? List.of(token.orElseThrow() + sourceHolders)
+              : sourceKeys();
       PartIds own =
-          sourceKeys().isEmpty()
+          keys.isEmpty()
               ? ids.next(part, former)
               : ids.ofTokens(
                   part,
                   isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
                   former.orElseThrow(),
-                  sourceKeys());
+                  keys);
       all.add(
           sourceHolders.isEmpty()
               ? own

@@ -112,7 +112,7 @@ public final class ChangeKeys {
               "coppice_allow_row_loss",
               false,
               "A replica or a spool is dropped at once, even if it has the last copy of rows. A partition is"
-                  + " copied from a replica that lacks some of its rows.")
+                  + " copied from a replica that lacks some of its rows. POPULATE and CREATE OR REPLACE from other servers ignore running inserts.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> COPPICE_ALLOW_VALUE_LOSS =
@@ -122,6 +122,12 @@ public final class ChangeKeys {
               "MODIFY COLUMN and ATTACH convert stored values even if they wrap, lose digits or become NULL.")
           .with(SettingKey.Trait.OWN);
 
+  public static final SettingKey<Boolean> COPPICE_ALLOW_FILL_ON_EACH_REPLICA =
+      KEYS.flag(
+              "coppice_allow_fill_on_each_replica",
+              false,
+              "AS SELECT and POPULATE run ON CLUSTER even if each replica of the new table adds the rows.")
+          .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE =
       KEYS.flag(
           "allow_replace_partition_from_empty_source",

@@ -12,7 +12,9 @@ import io.coppice.distributed.ddl.HostId;
 import io.coppice.distributed.ddl.HostResult;
 import io.coppice.distributed.ddl.LossPermissions;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.QueryKeys;
@@ -24,6 +26,8 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TableName;
@@ -265,8 +269,12 @@ final class ClusterStatements {
     Optional<Definition> engine =
         create.engine().filter(one -> one.name().startsWith("Replicated"));
     boolean empty =
-        create.source().orElse(null) instanceof CreateTable.Source.Rows rows && rows.empty();
-    if (engine.isEmpty() || empty || !DdlStatements.writesRows(create, Map.of())) {
+        create.source().orElse(null) instanceof CreateTable.Source.Rows rows
+            && (rows.empty() || hasNoRows(rows.body()));
+    if (engine.isEmpty()
+        || empty
+        || ChangeKeys.COPPICE_ALLOW_FILL_ON_EACH_REPLICA.in(context.settings())
+        || !DdlStatements.writesRows(create, Map.of())) {
       return;
     }
     if (create.ifNotExists()
@@ -284,8 +292,20 @@ final class ClusterStatements {
         || (onePath && cluster.shards().size() > 1)) {
       throw new EngineException(
           ErrorCode.SUPPORT_IS_DISABLED,
-          "AS SELECT and POPULATE are not supported for a replicated table ON CLUSTER, because each replica would add the rows; create it empty, then INSERT SELECT");
+          "AS SELECT and POPULATE are not supported for a replicated table ON CLUSTER, because each replica would add the rows; create it empty and use INSERT SELECT, or set coppice_allow_fill_on_each_replica = 1");
     }
+  }
+
+  /** Whether a query is one of the usual ways to copy only the columns. */
+  private static boolean hasNoRows(Query.Body query) {
+    return query instanceof Select select
+        && (select.limit().filter(limit -> limit.text().equals("0")).isPresent()
+            || (select.items().stream().allMatch(item -> item instanceof Expression.Asterisk)
+                && select.orderBy().isEmpty()
+                && select
+                    .where()
+                    .filter(where -> where.text().matches("0|false|1 = [02]|0 = 1"))
+                    .isPresent()));
   }
 
   /** A Replicated database whose path has its UUID must get that of its replicas on a new host. */

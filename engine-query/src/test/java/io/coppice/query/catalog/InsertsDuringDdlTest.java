@@ -725,4 +725,17 @@ class InsertsDuringDdlTest {
     assertThat(a.tsv("SELECT (SELECT sum(k) FROM `old log`), (SELECT sum(k) FROM log)"))
         .isEqualTo("1\t4");
   }
+
+  @Test
+  void aCreateCanBeToldToIgnoreRunningInserts() throws IOException {
+    a.run("INSERT INTO t VALUES (1)", "SET coppice_allow_row_loss = 1");
+    try (StorageInsert running =
+        a.engine.route(TableName.of("default", "t")).begin(InsertSettings.DEFAULT)) {
+      running.withoutDeduplication();
+      a.run(
+          "CREATE MATERIALIZED VIEW v ENGINE = Memory POPULATE AS SELECT k FROM t",
+          "CREATE OR REPLACE TABLE t ENGINE = MergeTree ORDER BY k AS SELECT k FROM cluster(c, default.t)");
+    }
+    assertThat(a.tsv("SELECT sum(k) FROM v")).isEqualTo("1");
+  }
 }

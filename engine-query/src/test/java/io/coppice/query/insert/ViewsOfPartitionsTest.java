@@ -93,12 +93,16 @@ class ViewsOfPartitionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "MergeTree ORDER BY k, 3, t", "MergeTree PARTITION BY k ORDER BY k, 3, t",
-        "MergeTree PARTITION BY k ORDER BY k, 5, t",
-    "MergeTree ORDER BY k, 3, front", "ReplacingMergeTree PARTITION BY k ORDER BY k, 3, t",
-        "ReplacingMergeTree PARTITION BY k ORDER BY k, 5, t",
+    "MergeTree ORDER BY k, 3, t",
+    "MergeTree PARTITION BY k ORDER BY k, 3, t",
+    "MergeTree PARTITION BY k ORDER BY k, 5, t",
+    "MergeTree ORDER BY k, 3, front",
+    "ReplacingMergeTree PARTITION BY k ORDER BY k, 3, t",
+    "ReplacingMergeTree PARTITION BY k ORDER BY k, 5, t",
     "SummingMergeTree(v) PARTITION BY k ORDER BY k, 5, t",
-        "CollapsingMergeTree(s) ORDER BY k, 3, t", "Memory, 3, t"
+    "CollapsingMergeTree(s) ORDER BY k, 3, t",
+    "Memory, 3, t",
+    "MergeTree PARTITION BY r ORDER BY k, 3, t"
   })
   void aFirstInsertIsOneBlockAndItsRetryAddsNothing(String target, int partitions, String entry)
       throws IOException {
@@ -115,7 +119,7 @@ class ViewsOfPartitionsTest {
           "CREATE MATERIALIZED VIEW entry TO t AS SELECT * FROM front");
       for (int i = 0; i < QUERIES.size(); i++) {
         run(
-            "CREATE TABLE t" + i + COLUMNS + target,
+            "CREATE TABLE t" + i + COLUMNS.replace(")", ", r UInt8 DEFAULT rand() % 3)") + target,
             "CREATE MATERIALIZED VIEW v" + i + " TO t" + i + " AS SELECT " + QUERIES.get(i));
       }
       for (int attempt = 0; attempt < (deduplicates ? 2 : 1); attempt++) {

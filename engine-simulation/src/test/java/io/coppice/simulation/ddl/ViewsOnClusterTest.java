@@ -56,6 +56,13 @@ class ViewsOnClusterTest {
             .hasMessageContaining("each replica would add the rows");
       }
       assertThat(grid.b.sql("SHOW TABLES")).containsExactly("t");
+      grid.sql(
+          grid.a,
+          "CREATE TABLE u" + replicated.replace("/t/", "/u/") + "AS SELECT k FROM t LIMIT 0",
+          "CREATE TABLE v" + replicated.replace("/t/", "/v/") + "AS SELECT * FROM t WHERE 1=0",
+          "SET coppice_allow_fill_on_each_replica = 1",
+          "CREATE TABLE w" + replicated.replace("/t/", "/w/") + "AS SELECT k FROM t");
+      assertThat(grid.b.sql("SHOW TABLES")).containsExactly("t", "u", "v", "w");
     }
   }
 }

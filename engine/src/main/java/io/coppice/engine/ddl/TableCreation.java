@@ -20,6 +20,7 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
@@ -136,7 +137,11 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
             .filter(old -> registry.routes().reads(rows.sources(), old.name()::equals))
             .isPresent();
     Optional<ManagedStorage> read =
-        replaced(complete).filter(old -> readsReplaced || asksServers(rows));
+        replaced(complete)
+            .filter(
+                old ->
+                    readsReplaced
+                        || (asksServers(rows) && !ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(allowing)));
     if (read.isEmpty()) {
       return staged(complete, allowing, rows, check, false);
     }
@@ -250,7 +255,8 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
     List<ManagedStorage> made = new ArrayList<>();
     try (Closeable discarding = () -> discard(made)) {
       registry.newTables().stage(entries.get(), made);
-      Optional<InsertResult> result = fill(create, made, rows);
+      Optional<InsertResult> result =
+          fill(create, made, rows, ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(allowing));
       Optional<ManagedStorage> old = replaced(create);
       if (old.isPresent()) {
         for (ManagedStorage table : made) {
@@ -274,7 +280,8 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
   }
 
   /** Writes the first rows; empty if the new table is a replica that gets them from others. */
-  private Optional<InsertResult> fill(CreateTable create, List<ManagedStorage> made, FirstRows rows)
+  private Optional<InsertResult> fill(
+      CreateTable create, List<ManagedStorage> made, FirstRows rows, boolean allowsLoss)
       throws IOException {
     if (create.ifNotExists()
         && made.get(0) instanceof ReplicatedStorage replica
@@ -286,12 +293,13 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
           Tables.inDefault(create.name()).text());
       return Optional.empty();
     }
-    openAndFeed(create, made, rows);
+    openAndFeed(create, made, rows, allowsLoss);
     return Optional.of(rows.insert(registry.route(made.get(0))));
   }
 
   /** Each insert into the source of a view is either in its first rows or feeds it. */
-  private void openAndFeed(CreateTable create, List<ManagedStorage> made, FirstRows rows)
+  private void openAndFeed(
+      CreateTable create, List<ManagedStorage> made, FirstRows rows, boolean allowsLoss)
       throws IOException {
     Routes before = registry.routes();
     Optional<TableVersion> source =
@@ -300,7 +308,7 @@ public record TableCreation(TableRegistry registry, WaitingRows waiting) {
             .map(before::storing)
             .filter(
                 table -> table.present().isPresent() || table.storage() instanceof MemoryStorage);
-    if (source.isEmpty()) {
+    if (source.isEmpty() || allowsLoss) {
       rows.open();
       registry.newTables().feed(made);
       return;

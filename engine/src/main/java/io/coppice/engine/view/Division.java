@@ -51,7 +51,7 @@ enum Division {
 
   private static Division ofView(Routes routes, TableVersion view, Rows rows, Set<TableName> path) {
     Query.Body query = view.view().orElseThrow().query();
-    QueryShape shape = QueryShape.of(query);
+    ViewShape shape = ViewShape.of(query);
     if (shape.needsBlock || (shape.filters && !rows.results().isEmpty())) {
       return DIFFERENT;
     }

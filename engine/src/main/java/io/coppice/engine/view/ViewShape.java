@@ -3,6 +3,8 @@ package io.coppice.engine.view;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -15,9 +17,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Finds how the query of a view combines the rows of a block. In doubt it needs all at once. */
-final class QueryShape extends QueryRewriter {
+final class ViewShape extends QueryRewriter {
   private static final Set<String> LIMITING =
-      Set.of("limit", "offset", "join_default_strictness", "max_rows_to_group_by");
+      Set.of(
+          QueryKeys.LIMIT.name(),
+          QueryKeys.OFFSET.name(),
+          QueryKeys.JOIN_DEFAULT_STRICTNESS.name(),
+          LimitKeys.MAX_ROWS_TO_GROUP_BY.name());
 
   private final Set<String> tables = new HashSet<>();
 
@@ -31,10 +37,10 @@ final class QueryShape extends QueryRewriter {
   boolean filters;
   boolean sorts;
 
-  private QueryShape() {}
+  private ViewShape() {}
 
-  static QueryShape of(Query.Body query) {
-    QueryShape shape = new QueryShape();
+  static ViewShape of(Query.Body query) {
+    ViewShape shape = new ViewShape();
     shape.query(query, NameScope.of(source -> Optional.empty()));
     return shape;
   }
@@ -62,7 +68,7 @@ final class QueryShape extends QueryRewriter {
             || select.limitBy().isPresent()
             || select.subtotals().isPresent()
             || select.orderBy().stream().anyMatch(element -> element.fill().isPresent())
-            || !select.joins().stream().allMatch(QueryShape::isByRow)
+            || !select.joins().stream().allMatch(ViewShape::isByRow)
             || !Collections.disjoint(select.settings().keySet(), LIMITING);
     groups |=
         select.distinct()
