@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.batch.BlockwiseInsert;
 import io.coppice.engine.distributed.DistributedStorage;
+import io.coppice.engine.insert.CheckedDefaults;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.producer.ProducerInsert;
 import io.coppice.engine.view.ManagedStorage;
@@ -14,6 +15,7 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewFeed;
 import io.coppice.expression.compile.InsertingUser;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
@@ -21,6 +23,7 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -54,6 +57,13 @@ public final class InsertRoute {
     TableVersion there = other.of(version.storage());
     return there.entry().equals(version.entry())
         && there.definition().columns().equals(definition().columns());
+  }
+
+  /** As {@link #definition}, with the defaults as an insert with these settings computes them. */
+  public TableDefinition definition(Map<String, Literal> settings) {
+    return Replication.of(version.entry().create())
+        ? CheckedDefaults.of(definition(), settings)
+        : definition();
   }
 
   /** The columns that the rows must have. */

@@ -2,12 +2,14 @@ package io.coppice.engine;
 
 import io.coppice.base.check.Internal;
 import io.coppice.expression.compile.InsertingUser;
+import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
 import io.coppice.replicated.insert.ReplicatedInsert;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -40,7 +42,14 @@ public record InsertSettings(
     Map<String, Literal> conversions) {
   /** Keeps only the settings that can change a value, so that equal inserts share parts. */
   public InsertSettings {
+    boolean former = TypeKeys.COPPICE_FUNCTION_RULES.in(conversions).equals(CorrectedCalls.FORMER);
     conversions = TypeKeys.changingValues(conversions);
+    if (former) {
+      Map<String, Literal> more = new HashMap<>(conversions);
+      more.put(
+          TypeKeys.COPPICE_FUNCTION_RULES.name(), new Literal.StringLiteral(CorrectedCalls.FORMER));
+      conversions = Map.copyOf(more);
+    }
   }
 
   /** Settings that convert values as a new session does. */

@@ -105,7 +105,7 @@ public final class Inserts {
       all = Optional.of(new SequenceInputStream(new ByteArrayInputStream(head), in));
     }
     try (StorageInsert into = begin(table, columns, true)) {
-      read(insert, all, table.definition(), columns, into::add);
+      read(insert, all, table.definition(context.settings()), columns, into::add);
       return into.finish();
     }
   }
@@ -138,7 +138,7 @@ public final class Inserts {
       throws IOException {
     try (ReceivedBlocks blocks =
         new ReceivedBlocks(context, from, columns, table.definition().columns())) {
-      blocks.withDefaultsOf(table.definition());
+      blocks.withDefaultsOf(table.definition(context.settings()));
       QueuedInsert queued = new QueuedInsert(context);
       if (queues(insert, table) && blocks.endWithin(queued.maxBytes())) {
         return queued.insert(
@@ -304,7 +304,7 @@ public final class Inserts {
       if (rows.columns().size() != columns.size()) {
         throw mismatch(table.table().name().text(), rows.columns().size(), columns.size());
       }
-      rows = InsertedRows.of(context, planner, rows, named, table.definition());
+      rows = InsertedRows.of(context, planner, rows, named, table.definition(context.settings()));
       rows.markAsOutput();
       try (StorageInsert into =
           begin(

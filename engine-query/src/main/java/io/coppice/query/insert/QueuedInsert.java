@@ -142,7 +142,7 @@ public final class QueuedInsert {
             format,
             new ByteArrayInputStream(data),
             Inserts.DATA,
-            table.definition(),
+            table.definition(context.settings()),
             ReaderRows.options(context, names),
             context.engine().allocator())) {
       for (Optional<VectorSchemaRoot> next = reader.next();

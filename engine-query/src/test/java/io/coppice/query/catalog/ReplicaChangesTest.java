@@ -63,4 +63,23 @@ class ReplicaChangesTest {
       }
     }
   }
+
+  @Test
+  void theDefaultOfAReplicaStoresNoWrappedSeconds() throws IOException {
+    try (TestReplica a = open("a", REPLICATED)) {
+      a.run(
+          "ALTER TABLE t ADD COLUMN at DateTime64(3), ADD COLUMN s UInt32 DEFAULT toUnixTimestamp(at)",
+          "INSERT INTO t (at) VALUES ('1970-01-01 00:01:00')");
+      for (String form :
+          List.of(
+              "(at) %s VALUES (%s)",
+              "(at, s) %s VALUES (%s, NULL)", "(at, s) %s SELECT %s, NULL")) {
+        String time = "'1969-07-20 20:17:00'";
+        a.refuses(ErrorCode.DECIMAL_OVERFLOW, "INSERT INTO t " + form.formatted("", time));
+        a.run(
+            "INSERT INTO t " + form.formatted("SETTINGS coppice_function_rules = 'former'", time));
+      }
+      assertThat(a.tsv("SELECT min(s), max(s) FROM t")).isEqualTo("60\t4280784316");
+    }
+  }
 }

@@ -6,6 +6,7 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
 import io.coppice.engine.InsertSettings;
+import io.coppice.engine.Replication;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.catalog.TableEntry;
@@ -182,7 +183,12 @@ public final class InsertPipeline {
       Surroundings surroundings) {
     PartBuilder builder =
         PartBuilder.open(
-                table.hooks().forWriting(now),
+                table
+                    .hooks()
+                    .forWriting(
+                        Replication.of(table.entry().create())
+                            ? CheckedDefaults.of(now, settings.conversions())
+                            : now),
                 table.directory().within(temporary),
                 settings.with(surroundings),
                 table.allocator())

@@ -1,0 +1,59 @@
+package io.coppice.engine.insert;
+
+import io.coppice.expression.setting.CorrectedCalls;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.TypeKeys;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Lets an insert into a replicated table fail where {@code toUnixTimestamp} would wrap in a
+ * default. A plain table stores that check, but a replica's definition must equal those of
+ * ClickHouse and of earlier releases. Stateless.
+ */
+public final class CheckedDefaults {
+  private CheckedDefaults() {}
+
+  /** The definition by which an insert computes a replica's defaults. */
+  public static TableDefinition of(TableDefinition table, Map<String, Literal> settings) {
+    if (table.columns().stream().noneMatch(CheckedDefaults::needsCheck)
+        || TypeKeys.COPPICE_FUNCTION_RULES.in(settings).equals(CorrectedCalls.FORMER)) {
+      return table;
+    }
+    CorrectedCalls calls =
+        CorrectedCalls.over(
+            table.columns().stream()
+                .collect(Collectors.toMap(ColumnDefinition::name, ColumnDefinition::type)));
+    return table.with(
+        table.columns().stream()
+            .map(
+                one ->
+                    needsCheck(one)
+                        ? new ColumnDefinition(
+                            one.name(),
+                            one.type(),
+                            one.codec(),
+                            one.defaultKind(),
+                            one.expression()
+                                .map(value -> calls.all(value, CheckedDefaults::givesSeconds)))
+                        : one)
+            .toList(),
+        table.indexes());
+  }
+
+  private static boolean needsCheck(ColumnDefinition column) {
+    return column.stored()
+        && column.expression().isPresent()
+        && ExpressionRewriter.any(column.expression().get(), CheckedDefaults::givesSeconds);
+  }
+
+  private static boolean givesSeconds(Expression part) {
+    return part instanceof Expression.FunctionCall call
+        && CorrectedCalls.concernsTime(call)
+        && !CorrectedCalls.castsToTime(call);
+  }
+}
