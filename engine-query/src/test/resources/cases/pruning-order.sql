@@ -56,3 +56,28 @@ INSERT INTO t VALUES (('1', 9)), (('1.00000000000000000001', 1));
 SELECT (SELECT count() FROM t WHERE x < (1.0, 5));
 -- expect:
 -- 1
+
+-- case text_beyond_the_type: a bound and its opposite both fail
+CREATE TABLE t (x Int8) ENGINE = MergeTree ORDER BY x SETTINGS index_granularity = 1;
+INSERT INTO t VALUES (1), (2), (2), (3);
+SELECT (SELECT count() FROM t WHERE NOT (x >= '300')),
+  (SELECT count() FROM t WHERE x NOT BETWEEN '2' AND '300' OR NOT (x < '300')),
+  (SELECT count() FROM t WHERE NOT ((x, x) < ('300', 1)));
+-- expect:
+-- 4	4	4
+
+-- case text_in_a_variable_tuple: the names are compared
+CREATE TABLE t (x Enum8('z' = 1, 'b' = 2, 'a' = 3)) ENGINE = MergeTree ORDER BY x SETTINGS index_granularity = 1;
+INSERT INTO t VALUES ('z'), ('b'), ('a');
+SELECT (SELECT count() FROM t WHERE (x, 1) < ('z', toInt8(x))),
+  (SELECT count() FROM t WHERE (x, x) != ('3', x));
+-- expect:
+-- 2	3
+
+-- case skipped_day: two days start at one time
+CREATE TABLE t (x Date) ENGINE = MergeTree ORDER BY toYYYYMMDD(x) SETTINGS index_granularity = 1;
+INSERT INTO t VALUES ('2011-12-29'), ('2011-12-30'), ('2011-12-30'), ('2011-12-31');
+SELECT (SELECT count() FROM t WHERE x = toDateTime('2011-12-31 00:00:00', 'Pacific/Apia')),
+  (SELECT count() FROM t WHERE x >= toDateTime('2011-12-31 00:00:00', 'Pacific/Apia'));
+-- expect:
+-- 3	3

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -180,6 +181,14 @@ public final class FilterCompiler {
         || ignoresZeroBytes(own, type)) {
       return true;
     }
+    if (type.contains(DataType::isDateOrDate32)
+        && own.contains(one -> one.isDateTime() || one.isDateTime64())
+        && !own.equals(type)) {
+      // A day that a zone has skipped starts when the next day does.
+      Expression dayBefore =
+          FunctionCall.of("minus", cast(constant, type), Literal.IntegerLiteral.of(1));
+      return type.isContainer() || holds(dayBefore, Comparison.EQUAL, constant);
+    }
     if (!own.contains(DataType::isFloat)) {
       return false;
     }
@@ -199,32 +208,79 @@ public final class FilterCompiler {
         && !constant.equals(type);
   }
 
-  /** Whether a comparison of a type's values with a constant follows the order of those values. */
-  public boolean followsOrder(DataType type, Expression constant) {
+  /**
+   * Whether a comparison with a constant is known to follow the order of a type's values. Only then
+   * do the ends of a range tell anything, and only then has a bound an opposite.
+   */
+  public boolean followsOrder(DataType given, Expression constant) {
+    DataType type = given.bare();
     DataType own = type(constant).orElse(type);
-    if (own.contains(DataType::isSemiStructured) || ignoresZeroBytes(own, type.bare())) {
+    if (own.contains(DataType::isSemiStructured)) {
       return false;
     }
-    if (own.isContainer() && reordersElements(own, type)) {
-      return false;
+    if (comparesExactly(type, own)) {
+      return true;
     }
-    if (own.isFixedString()) {
-      return type.bare().isFixedString();
+    if (own.isNumber()) {
+      return isStoredAsNumber(type);
     }
-    // An enum is ordered by its names beside a text that is none of its elements.
-    return own != PlainType.STRING
-        || !(isNumber(type.bare()) || type.bare().isEnum())
-        || converted(constant, type.bare()).value().isPresent();
+    if (own == PlainType.STRING) {
+      // Beside any other text an enum is ordered by name, and an integer has no order.
+      return converted(constant, type).value().isPresent();
+    }
+    return (type.isNumber() && isStoredAsNumber(own))
+        || (type.isDateOrInstant() && own.isDateOrInstant());
+  }
+
+  /** As {@link #followsOrder(DataType, Expression)}, for the type of an expression. */
+  public boolean followsOrder(Expression subject, Expression constant) {
+    return type(subject).filter(type -> followsOrder(type, constant)).isPresent();
   }
 
   /**
-   * Whether containers compare their enums by name, or round elements so that later ones decide.
+   * Whether values keep their order and stay distinct beside every constant of a type. The elements
+   * of containers need both, because later elements decide between equal ones.
    */
-  private static boolean reordersElements(DataType constant, DataType type) {
-    return !constant.equals(type.bare())
-        && (constant.contains(DataType::isFloat)
-            || (type.contains(DataType::isEnum)
-                && constant.contains(DataType::isStringOrFixedString)));
+  private static boolean comparesExactly(DataType type, DataType constant) {
+    if (type.equals(constant) || constant == PlainType.NOTHING) {
+      return true;
+    }
+    if (type.isContainer()) {
+      List<DataType> left = type.children();
+      List<DataType> right = constant.children();
+      return type.kind() == constant.kind()
+          && left.size() == right.size()
+          && IntStream.range(0, left.size())
+              .allMatch(i -> comparesExactly(left.get(i).bare(), right.get(i).bare()));
+    }
+    if (type.isNumber()) {
+      return constant.isIntegerOrBool() || (constant.isDecimal() && !type.isFloat());
+    }
+    if (constant == PlainType.STRING) {
+      return type.isDateOrInstant()
+          || type.isTimeOrTime64()
+          || type.isFixedString()
+          || isAddress(type)
+          || type == PlainType.UUID;
+    }
+    return (type.isDateOrDate32()
+            ? constant.isDateOrDate32()
+            : type.isDateOrInstant() && constant.isDateOrInstant())
+        || (type.isTimeOrTime64() && constant.isTimeOrTime64())
+        || (type.isFixedString() && constant.isFixedString())
+        || (isAddress(type) && isAddress(constant));
+  }
+
+  private static boolean isAddress(DataType type) {
+    return type == PlainType.IPV4 || type == PlainType.IPV6;
+  }
+
+  private static boolean isStoredAsNumber(DataType type) {
+    return type.isNumber()
+        || type.isEnum()
+        || type.isDateOrInstant()
+        || type.isTimeOrTime64()
+        || type == PlainType.IPV4;
   }
 
   /** CAST may miss the decimal that equals a float: it cuts 19.99 to 19.98. */

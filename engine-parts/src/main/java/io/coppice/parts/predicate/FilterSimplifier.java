@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -107,6 +108,9 @@ public final class FilterSimplifier {
     }
     if (!reflexive(constant)) {
       return TRUE;
+    }
+    if (given.comparison().isBound() && !compiler.followsOrder(subject, constant)) {
+      return not ? new Predicate.Not(given) : given;
     }
     if (not && given.comparison().isBound() && !(neverNaN(subject) && neverNaN(constant))) {
       return new Predicate.Not(given);
@@ -268,7 +272,7 @@ public final class FilterSimplifier {
     if (!comparison.isBound()) {
       return join(comparison == Comparison.EQUAL, binder.elementwise(tuples, comparison), false);
     }
-    if (not && !all.stream().allMatch(this::withoutNaN)) {
+    if (not && !(all.stream().allMatch(this::withoutNaN) && followsOrder(tuples))) {
       return new Predicate.Not(tuples);
     }
     // An element is in strict order, or it is equal and the later ones are in order.
@@ -280,6 +284,11 @@ public final class FilterSimplifier {
       rest = Predicate.or(List.of(strict.get(i), Predicate.and(List.of(equal.get(i), rest))));
     }
     return inward(rest, false);
+  }
+
+  private boolean followsOrder(CompareTuples tuples) {
+    return IntStream.range(0, tuples.left().size())
+        .allMatch(i -> compiler.followsOrder(tuples.left().get(i), tuples.right().get(i)));
   }
 
   private Predicate tupleIn(In in, List<Expression> members) {

@@ -182,7 +182,10 @@ final class Junctions {
     if (conditions(parts, subject)
         .flatMap(one -> one.constants().stream())
         .anyMatch(
-            constant -> compiler.mayEqualSeveral(constant, type) || inexactFloat(constant, type))) {
+            constant ->
+                !compiler.followsOrder(type, constant)
+                    || compiler.mayEqualSeveral(constant, type)
+                    || inexactFloat(constant, type))) {
       return parts;
     }
     List<Predicate> result = new ArrayList<>(parts);

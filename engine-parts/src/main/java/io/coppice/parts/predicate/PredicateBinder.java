@@ -103,13 +103,28 @@ public final class PredicateBinder {
           : compare(right, comparison.flipped(), left);
     }
     Optional<List<Expression>> elements = elementsBeside(left, right);
-    if (elements.isPresent()) {
+    if (elements.isPresent()
+        && !hidesConstantName(left, right)
+        && !hidesConstantName(right, left)) {
       return new Predicate.CompareTuples(
           comparison.call(left, right), left.children(), comparison, elements.get());
     }
     return compiler.isConstant(right)
         ? casts.narrowed(new Predicate.Compare(left, comparison, right))
         : new Predicate.CompareColumns(comparison.call(left, right), comparison);
+  }
+
+  /**
+   * Whether a tuple that is not constant may have a constant text beside an enum. There the text is
+   * compared by name, but on its own it would be compared by number.
+   */
+  private boolean hidesConstantName(Expression tuple, Expression other) {
+    return !compiler.isConstant(tuple)
+        && tuple.children().stream()
+            .filter(compiler::isConstant)
+            .flatMap(one -> compiler.type(one).stream())
+            .anyMatch(type -> type.contains(DataType::isStringOrFixedString))
+        && compiler.type(other).filter(type -> type.contains(DataType::isEnum)).isPresent();
   }
 
   /** The comparison of two expressions. */

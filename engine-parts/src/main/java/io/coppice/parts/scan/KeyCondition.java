@@ -271,7 +271,7 @@ final class KeyCondition {
 
   private BlockCondition<Bound> compare(Compare compare) {
     Expression side = compare.subject();
-    if (compiler.type(side).filter(t -> compiler.followsOrder(t, compare.constant())).isEmpty()) {
+    if (!compiler.followsOrder(side, compare.constant())) {
       return UNKNOWN;
     }
     List<BlockCondition<Bound>> all = new ArrayList<>();
