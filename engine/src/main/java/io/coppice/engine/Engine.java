@@ -14,6 +14,7 @@ import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.ddl.DatabaseStatements;
+import io.coppice.engine.ddl.Dependents;
 import io.coppice.engine.ddl.EngineAccess;
 import io.coppice.engine.ddl.Housekeeping;
 import io.coppice.engine.ddl.LeavingReplicas;
@@ -241,6 +242,12 @@ public final class Engine implements AutoCloseable {
   @Internal
   public EngineObjects objects() {
     return registry.objects();
+  }
+
+  /** What knows a table by its name. */
+  @Internal
+  public Dependents dependents() {
+    return registry.dependents();
   }
 
   /** Gives the tables as of one moment. */

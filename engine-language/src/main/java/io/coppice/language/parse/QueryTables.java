@@ -1,5 +1,6 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.check.Internal;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.setting.SettingType;
@@ -7,6 +8,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -158,6 +160,18 @@ public final class QueryTables {
         },
         name -> name.database().isPresent());
     return names;
+  }
+
+  /** The calls of all table functions. */
+  @Internal
+  public List<Expression.FunctionCall> functions() {
+    List<Expression.FunctionCall> calls = new ArrayList<>();
+    withTableFunctions(
+        call -> {
+          calls.add(call);
+          return call;
+        });
+    return calls;
   }
 
   /** The query with other names for {@link #all} tables. */

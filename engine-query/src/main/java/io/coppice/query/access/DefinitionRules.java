@@ -222,6 +222,7 @@ public final class DefinitionRules {
       access.requireReadsAll("ATTACH with a definition, or a given UUID,");
     }
     create.view().ifPresent(view -> queries.check(view, view.body()));
+    create.view().ifPresent(view -> queries.checkName(view, name));
     if (create.dictionary().isPresent()) {
       queries.requireNoSecurity();
     }
@@ -290,6 +291,24 @@ public final class DefinitionRules {
     access.requireWhole(
         path.size() == 2 ? path(TableName.of(path.get(0), path.get(1))) : path,
         "a table of engine " + engine.name());
+    // A view with parameters has no columns, and no engine can read it.
+    queries.checkNames(
+        tablesIn(path).stream()
+            .filter(table -> find(table).filter(one -> !one.columns().isEmpty()).isPresent())
+            .toList(),
+        List.of(name));
+  }
+
+  /** The tables of a path: all, those of a database, or one. */
+  List<TableName> tablesIn(List<String> path) {
+    return context.engine().storages().stream()
+        .map(Storage::name)
+        .filter(
+            name ->
+                List.of(name.database().orElseThrow(), name.table())
+                    .subList(0, path.size())
+                    .equals(path))
+        .toList();
   }
 
   /** The engine computes the expressions of a table with all rights. */

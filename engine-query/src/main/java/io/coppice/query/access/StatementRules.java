@@ -43,6 +43,7 @@ import io.coppice.query.plan.Expressions;
 import io.coppice.query.shard.Trees;
 import io.coppice.query.system.AccessPaths;
 import io.coppice.query.system.SystemAccess;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -270,18 +271,27 @@ public final class StatementRules {
   }
 
   public void rename(Rename rename) {
+    List<TableName> tables = new ArrayList<>();
+    List<TableName> names = new ArrayList<>();
     for (Rename.Pair pair : rename.pairs()) {
       if (rename.database()) {
         move(List.of(pair.from().table()), List.of(pair.to().table()), "DATABASE");
+        tables.addAll(definitions().tablesIn(List.of(pair.from().table())));
+        tables.forEach(table -> names.add(TableName.of(pair.to().table(), table.table())));
       } else {
         move(path(pair.from()), path(pair.to()), "TABLE");
+        tables.add(pair.from());
+        names.add(pair.to());
       }
     }
+    new StoredQueries(context).checkNames(tables, names);
   }
 
   public void exchange(ExchangeTables exchange) {
     move(path(exchange.first()), path(exchange.second()), "TABLE");
     move(path(exchange.second()), path(exchange.first()), "TABLE");
+    List<TableName> both = List.of(exchange.first(), exchange.second());
+    new StoredQueries(context).checkNames(both, both);
   }
 
   /** Grants stay with a name, so the new one may have other readers. */

@@ -66,7 +66,7 @@ final class ComputedNames extends QueryRewriter {
         : table.text().contains(".");
   }
 
-  private static boolean isName(Expression argument) {
+  static boolean isName(Expression argument) {
     return argument instanceof Expression.Identifier
         || isFixed(argument)
         || argument instanceof FunctionCall call

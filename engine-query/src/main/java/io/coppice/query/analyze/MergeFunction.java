@@ -100,7 +100,8 @@ final class MergeFunction {
             .typeOf(Parser.expression("if(c, a, b)"));
   }
 
-  private static List<TableName> members(Context context, FunctionCall call) {
+  /** Tells the names that a call reads. */
+  static Predicate<TableName> pattern(Context context, FunctionCall call) {
     int count = call.arguments().size();
     if (count < 1 || count > 2) {
       throw EngineException.of(
@@ -124,13 +125,16 @@ final class MergeFunction {
       }
       databases = database::equals;
     }
+    return name -> name.database().filter(databases).isPresent() && tables.isFoundIn(name.table());
+  }
+
+  private static List<TableName> members(Context context, FunctionCall call) {
     // A table that is not available is among them, and fails: its rows would be missing.
     return Stream.concat(
             SystemTables.all().stream()
                 .map(table -> TableName.of(SystemTables.DATABASE, table.name())),
             context.snapshot().get().catalog().names())
-        .filter(
-            name -> name.database().filter(databases).isPresent() && tables.isFoundIn(name.table()))
+        .filter(pattern(context, call))
         .toList();
   }
 }

@@ -108,7 +108,7 @@ public final class ShardGuards {
     return shards;
   }
 
-  private static boolean readsOthers(Storage table) {
+  static boolean readsOthers(Storage table) {
     return table instanceof ViewTable
         || table instanceof MergeTable
         || table instanceof DistributedTable;

@@ -1,6 +1,7 @@
 package io.coppice.query.analyze;
 
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
 import io.coppice.language.access.Privilege;
@@ -10,6 +11,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.ViewSecurity;
+import io.coppice.query.shard.Trees;
 import io.coppice.query.system.AccessPaths;
 import java.io.IOException;
 import java.util.List;
@@ -18,6 +20,9 @@ import java.util.Optional;
 /** The checks of queries that run later or elsewhere, with other rights than their author's. */
 public final class StoredQueries {
   private static final Privilege NO_SECURITY = Privilege.named("ALLOW SQL SECURITY NONE");
+
+  private static final String OTHER_RIGHTS =
+      "a view, a dictionary or a shard would read it with another user's rights; give your view DEFINER = CURRENT_USER, or get the grant ALLOW SQL SECURITY NONE";
 
   private final Context context;
   private final Permissions access;
@@ -63,6 +68,60 @@ public final class StoredQueries {
       ViewQuery checked = ViewQuery.of(context.checkingView(), view.body());
       requireUnfiltered(checked.context(), checked.body(), "the other servers would not apply it");
     }
+  }
+
+  /** Refuses a new view that would get other rights under its name, and show more with them. */
+  public void checkName(CreateTable.Source.View view, TableName name) {
+    if (!mayHaveAllRights()) {
+      PrivilegedReaders readers = new PrivilegedReaders(context);
+      // A shard reads a view with parameters only through another view.
+      if ((!QueryTables.isParameterized(view.body()) && readers.includeShards())
+          || readers.reach(name)) {
+        requireSameForAll(context, view);
+      }
+    }
+  }
+
+  /**
+   * As {@link #checkName}, for existing tables of which each may be read under any of some names.
+   */
+  public void checkNames(List<TableName> tables, List<TableName> names) {
+    List<TableVersion> indirect =
+        tables.stream()
+            .flatMap(one -> context.find(one).stream())
+            .filter(table -> ShardGuards.readsOthers(table.storage()) || table.target().isPresent())
+            .toList();
+    PrivilegedReaders readers = new PrivilegedReaders(context);
+    if (mayHaveAllRights()
+        || indirect.isEmpty()
+        || !(readers.includeShards()
+            || names.stream().anyMatch(name -> readers.reach(name.in(context.database()))))) {
+      return;
+    }
+    for (TableVersion table : indirect) {
+      table
+          .create()
+          .view()
+          .ifPresentOrElse(
+              view -> requireSameForAll(context.inside(table.name()), view),
+              () ->
+                  requireUnfiltered(context.checkingView(), Trees.all(table.name()), OTHER_RIGHTS));
+    }
+  }
+
+  /** Refuses a view that shows more to a reader with all rights than to the user. */
+  private void requireSameForAll(Context inside, CreateTable.Source.View view) {
+    if (ViewSecurity.of(view).kind().equals(ViewSecurity.INVOKER)) {
+      if (QueryTables.isParameterized(view.body())) {
+        throw access.denied("a view with parameters can't be checked, and " + OTHER_RIGHTS);
+      }
+      ViewQuery checked = ViewQuery.of(inside.checkingView(), view.body());
+      requireUnfiltered(checked.context(), checked.body(), OTHER_RIGHTS);
+    }
+  }
+
+  private boolean mayHaveAllRights() {
+    return access.reachesAll() || access.has(NO_SECURITY, List.of());
   }
 
   /** Refuses a query that will have all rights, whatever its tables are replaced by. */

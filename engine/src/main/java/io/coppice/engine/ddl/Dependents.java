@@ -119,6 +119,11 @@ public record Dependents(
     void run(Catalog.Followers followers) throws IOException;
   }
 
+  /** Whether a definition will return to a name as soon as a table has that again. */
+  public boolean returnsTo(TableEntry follower, TableName name) {
+    return reading("read former names", () -> definitions.of(follower).includes(name::equals));
+  }
+
   // Tables and databases
 
   /** Tables that get other names at once, alone or with their database. */
