@@ -82,4 +82,19 @@ class ReplicaChangesTest {
       assertThat(a.tsv("SELECT min(s), max(s) FROM t")).isEqualTo("60\t4280784316");
     }
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ALIAS", "EPHEMERAL"})
+  void aDefaultTakesNoWrappedSecondsFromAColumnThatIsNotStored(String kind) throws IOException {
+    try (TestReplica a = open("a", REPLICATED)) {
+      a.run(
+          "ALTER TABLE t ADD COLUMN at DateTime64(3), ADD COLUMN u UInt32 %s toUnixTimestamp(at)"
+              .formatted(kind),
+          "ALTER TABLE t ADD COLUMN s UInt32 DEFAULT u",
+          "INSERT INTO t (at) VALUES ('1970-01-01 00:01:00')",
+          "INSERT INTO t (at, s) VALUES ('1969-07-20 20:17:00', 7)");
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, "INSERT INTO t (at) VALUES ('1969-07-20 20:17:00')");
+      assertThat(a.tsv("SELECT min(s), max(s) FROM t")).isEqualTo("7\t60");
+    }
+  }
 }

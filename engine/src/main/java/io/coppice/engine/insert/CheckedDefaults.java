@@ -46,8 +46,7 @@ public final class CheckedDefaults {
   }
 
   private static boolean needsCheck(ColumnDefinition column) {
-    return column.stored()
-        && column.expression().isPresent()
+    return column.expression().isPresent()
         && ExpressionRewriter.any(column.expression().get(), CheckedDefaults::givesSeconds);
   }
 
