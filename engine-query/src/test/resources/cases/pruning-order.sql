@@ -81,3 +81,12 @@ SELECT (SELECT count() FROM t WHERE x = toDateTime('2011-12-31 00:00:00', 'Pacif
   (SELECT count() FROM t WHERE x >= toDateTime('2011-12-31 00:00:00', 'Pacific/Apia'));
 -- expect:
 -- 3	3
+
+-- case integers_in_a_tuple: they prune beside a time and an enum, and do not wrap
+CREATE TABLE t (x Tuple(DateTime, Enum8('z' = -1, 'a' = 1))) ENGINE = MergeTree ORDER BY x SETTINGS index_granularity = 1;
+INSERT INTO t SELECT (intDiv(number, 2), if(number % 2, 'a', 'z')) FROM numbers(20);
+SELECT (SELECT count() < 5 FROM t WHERE indexHint(x = (3, 1))), (SELECT count() FROM t WHERE x = (3, 1)),
+  (SELECT count() FROM t WHERE x < (3, 255)), (SELECT count() FROM t WHERE NOT (x < (3, 0))),
+  (SELECT count() FROM t WHERE x > (-1, 1)), (SELECT count() FROM t WHERE x < (4294967297, 1));
+-- expect:
+-- 1	1	8	13	20	20

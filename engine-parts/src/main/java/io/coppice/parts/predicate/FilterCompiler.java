@@ -256,6 +256,9 @@ public final class FilterCompiler {
     if (type.isNumber()) {
       return constant.isIntegerOrBool() || (constant.isDecimal() && !type.isFloat());
     }
+    if (constant.isNativeInteger()) {
+      return type.isEnum() || type.isDateTime();
+    }
     if (constant == PlainType.STRING) {
       return type.isDateOrInstant()
           || type.isTimeOrTime64()
