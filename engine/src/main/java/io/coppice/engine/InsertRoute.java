@@ -61,7 +61,7 @@ public final class InsertRoute {
 
   /** As {@link #definition}, with the defaults as an insert with these settings computes them. */
   public TableDefinition definition(Map<String, Literal> settings) {
-    return Replication.of(version.entry().create())
+    return Replication.of(version.entry().create()) || version.storage() instanceof DistributedTable
         ? CheckedDefaults.of(definition(), settings)
         : definition();
   }

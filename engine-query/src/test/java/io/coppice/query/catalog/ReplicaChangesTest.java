@@ -6,6 +6,7 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.EngineConfig;
 import io.coppice.query.fixture.TestReplica;
 import io.coppice.replicated.exchange.InProcessTransport;
@@ -25,7 +26,12 @@ class ReplicaChangesTest {
 
   private TestReplica open(String name, String engine) throws IOException {
     TestReplica replica =
-        new TestReplica(name, EngineConfig.on(new SimDisk(1)), keeper.connect(), transport);
+        new TestReplica(
+            name,
+            EngineConfig.on(new SimDisk(1))
+                .withClusters(Cluster.of("c", Cluster.Shard.of(Cluster.Replica.thisEngine()))),
+            keeper.connect(),
+            transport);
     replica.run(
         "CREATE TABLE t (k UInt64, n Int64) ENGINE = " + engine + " PARTITION BY k ORDER BY k");
     return replica;
@@ -79,6 +85,10 @@ class ReplicaChangesTest {
         a.run(
             "INSERT INTO t " + form.formatted("SETTINGS coppice_function_rules = 'former'", time));
       }
+      a.run("CREATE TABLE d AS t ENGINE = Distributed(c, default, t)");
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, "INSERT INTO d (at) VALUES ('1969-01-01 00:00:00')");
+      a.run(
+          "INSERT INTO d (at) SETTINGS coppice_function_rules = 'former' VALUES ('1969-01-01 00:00:00')");
       assertThat(a.tsv("SELECT min(s), max(s) FROM t")).isEqualTo("60\t4280784316");
     }
   }

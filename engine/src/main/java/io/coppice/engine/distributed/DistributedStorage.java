@@ -25,6 +25,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.TableDisks;
+import io.coppice.engine.insert.CheckedDefaults;
 import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.table.ColumnRenames;
 import io.coppice.engine.view.ManagedStorage;
@@ -206,7 +207,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
       BufferAllocator allocator) {
     Surroundings surroundings =
         InsertingUser.in(given.with(options.settings()).in(ZoneOffset.UTC), user);
-    TableDefinition columns = route.definition();
+    TableDefinition columns = route.definition(options.settings());
     if (!route.feedsViews()) {
       return spooled(columns, options, surroundings, allocator);
     }
@@ -236,7 +237,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
     BufferAllocator allocator = context.resources().allocator();
     return new ForwardingInsert(
         spooled(
-            version.definition(),
+            CheckedDefaults.of(version.definition(), all),
             new InsertOptions(all, options.user(), options.depth()),
             surroundings,
             allocator),

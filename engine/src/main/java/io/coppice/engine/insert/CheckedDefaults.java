@@ -5,6 +5,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.TypeKeys;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.util.Map;
@@ -13,7 +14,8 @@ import java.util.stream.Collectors;
 /**
  * Lets an insert into a replicated table fail where {@code toUnixTimestamp} would wrap in a
  * default. A plain table stores that check, but a replica's definition must equal those of
- * ClickHouse and of earlier releases. Stateless.
+ * ClickHouse and of earlier releases. A Distributed table may have copied that definition.
+ * Stateless.
  */
 public final class CheckedDefaults {
   private CheckedDefaults() {}
@@ -32,7 +34,7 @@ public final class CheckedDefaults {
         table.columns().stream()
             .map(
                 one ->
-                    needsCheck(one)
+                    needsCheck(one) && mayChange(one, table)
                         ? new ColumnDefinition(
                             one.name(),
                             one.type(),
@@ -43,6 +45,11 @@ public final class CheckedDefaults {
                         : one)
             .toList(),
         table.indexes());
+  }
+
+  /** A projection names its columns by the expression of an ALIAS. */
+  private static boolean mayChange(ColumnDefinition column, TableDefinition table) {
+    return column.defaultKind() != DefaultKind.ALIAS || table.projections().isEmpty();
   }
 
   private static boolean needsCheck(ColumnDefinition column) {
