@@ -160,6 +160,9 @@ public final class LocalPositions implements PositionStore {
   }
 
   private synchronized void save(SortedMap<String, Position> now) throws IOException {
+    if (!table.definition().settings().fsyncPartDirectory()) {
+      table.directory().syncDirectory(""); // a start notices a broken part, but no missing one
+    }
     PositionList.write(table.disks().home(), FILE, now);
     while (!unsaved.isEmpty()) {
       jointCommits.delete(unsaved.get(0));
