@@ -358,6 +358,17 @@ class StatementFaultsTest {
   }
 
   @Test
+  void anExchangeOnAFullDiskLeavesNoPositionsWithTheOtherTable() throws IOException {
+    FaultTrial trial =
+        trial(
+            tables, "INSERT INTO t (k)" + PRODUCING + " SELECT 9; EXCHANGE TABLES t AND u", false);
+    assertThat(trial.refused()).isFalse();
+    for (long operation = 0; operation < trial.operations(); operation++) {
+      trial.run(Fault.FULL_DISK, operation, operation);
+    }
+  }
+
+  @Test
   void everyKindOfStatementIsTriedOrHasItsReason() {
     Set<String> known = new HashSet<>();
     LEFT_OUT.keySet().forEach(names -> known.addAll(List.of(names.split(" "))));

@@ -216,7 +216,12 @@ public final class LocalPositions implements PositionStore {
       }
       jointCommits.syncDeletions();
       try {
-        PositionList.write(table.disks().home(), FILE, now);
+        if (now.isEmpty()) { // needs no space, so a copy can be taken back on a full disk
+          table.disks().home().deleteRecursively(FILE);
+          table.disks().home().syncDirectory("");
+        } else {
+          PositionList.write(table.disks().home(), FILE, now);
+        }
       } catch (IOException e) {
         takeBack(before, e);
         throw e;
