@@ -16,6 +16,9 @@ final class FillCursor {
   /** The last key that was reached; null where a column has no value yet. */
   private final Number[] at;
 
+  /** For each column, where its last step led before the rounding to the column's type. */
+  private final Number[] unrounded;
+
   /** For each column, the value before which filling ends; null for none. */
   private final Number[] bounds;
 
@@ -36,6 +39,7 @@ final class FillCursor {
   FillCursor(List<FillAxis> axes, Number[] first) {
     this.axes = axes;
     this.at = first.clone();
+    this.unrounded = new Number[first.length];
     this.bounds = axes.stream().map(FillAxis::to).toArray(Number[]::new);
     for (int i = 0; i < at.length && !owed; i++) {
       owed = axes.get(i).from() != null && !axes.get(i).from().equals(first[i]);
@@ -49,12 +53,16 @@ final class FillCursor {
   private void restart(int first) {
     for (int i = first; i < at.length; i++) {
       at[i] = axes.get(i).from();
+      unrounded[i] = null;
     }
   }
 
   /** Goes on to fill the gap before a row. */
   void aim(Number[] key) {
     if (!finite(at[0]) && key[0] != null) { // no step leads on from an infinity
+      for (int i = 1; i < at.length && !at[0].equals(key[0]); i++) {
+        at[i] = axes.get(i).from() == null ? key[i] : at[i];
+      }
       at[0] = key[0];
     }
     goal = key;
@@ -147,18 +155,21 @@ final class FillCursor {
     for (int later = at.length - 1; later > column; later--) {
       Number next =
           at[later] == null || bounds[later] == null ? null : axes.get(later).next(at[later]);
-      if (next != null && inside(later, next)) {
+      if (next != null && inside(later, axes.get(later).snapped(next, bounds[later]))) {
         at[later] = next;
         restart(later + 1);
         return true;
       }
     }
     FillAxis axis = axes.get(column);
-    Number next = axis.snapped(axis.snapped(axis.next(at[column]), goal[column]), bounds[column]);
+    boolean wasRounded = at[column].equals(axis.snapped(unrounded[column], at[column]));
+    Number stepped = axis.next(wasRounded ? unrounded[column] : at[column]);
+    Number next = axis.snapped(axis.snapped(stepped, goal[column]), bounds[column]);
     if (!notBehindGoal(column, next) || !inside(column, next)) {
       return false;
     }
     at[column] = next;
+    unrounded[column] = stepped;
     restart(column + 1);
     return !next.equals(goal[column]) || beginsBeforeGoal(column + 1);
   }
