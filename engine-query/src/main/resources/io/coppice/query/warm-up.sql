@@ -25,7 +25,7 @@ SETTINGS max_block_size = 8192;
 ALTER TABLE facts ATTACH PARTITION tuple() FROM facts;
 
 -- Whole columns, and filters of numbers.
-SELECT count(), sum(u8), sum(u16), sum(u32), sum(i32), sum(u64), sum(i64), sum(f64), avg(i16), avg(f32), sum(dec), avg(maybe) FROM facts;
+SELECT count(), sum(u8), sum(u16), sum(u32), sum(i32), sum(u64), sum(i64), sum(f64), avg(i16), avg(u64), avg(f32), sum(dec), avg(maybe) FROM facts;
 SELECT min(u16), max(u32), min(u64), min(i64), max(f64), min(day), max(time), max(dec), min(word), max(text) FROM facts;
 SELECT count(), sum(u32), max(ms) FROM facts WHERE u8 != 0 AND u16 >= 100 AND i32 < 90000 AND f64 > 1.5 AND day BETWEEN '2023-12-20' AND '2024-09-01';
 SELECT count(), avg(f64), max(text), sum(dec) FROM facts WHERE u8 = 3 AND (i16 <= 0 OR time >= '2024-03-01 00:00:00' OR NOT rare_u8);
@@ -47,7 +47,7 @@ SELECT count(), sum(i32) FROM facts WHERE u32 IN (SELECT u32 FROM facts WHERE lo
 -- Few groups, by each kind of key.
 SELECT u8, count(), sum(u32), avg(u16), sum(f64), avg(f64), min(f64), max(f64), min(i32), max(u32), max(time) FROM facts GROUP BY u8 ORDER BY u8;
 SELECT low, count(), sum(dec), avg(small_dec), max(dec), countIf(u8 > 2), sumIf(dec, u8 = 1), avgIf(f64, f64 > 50), sum(maybe) FROM facts GROUP BY low ORDER BY low;
-SELECT wide_low, low, count() AS c, sum(u8), avg(i32) FROM facts WHERE u8 < 6 GROUP BY wide_low, low ORDER BY c DESC, wide_low LIMIT 20;
+SELECT wide_low, low, count() AS c, sum(u8), avg(i32), avg(u64) FROM facts WHERE u8 < 6 GROUP BY wide_low, low ORDER BY c DESC, wide_low LIMIT 20;
 SELECT day, u8, low, count(), sum(dec), max(day) FROM facts GROUP BY day, u8, low ORDER BY day, u8, low LIMIT 50;
 SELECT runs, rare_u8, count(), sum(runs), sum(dec * (1 - small_dec)), avg(small_dec) FROM facts WHERE runs != 3 AND u16 < 1400 GROUP BY runs, rare_u8;
 SELECT toStartOfHour(time) AS hour, count(), avg(f64) FROM facts GROUP BY hour ORDER BY hour LIMIT 50;
@@ -68,9 +68,9 @@ SELECT c, count() FROM (SELECT u64, count() AS c, sum(u8) FROM keys GROUP BY u64
 SELECT u64, u32, u8, word, count() AS c, avg(u8), max(dec) * 2 AS d, argMax(text, u32) FROM facts GROUP BY u64, u32, u8, word ORDER BY d DESC, c LIMIT 10;
 
 -- Distinct values and quantiles.
-SELECT count(DISTINCT u64), count(DISTINCT text), uniq(u32), uniq(u64) FROM facts;
-SELECT u16, uniqExact(u64) AS u, uniq(u32), quantileExact(maybe) FROM facts GROUP BY u16 ORDER BY u DESC LIMIT 10;
-SELECT low, uniq(u64), uniqExact(maybe), quantileExact(0.9)(u32), quantileExact(0.5)(f64), quantile(0.5)(f32), stddevPop(f64) FROM facts GROUP BY low;
+SELECT count(DISTINCT u64), count(DISTINCT text), count(DISTINCT i64), count(DISTINCT ms), uniq(u32), uniq(u64) FROM facts;
+SELECT u16, uniqExact(u64) AS u, uniqExact(ms), uniq(u32), quantileExact(maybe) FROM facts GROUP BY u16 ORDER BY u DESC LIMIT 10;
+SELECT low, uniq(u64), uniqExact(maybe), uniqExact(u32), quantileExact(0.9)(u32), quantileExact(0.5)(f64), quantile(0.5)(f32), stddevPop(f64) FROM facts GROUP BY low;
 SELECT count() FROM (SELECT DISTINCT u16, low FROM facts);
 
 -- Events and arrays of each user.
