@@ -47,6 +47,7 @@ class VectorsPeerTest {
         Engine engine = Engine.open(config.withThreads(3))) {
       Session session = new Session(engine);
       session.update(RandomVectorTable.SETTINGS);
+      session.update("SET coppice_allow_value_loss = 1"); // the table's changes narrow integers
       peer.run(RandomVectorTable.SETTINGS);
       // By its statistics, 26.7 leaves out parts whose NaN passes a negated comparison.
       peer.run("SET use_statistics_for_part_pruning = 0");

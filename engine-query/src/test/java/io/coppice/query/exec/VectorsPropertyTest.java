@@ -74,7 +74,7 @@ class VectorsPropertyTest {
     String visible = "1";
     for (int step = 0; step <= CHANGES_PER_TABLE; step++) {
       // Without background threads, an ALTER that does not wait leaves the parts as they are.
-      String settings = " SETTINGS alter_sync = " + (seed + step) % 2;
+      String settings = " SETTINGS coppice_allow_value_loss = 1, alter_sync = " + (seed + step) % 2;
       List<String> change = step == 0 ? table.create(8300) : table.change(settings);
       history.addAll(change);
       run(seed, change);
