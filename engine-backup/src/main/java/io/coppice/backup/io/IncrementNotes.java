@@ -98,13 +98,10 @@ public final class IncrementNotes implements Closeable {
         }
       }
     } catch (IOException | EngineException e) {
-      Cancellation.current().check();
-      System.getLogger(IncrementNotes.class.getName())
-          .log(
-              System.Logger.Level.WARNING,
-              "can''t note the increment {0} in its base, so prune only a directory that has both: {1}",
-              increment,
-              e.getMessage());
+      warn(
+          "can't note the increment %s in its base, so prune only a directory that has both"
+              .formatted(increment),
+          e);
       return;
     }
     if (store.size(REMOVING).isPresent()) {
@@ -113,6 +110,13 @@ public final class IncrementNotes implements Closeable {
           "the base backup is being removed; choose another, or delete %s if no prune is running",
           store.describe(REMOVING));
     }
+  }
+
+  /** Logs a failure that stops nothing, unless the operation was cancelled. */
+  private static void warn(String what, Exception cause) {
+    Cancellation.current().check();
+    System.getLogger(IncrementNotes.class.getName())
+        .log(System.Logger.Level.WARNING, what + ": " + cause.getMessage());
   }
 
   private static String witness(String note) {
@@ -249,13 +253,7 @@ public final class IncrementNotes implements Closeable {
       try {
         deleteWitnesses(note);
       } catch (IOException | EngineException e) {
-        Cancellation.current().check();
-        System.getLogger(IncrementNotes.class.getName())
-            .log(
-                System.Logger.Level.WARNING,
-                "the empty file {0} stays: {1}",
-                witness(note),
-                e.getMessage());
+        warn("the empty file " + witness(note) + " stays", e);
       }
     }
     store.deleteFiles(any -> true);

@@ -3,11 +3,12 @@ package io.coppice.backup.manifest;
 import io.coppice.backup.io.Locations;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.ActiveParts;
 import java.io.IOException;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -16,11 +17,16 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The tables, partitions and system objects that one backup has. Immutable. */
-record Holdings(Manifest manifest, Map<Item, Set<PartName>> parts) {
+/**
+ * The tables, partitions and system objects that one backup has. Immutable.
+ *
+ * @param parts how many parts of each item have each checksums.txt, which stands for all files of a
+ *     part
+ */
+record Holdings(Manifest manifest, Map<Item, Map<Content, Integer>> parts) {
   private static final Pattern FILE =
       Pattern.compile(
-          "(?<host>shards/\\d+/replicas/\\d+/)?(?:metadata|data)/(?<database>[^/]+)/(?<table>[^/.]+)(?:\\.sql|/(?<plain>[^/]+)|/(?<part>[^/]+)/.*)");
+          "(?<host>shards/\\d+/replicas/\\d+/)?(?:metadata|data)/(?<database>[^/]+)/(?<table>[^/.]+)(?:\\.sql|/(?<plain>[^/]+)|/(?<part>[^/]+)/(?<file>.*))");
 
   /**
    * A table of one host.
@@ -29,7 +35,7 @@ record Holdings(Manifest manifest, Map<Item, Set<PartName>> parts) {
    */
   record Item(String table, Optional<String> partition) {
     String text() {
-      return partition.map(id -> "partition " + id + " of ").orElse("") + table;
+      return partition.map(id -> "these parts of partition " + id + " of ").orElse("") + table;
     }
   }
 
@@ -38,14 +44,14 @@ record Holdings(Manifest manifest, Map<Item, Set<PartName>> parts) {
   }
 
   static Holdings read(Locations locations, BackupLocation location) throws IOException {
-    Map<Item, Set<PartName>> parts = new LinkedHashMap<>();
+    Map<Item, Map<Content, Integer>> parts = new LinkedHashMap<>();
     Manifest manifest =
-        BackupChain.header(locations, location, content -> true, file -> add(file.name(), parts));
+        BackupChain.header(locations, location, content -> true, file -> add(file, parts));
     return new Holdings(manifest, parts);
   }
 
-  private static void add(String file, Map<Item, Set<PartName>> parts) {
-    Matcher path = FILE.matcher(file);
+  private static void add(FileInfo file, Map<Item, Map<Content, Integer>> parts) {
+    Matcher path = FILE.matcher(file.name());
     if (!path.matches()) {
       return;
     }
@@ -60,8 +66,10 @@ record Holdings(Manifest manifest, Map<Item, Set<PartName>> parts) {
             Objects.requireNonNullElse(path.group("host"), "") + table.text(),
             part.map(one -> one.patchedPartition().orElse(one.partition()))
                 .or(() -> Optional.ofNullable(path.group("plain")).map(any -> "all")));
-    part.filter(one -> !one.patch())
-        .ifPresent(parts.computeIfAbsent(item, any -> new HashSet<>())::add);
+    Map<Content, Integer> counts = parts.computeIfAbsent(item, any -> new HashMap<>());
+    if (ChecksumsFile.NAME.equals(path.group("file"))) {
+      counts.merge(file.content(), 1, Integer::sum);
+    }
   }
 
   /**
@@ -76,11 +84,14 @@ record Holdings(Manifest manifest, Map<Item, Set<PartName>> parts) {
                 && parts.containsKey(new Item(item.table(), Optional.empty()))));
   }
 
-  /** A replica that lags has only some parts of a partition. */
+  /**
+   * The names of parts prove nothing: they are used again after a drop, and a merge spans the gap
+   * of a dropped part.
+   */
   private boolean covers(Holdings older, Item item) {
-    Set<PartName> own = parts.get(item);
+    Map<Content, Integer> own = parts.get(item);
     return own != null
-        && older.parts.get(item).stream()
-            .allMatch(part -> own.contains(part) || own.stream().anyMatch(one -> one.covers(part)));
+        && older.parts.get(item).entrySet().stream()
+            .allMatch(part -> own.getOrDefault(part.getKey(), 0) >= part.getValue());
   }
 }

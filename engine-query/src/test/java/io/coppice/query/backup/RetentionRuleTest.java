@@ -258,7 +258,29 @@ class RetentionRuleTest {
     make("1");
     run("ALTER TABLE t DROP PART 'all_1_1_0'", backup.formatted(2));
     assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
-    run("INSERT INTO t VALUES (21)", "OPTIMIZE TABLE t FINAL", backup.formatted(3));
+    run("INSERT INTO t VALUES (21)", backup.formatted(3));
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DROP TABLE t; CREATE TABLE t (number UInt64) ORDER BY number; INSERT INTO t VALUES (1); INSERT INTO t VALUES (2); INSERT INTO t VALUES (3)",
+        "ALTER TABLE t DROP PART 'all_2_2_0'",
+        "ALTER TABLE t DROP PART 'all_2_2_0'; OPTIMIZE TABLE t FINAL"
+      })
+  void aBackupOfAPartitionIsJudgedByTheContentsOfItsParts(String change) throws IOException {
+    String backup = "BACKUP TABLE t PARTITION tuple() TO Disk('b', '%d')";
+    make();
+    run("INSERT INTO t VALUES (20)", "INSERT INTO t VALUES (20)", backup.formatted(1));
+    run(change.split(";"));
+    run(backup.formatted(2));
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
+
+    run(
+        "ALTER TABLE t DETACH PARTITION ALL",
+        "ALTER TABLE t ATTACH PARTITION ALL",
+        backup.formatted(3));
     assertThat(prune(1, Instant.MAX)).containsExactly("1", "3");
   }
 
