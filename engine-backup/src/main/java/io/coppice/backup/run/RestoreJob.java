@@ -13,6 +13,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.object.ObjectDisk;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
@@ -130,10 +131,21 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       awaitReplicas(plan);
       progress.complete();
       barrier.accept("finalizing tables");
-      progress.cleanUp();
+      cleanUp(progress);
       plan.tables.stream()
           .filter(one -> !one.parts().isEmpty())
           .forEach(one -> staging.forget(one.table()));
+    }
+  }
+
+  /** An error would ask for another run, which doubles the parts whose receipts are deleted. */
+  private void cleanUp(RestoreTarget.Progress progress) {
+    try {
+      progress.cleanUp();
+    } catch (IOException | EngineException e) {
+      operation.warn(
+          "all rows are restored, but another RESTORE of this backup may skip them until SYSTEM ABANDON RESTORE has named their tables: "
+              + IoFailures.describe(e));
     }
   }
 

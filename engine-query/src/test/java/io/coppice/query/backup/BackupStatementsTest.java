@@ -540,4 +540,66 @@ class BackupStatementsTest {
     sql("SET readonly = 1");
     refused(ErrorCode.READONLY, "BACKUP ALL TO File('c')");
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "Int64 DEFAULT k + 4 | Int64 | 11",
+        "Int64 MATERIALIZED k + 4 | Int64 DEFAULT 7 | 11",
+        "Int64 | Int64 DEFAULT 7 | 0",
+        "Nullable(Int64) | Nullable(Int64) DEFAULT 7 | 0",
+        "Int64 ALIAS k + 4 | Int64 MATERIALIZED k + 4 | 11"
+      })
+  void aColumnThatAPartLacksKeepsItsValuesInATableWithAnotherDefault(
+      String old, String now, String sum) throws IOException {
+    sql("CREATE TABLE a (k Int64) ORDER BY k");
+    sql("INSERT INTO a VALUES (1)");
+    sql("ALTER TABLE a ADD COLUMN v " + old);
+    sql("INSERT INTO a (k) VALUES (2)");
+    sql("BACKUP TABLE a TO File('a')");
+    sql("CREATE TABLE b (k Int64, v " + now + ") ORDER BY k");
+    sql("RESTORE TABLE a AS b FROM File('a')");
+    assertThat(sql("SELECT sum(ifNull(v, 0)) FROM b").strip()).isEqualTo(sum);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ALIAS 'x'", "EPHEMERAL"})
+  void aStoredColumnIsNotRestoredIntoOneThatIsNot(String kind) throws IOException {
+    sql("BACKUP TABLE d.t TO File('a')");
+    sql("CREATE TABLE b (k UInt32, s String " + kind + ") PARTITION BY k % 2 ORDER BY k");
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, "RESTORE TABLE d.t AS b FROM File('a')");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestoredProjectionIsNotTakenForAnotherOfItsName(boolean addedLater) throws IOException {
+    String create =
+        "CREATE TABLE %s (k Int64, v Int64%s) ORDER BY tuple() SETTINGS index_granularity = 8";
+    String other = "PROJECTION p (SELECT * ORDER BY k)";
+    sql(create.formatted("a", ", PROJECTION p (SELECT * ORDER BY v)"));
+    sql("INSERT INTO a SELECT number % 10, number FROM numbers(1000)");
+    sql("BACKUP TABLE a TO File('a')");
+    sql(create.formatted("b", addedLater ? "" : ", " + other));
+    sql("RESTORE TABLE a AS b FROM File('a')");
+    if (addedLater) {
+      sql("ALTER TABLE b ADD " + other);
+    }
+    assertThat(sql("SELECT sum(v) FROM b WHERE k = 3").strip()).isEqualTo("49800");
+  }
+
+  @Test
+  void restoredRowsExpireByTheRuleOfTheirNewTable() throws IOException {
+    String create = "CREATE TABLE %s (d Date) ORDER BY d TTL d + INTERVAL %d YEAR";
+    sql(create.formatted("a", 1));
+    sql("SYSTEM STOP MERGES a");
+    sql("INSERT INTO a VALUES ('2000-06-01')");
+    sql("BACKUP TABLE a TO File('a')");
+    sql(create.formatted("b", 100));
+    sql("RESTORE TABLE a AS b FROM File('a')");
+    assertThat(
+            sql("SELECT rows, toYear(delete_ttl_info_max) FROM system.parts WHERE table = 'b' AND active")
+                .strip())
+        .isEqualTo("1\t2100");
+  }
 }

@@ -356,4 +356,16 @@ class ClusterBackupTest {
     refused(ErrorCode.CANNOT_RESTORE_DATABASE, last, restore);
     last.sql(restore + ", coppice_allow_separate_replica = 1");
   }
+
+  @Test
+  void replicasAreFoundAlsoIfTheirUuidIsNotThatOfTheBackup() {
+    first.sql(BackupWorld.BACKUP);
+    first.sql("DROP TABLE d.u ON CLUSTER grid SYNC");
+    String restore = "RESTORE TABLE d.u FROM Disk('b', 'one') SETTINGS shard_num_in_backup = ";
+    first.sql(restore + 1);
+    cluster.machines.get(2).sql(restore + 2);
+
+    assertThat(refused(ErrorCode.BAD_ARGUMENTS, last, restore + 2)).contains("{uuid}");
+    last.sql(restore + "2, coppice_allow_separate_replica = 1");
+  }
 }

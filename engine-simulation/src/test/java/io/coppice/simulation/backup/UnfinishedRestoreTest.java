@@ -270,4 +270,68 @@ class UnfinishedRestoreTest {
     first.sql("DROP DATABASE d");
     assertThat(findings(first)).isEmpty();
   }
+
+  /** A client sends the statement again while its first run goes on. */
+  @ParameterizedTest
+  @CsvSource({
+    "false, /parts/0_",
+    "true, /parts/2_",
+    "false, coppice_restores_v1",
+    "true, coppice_restores_v1"
+  })
+  void aRunThatIsOvertakenByAnotherDoublesNoRow(boolean elsewhere, String point) {
+    String restore = "RESTORE TABLE d.b" + FROM;
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    first
+        .ensemble()
+        .beforeNext(SimEnsemble.touching(point), () -> (elsewhere ? last : first).sql(restore));
+    Assertions.assertThrows(EngineException.class, () -> first.sql(restore));
+    requireEnded("0\t6\t0");
+  }
+
+  @Test
+  void aRunThatBeginsWhileAnotherDeletesItsReceiptsDoublesNoRow() {
+    String restore = "RESTORE TABLE d.b" + FROM;
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    first
+        .ensemble()
+        .afterNext(
+            UnfinishedRestoreTest::deletesReceipt,
+            () -> refused(ErrorCode.CANNOT_RESTORE_TABLE, last, restore));
+    first.sql(restore);
+    requireEnded("0\t6\t0");
+  }
+
+  private static boolean deletesReceipt(List<Op> ops) {
+    return ops.stream()
+        .anyMatch(op -> op.kind() == Op.Kind.DELETE && op.path().contains("coppice_restores_v1"));
+  }
+
+  @Test
+  void aReplicaTakesPartsOfOtherDefaultsProjectionsAndTtlRules() {
+    first.sql("CREATE TABLE x (k Int64, d Date, PROJECTION p (SELECT k, d ORDER BY d)) ORDER BY k");
+    first.sql("INSERT INTO x VALUES (1, '2000-06-01')");
+    first.sql("ALTER TABLE x ADD COLUMN v Int64 DEFAULT 5");
+    first.sql("BACKUP TABLE x TO Disk('b', 'x')");
+    cluster.world.everywhere(
+        "CREATE TABLE y (k Int64, d Date, v Int64) ENGINE = ReplicatedMergeTree('/y', '{replica}') ORDER BY k TTL d + INTERVAL 100 YEAR");
+    first.sql("RESTORE TABLE x AS y FROM Disk('b', 'x')");
+    cluster.world.settle();
+    assertThat(last.sql("SELECT v FROM y")).containsExactly("5");
+    assertThat(
+            last.sql(
+                "SELECT toString(toYear(delete_ttl_info_max)) FROM system.parts WHERE table = 'y'"))
+        .containsExactly("2100");
+  }
+
+  @Test
+  void aFailureAfterItsEndDoesNotAskForAnotherRun() {
+    first
+        .ensemble()
+        .beforeNext(
+            UnfinishedRestoreTest::deletesReceipt, () -> first.ensemble().setReachable(false));
+    assertThat(first.sql(RESTORE + " SETTINGS allow_non_empty_tables = 1").get(0))
+        .contains("SYSTEM ABANDON RESTORE");
+    assertThat(first.sql(COUNTS)).containsExactly("6\t6\t6");
+  }
 }

@@ -3,10 +3,16 @@ package io.coppice.engine.backup;
 import io.coppice.backup.io.Scratch;
 import io.coppice.backup.run.BackupSettings;
 import io.coppice.backup.run.RestoreTarget;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.SessionLostException;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.ddl.DdlNode;
+import io.coppice.distributed.ddl.HostId;
+import io.coppice.distributed.link.ShardConnection;
+import io.coppice.distributed.link.ShardTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.LoggedStatements;
 import io.coppice.engine.Replication;
@@ -23,6 +29,7 @@ import io.coppice.engine.replicated.RestoreIds;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
@@ -39,9 +46,11 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.protocol.Progress;
 import io.coppice.replicated.queue.VirtualParts;
@@ -54,11 +63,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** Creates and fills the tables of a RESTORE. Thread-safe. */
 record TableRestores(
@@ -161,6 +172,10 @@ record TableRestores(
       if (storage.table().isPresent()) {
         AbstractMergeTreeStorage table = AbstractMergeTreeStorage.of(storage);
         table.state().refuseIfReadOnly("restore");
+        if (!storage.create().columns().equals(create.columns())
+            && !storedNames(table.definition()).containsAll(storedNames(definition(create)))) {
+          throw unlike(storage.create(), create);
+        }
         if (wanted.mustBeEmpty()) {
           requireFillable(table, wanted);
         }
@@ -189,7 +204,10 @@ record TableRestores(
         engine.distribution().clusters().all().stream()
             .flatMap(cluster -> cluster.shards().stream())
             .anyMatch(shard -> shard.replicas().size() > 1);
-    if ((amongReplicas && !withData) || hasReplicasElsewhere(stored)) {
+    if ((amongReplicas && !withData)
+        || hasReplicasElsewhere(stored)
+        || peerUuids(stored.name())
+            .anyMatch(uuid -> hasReplicasElsewhere(withUuid(stored, uuid)))) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "its ZooKeeper path has the macro {uuid}, so with a new UUID it would be no replica of any other table; restore ON CLUSTER with all replicas, restore AS another name, or set %s = 1",
@@ -208,15 +226,66 @@ record TableRestores(
             .orElseGet(stored::uuid)
             .map(UUID::fromString);
     if (uuid.isEmpty()
-        || stored.engine().orElseThrow().arguments().size() < 2
         || registry.open().stream().anyMatch(table -> table.uuid().equals(uuid.get()))) {
       return false;
     }
     Replication.Place place =
-        place(new TableEntry(stored.name(), uuid.get(), ofRows(stored), false));
+        place(
+            new TableEntry(
+                stored.name(),
+                uuid.get(),
+                Replication.withPath(ofRows(stored), stored.name()),
+                false));
     Coordinator session = place.ensemble().session();
     session.sync();
     return !session.children(place.paths().replicas()).isEmpty();
+  }
+
+  private static CreateTable withUuid(CreateTable create, UUID uuid) {
+    return create
+        .view()
+        .map(view -> create.from(Optional.of(view.withInnerUuidOf(uuid))))
+        .orElse(create)
+        .withUuid(uuid);
+  }
+
+  /**
+   * The UUIDs that a table has on the other servers of this one's shards. A table that was restored
+   * or created again no longer has that of its backup.
+   */
+  private Stream<UUID> peerUuids(TableName name) {
+    Optional<HostId> self = engine.ddl().node().map(DdlNode::self);
+    Predicate<Cluster.Replica> own =
+        one -> one.local() || self.equals(Optional.of(new HostId(one.host(), one.port())));
+    return engine.distribution().clusters().all().stream()
+        .flatMap(cluster -> cluster.shards().stream())
+        .map(Cluster.Shard::replicas)
+        .filter(replicas -> replicas.stream().anyMatch(own))
+        .flatMap(List::stream)
+        .filter(own.negate())
+        .distinct()
+        .flatMap(peer -> uuidOn(peer, name).stream());
+  }
+
+  /** A server that does not answer stops no restore: it may be the one that was lost. */
+  private Optional<UUID> uuidOn(Cluster.Replica peer, TableName name) {
+    try (ShardConnection connection = engine.distribution().services().connector().connect(peer)) {
+      return connection
+          .describe(name)
+          .map(ShardTable::identity)
+          .filter(id -> !id.isEmpty())
+          .map(UUID::fromString);
+    } catch (EngineException e) {
+      Cancellation.current().check();
+      System.getLogger(TableRestores.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "can''t ask {0} whether it has a replica of {1}: {2}",
+              peer.host(),
+              name.text(),
+              e.getMessage());
+      return Optional.empty();
+    }
   }
 
   private Replication.Place place(TableEntry table) {
@@ -255,6 +324,10 @@ record TableRestores(
         create.primaryKey(),
         create.orderBy(),
         PartKeys.INDEX_GRANULARITY.in(create.settings()));
+  }
+
+  private static Set<String> storedNames(TableDefinition table) {
+    return table.storedColumns().stream().map(ColumnDefinition::name).collect(Collectors.toSet());
   }
 
   private static void requireAlike(CreateTable existing, CreateTable inBackup) {
@@ -456,7 +529,7 @@ record TableRestores(
     registry.running().changing(storage, () -> fill(storage, wanted, parts, scratch));
   }
 
-  private static void fill(
+  private void fill(
       AbstractMergeTreeStorage storage, Wanted wanted, List<StagedPart> parts, Scratch scratch)
       throws IOException {
     TableState table = storage.state();
@@ -467,13 +540,19 @@ record TableRestores(
     table.using(
         () -> {
           Map<PartName, String> ready = new LinkedHashMap<>();
+          PartAdaptation adaptation = new PartAdaptation(table);
+          TableDefinition original =
+              table.create().columns().equals(wanted.create().columns())
+                  ? table.definition()
+                  : definition(wanted.create());
           try {
             for (StagedPart part : parts) {
               String directory = table.temporary();
               ready.put(part.name(), directory);
               Scratch place = part.scratch().orElse(scratch);
-              String path = mutated(table, part, place);
+              String path = mutated(table, original, part, place);
               table.disks().take(table.definition(), place.disk(), path, directory);
+              adaptation.redefined(wanted.create(), directory, part.name());
             }
             table.directory().syncDirectory("");
             storage
@@ -493,13 +572,47 @@ record TableRestores(
     storage.lookForWork();
   }
 
-  /** The path of a staged part after its pending mutations. */
-  private static String mutated(TableState table, StagedPart part, Scratch scratch)
+  /** Writes the columns that a part lacks, and that the table would fill with other values. */
+  private static List<Alter.Command> keepingDefaults(
+      TableState table, TableDefinition original, StagedPart part, Scratch scratch)
       throws IOException {
-    TableDefinition definition = table.definition();
+    Set<String> names = new TreeSet<>();
+    for (ColumnDefinition column : original.storedColumns()) {
+      if (!table
+          .definition()
+          .column(column.name())
+          .flatMap(ColumnDefinition::expression)
+          .equals(column.expression())) {
+        names.add(column.name());
+      }
+    }
+    if (!names.isEmpty()) {
+      String file = part.path() + "/" + ColumnsFile.NAME;
+      ColumnsFile.read(scratch.disk().readAll(file, ColumnsFile.LIMIT_BYTES), file)
+          .columns()
+          .forEach(column -> names.remove(column.name()));
+    }
+    return names.stream()
+        .<Alter.Command>map(
+            name ->
+                new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()))
+        .toList();
+  }
+
+  /**
+   * The path of a staged part after its pending mutations.
+   *
+   * @param original has the defaults of the backup
+   */
+  private static String mutated(
+      TableState table, TableDefinition original, StagedPart part, Scratch scratch)
+      throws IOException {
+    List<Alter.Command> defaults = keepingDefaults(table, original, part, scratch);
+    TableDefinition definition = defaults.isEmpty() ? table.definition() : original;
     List<Alter.Command> commands =
-        part.pending().stream()
-            .filter(one -> table.concerns(one, part.name(), definition))
+        Stream.concat(
+                part.pending().stream().filter(one -> table.concerns(one, part.name(), definition)),
+                defaults.stream())
             .toList();
     if (commands.isEmpty()) {
       return part.path();

@@ -3,6 +3,7 @@ package io.coppice.engine.replicated;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
 import io.coppice.engine.table.RestoredParts;
@@ -70,12 +71,13 @@ public record RestoreIds(
 
   @Override
   public void add(Map<PartName, String> parts, Admission admission) throws IOException {
+    // Another run that ends from now on deletes the directory, and so this one can add no part.
+    change(List.of(Op.create(DiskPath.parent(directory()), ""), Op.create(directory(), "")));
     Map<String, Optional<PartName>> recorded = recorded();
     SchemaHistory admitted = table.present().history().orElseThrow();
     admission.check(recorded.values().stream().anyMatch(Optional::isPresent));
     List<Op> ops = new ArrayList<>();
-    ops.add(Op.create(DiskPath.parent(directory()), ""));
-    ops.add(Op.create(directory(), ""));
+
     recorded.forEach(
         (part, name) -> {
           if (name.isEmpty()) {
@@ -104,6 +106,18 @@ public record RestoreIds(
 
   @Override
   public void forget() {
-    change(ReplicaWaits.ask(protocol, session -> Znodes.deletion(session, List.of(directory()))));
+    // In as few transactions as fit: another run that sees only some receipts adds the other parts
+    // again.
+    ReplicaWaits.ask(
+        protocol,
+        session -> {
+          List<Op> ops = Znodes.deletion(session, List.of(directory()));
+          for (List<Op> piece : Op.split(ops, session.requestLimitBytes())) {
+            if (!(session.multi(piece) instanceof MultiResult.Committed)) {
+              Znodes.each(session, piece);
+            }
+          }
+          return ops;
+        });
   }
 }

@@ -12,6 +12,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
@@ -99,10 +100,29 @@ public final class PartAdaptation {
    */
   public void copied(TableState source, String directory, PartName name) throws IOException {
     adopted(directory, name);
+    redefined(source.create(), directory, name);
+  }
+
+  /**
+   * Adapts a part that was written for other TTL rules or projections, in its temporary directory.
+   */
+  public void redefined(CreateTable source, String directory, PartName name) throws IOException {
+    List<Command> commands = new ArrayList<>();
+    for (CreateTable.Projection projection : source.projections()) {
+      if (table.create().projections().stream()
+          .noneMatch(
+              own ->
+                  own.name().equals(projection.name())
+                      && own.select().equals(projection.select()))) {
+        commands.add(new Alter.DropElement(Alter.Element.PROJECTION, projection.name(), true));
+      }
+    }
     if (!definition.ttl().isEmpty()
-        && !DetachedHistory.ttlRules(source.create())
-            .equals(DetachedHistory.ttlRules(table.create()))) {
-      replace(directory, name, List.of(new Alter.MaterializeTtl(Optional.empty())));
+        && !DetachedHistory.ttlRules(source).equals(DetachedHistory.ttlRules(table.create()))) {
+      commands.add(new Alter.MaterializeTtl(Optional.empty()));
+    }
+    if (!commands.isEmpty()) {
+      replace(directory, name, commands);
     }
   }
 
@@ -173,7 +193,7 @@ public final class PartAdaptation {
             table.hooks().forWriting(definition),
             new MutationOptions(false, false, false, true),
             directory,
-            Surroundings.on(table.resources().config().time()),
+            Surroundings.on(table.resources().config().time()).among(table.objects()),
             table.allocator())) {
       while (task.advance()) {
         Cancellation.current().check();
