@@ -99,3 +99,29 @@ WITH arrayMap(i -> rand() + intDiv(1, n + 1), [1]) AS a SELECT countIf(x != y) F
 -- [0]
 -- 0
 -- 0
+
+-- case different_guards: a shared random call is made only for the rows that reach it
+SELECT count() FROM (SELECT if(number > 0, rand(intDiv(1, number)), 0) AS r FROM numbers(3) WHERE if(number > 0, rand(intDiv(1, number)), 1) >= 0) WHERE r >= 0;
+SELECT max(r % 2) FROM (SELECT rand(intDiv(1, number)) AS r FROM numbers(200) WHERE number > 0 AND r % 2 = 0);
+SELECT max(r % 2) FROM (SELECT if(number > 0, rand(intDiv(1, number)), 0) AS r FROM numbers(200) WHERE number IN (SELECT 0) OR rand(intDiv(1, number)) % 2 = 0);
+SELECT uniqExact(r) > 190 FROM (SELECT rand(number + 1) AS r FROM numbers(200) WHERE number > 0 OR r > 0);
+SELECT max(r % 2) FROM (SELECT rand(intDiv(1, number)) AS r FROM numbers(200) WHERE CASE WHEN number = 0 THEN 0 ELSE r % 2 = 0 END);
+-- expect:
+-- 3
+-- 0
+-- 0
+-- 1
+-- 0
+
+-- case argument_of_an_sql_function: its lambda sees one value
+CREATE FUNCTION repeated AS x -> arrayMap(i -> x - i, [x, x]);
+SELECT DISTINCT repeated(rand()) FROM numbers(10);
+-- expect:
+-- [0,0]
+
+-- case array_join_before_an_outer_join: matched rows keep their values
+WITH rand64() AS r SELECT countIf(e = r), uniqExact(r) FROM numbers(5) AS a ARRAY JOIN [r] AS e RIGHT JOIN numbers(9) AS b ON a.number = b.number;
+WITH rand64() AS r SELECT countIf(e = r), uniqExact(r), any(toTypeName(r)) FROM numbers(5) AS a ARRAY JOIN [r] AS e FULL JOIN numbers(9) AS b ON a.number = b.number SETTINGS join_use_nulls = 1;
+-- expect:
+-- 5	9
+-- 5	9	UInt64

@@ -3,6 +3,7 @@ package io.coppice.parts.expression;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -165,6 +166,10 @@ public final class SqlFunctions {
       return elements(value, name);
     }
     if (part instanceof FunctionCall call) {
+      Optional<String> random = randomInLambda(call, values);
+      if (random.isPresent()) {
+        return replaced(withOneValue(call, random.get()), values, depth);
+      }
       FunctionCall made =
           new FunctionCall(
               call.name(),
@@ -194,6 +199,29 @@ public final class SqlFunctions {
     return part instanceof Expression.Subquery
         ? new SubqueryArguments(values, depth).expression(part, NameScope.of(tables))
         : part;
+  }
+
+  /** A parameter whose random argument the lambda of a call would draw again for each element. */
+  private static Optional<String> randomInLambda(
+      FunctionCall call, Map<String, Expression> values) {
+    if (call.arguments().isEmpty()
+        || !(call.arguments().get(0).bare() instanceof Expression.Lambda lambda)) {
+      return Optional.empty();
+    }
+    return ExpressionRewriter.freeNames(lambda).stream()
+        .map(name -> name.parts().get(0))
+        .filter(name -> values.containsKey(name) && Effects.variesByEvaluation(values.get(name)))
+        .findFirst();
+  }
+
+  private static Expression withOneValue(FunctionCall call, String parameter) {
+    return FunctionCall.of(
+        "arrayElement",
+        FunctionCall.of(
+            "arrayMap",
+            new Expression.Lambda(List.of(parameter), call),
+            FunctionCall.of("array", Expression.Identifier.of(parameter))),
+        Literal.IntegerLiteral.of(1));
   }
 
   /** Puts arguments into a subquery. Its own columns and aliases hide the parameters. */

@@ -47,7 +47,7 @@ final class JoinAnalyzer {
   private final Tables tables;
   private final ShardJoins forShards;
   private PlanNode plan;
-  private RandomColumns random = new RandomColumns();
+  private final RandomColumns random = new RandomColumns();
 
   /** Opens the right sides. */
   interface Tables {
@@ -153,14 +153,14 @@ final class JoinAnalyzer {
       }
     }
     scope.merge(merged, kind == Join.Kind.RIGHT);
+    if (kind == Join.Kind.RIGHT || kind == Join.Kind.FULL) {
+      plan = random.beforeOuterJoin(context, plan);
+    }
     List<OutputColumn> given =
         new ArrayList<>(side(plan, kind == Join.Kind.RIGHT || kind == Join.Kind.FULL));
     given.addAll(side(right, kind == Join.Kind.LEFT || kind == Join.Kind.FULL));
     scope.retype(given);
     plan = new PlanNode.Join(plan, right, kind, strictness, conditions, filled, given);
-    if (kind == Join.Kind.RIGHT || kind == Join.Kind.FULL) {
-      random = new RandomColumns(); // rows without a match lack the values
-    }
   }
 
   /** Binds the searches of ON here, because shards may get a side as rows without an index. */
@@ -278,9 +278,10 @@ final class JoinAnalyzer {
   private void arrays(Join.Arrays join) {
     ArrayExpansions nested = new ArrayExpansions(context, plan);
     List<Array> arrays = join.arrays().stream().flatMap(item -> arrays(item).stream()).toList();
-    Set<Expression> calls = RandomColumns.calls(arrays.stream().map(Array::expression).toList());
+    List<Expression> written = arrays.stream().map(Array::expression).toList();
+    Set<Expression> calls = RandomColumns.calls(written);
     calls.removeIf(call -> !typed(call).equals(call));
-    nested.then(input -> random.add(context, input, calls));
+    nested.then(input -> random.add(context, input, calls, written));
     List<Expression> expressions =
         arrays.stream().map(array -> nested.lift(random.known(array.expression()))).toList();
     plan = nested.plan();

@@ -69,7 +69,7 @@ final class SelectSteps {
   private void share(List<Expression> first, List<Expression> later) {
     Set<Expression> calls = RandomColumns.calls(first);
     calls.retainAll(RandomColumns.calls(later));
-    steps.then(input -> random.add(context, input, calls));
+    steps.then(input -> random.add(context, input, calls, first));
   }
 
   /** Makes columns of the random values that are used both inside and outside an arrayJoin. */

@@ -3,7 +3,10 @@ package io.coppice.query.clause;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
@@ -17,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -24,13 +28,12 @@ import java.util.Set;
  * Equal calls have one value in a SELECT, as in ClickHouse. Used for one set of rows.
  */
 public final class RandomColumns {
-  private static final Set<String> CHOICES = Set.of("if", "multiIf", "caseWithExpression");
-
+  /** What stands for each call: its column, or a choice between that and a new value. */
   private final Map<Expression, Expression> columns = new LinkedHashMap<>();
 
   /**
-   * The calls in some expressions that give a random value. Those in a lambda have one for each
-   * element.
+   * The calls in some expressions that give a random value, inner ones first. Those in a lambda
+   * have one for each element.
    */
   public static Set<Expression> calls(List<Expression> expressions) {
     Set<Expression> calls = new LinkedHashSet<>();
@@ -39,27 +42,10 @@ public final class RandomColumns {
   }
 
   private static void collect(Expression part, boolean inLambda, Set<Expression> calls) {
+    part.children().forEach(child -> collect(child, childrenInLambda(part, inLambda), calls));
     if (!inLambda && draws(part) && !Expressions.any(part, RandomColumns::isOwnStep)) {
       calls.add(part);
     }
-    part.children().forEach(child -> collect(child, childrenInLambda(part, inLambda), calls));
-    // A choice follows its calls, and so sees their values. A column that nothing reads is dropped.
-    if (!inLambda && guardsDraw(part) && !Expressions.any(part, RandomColumns::isOwnStep)) {
-      calls.add(part);
-    }
-  }
-
-  /** Whether a choice has a random call that may fail for the rows of another branch. */
-  private static boolean guardsDraw(Expression part) {
-    return part instanceof FunctionCall call
-        && CHOICES.contains(ExpressionCompiler.canonicalName(call.name()))
-        && call.arguments().stream()
-            .skip(1)
-            .anyMatch(branch -> Expressions.any(branch, RandomColumns::drawsFromComputedValue));
-  }
-
-  private static boolean drawsFromComputedValue(Expression part) {
-    return draws(part) && part.children().stream().anyMatch(one -> !one.children().isEmpty());
   }
 
   private static boolean draws(Expression part) {
@@ -94,26 +80,88 @@ public final class RandomColumns {
 
   /** The rows with a column for each of these calls that has none yet. */
   public PlanNode add(Context context, PlanNode rows, Set<Expression> calls) {
-    if (columns.keySet().containsAll(calls)) {
-      return rows;
-    }
-    PlanNode.Compute kept = PlanNode.Compute.of(rows);
-    List<OutputColumn> all = new ArrayList<>(kept.columns());
-    List<Expression> expressions = new ArrayList<>(kept.expressions());
+    PlanNode.Compute result = PlanNode.Compute.of(rows);
     Map<Expression, Expression> added = new LinkedHashMap<>();
     for (Expression call : calls) {
-      if (!columns.containsKey(call)) {
-        String name =
-            Expressions.free(
-                "random " + ColumnNames.of(call),
-                taken -> all.stream().anyMatch(one -> one.name().equals(taken)));
-        all.add(new OutputColumn(name, context.compiler(rows.types()).typeOf(call)));
-        expressions.add(known(call));
-        added.put(call, Expression.Identifier.of(name));
+      if (!hasColumn(call)) {
+        result = with(result, call, known(call), context.compiler(rows.types()).typeOf(call));
+        added.put(call, lastColumn(result));
       }
     }
     columns.putAll(added);
-    return new PlanNode.Compute(rows, all, expressions);
+    return added.isEmpty() ? rows : result;
+  }
+
+  /** The same, but a call that can fail is made only for the rows in which its users need it. */
+  public PlanNode add(
+      Context context, PlanNode rows, Set<Expression> calls, List<Expression> users) {
+    PlanNode result = rows;
+    for (Expression call : calls) {
+      Optional<Expression> needed =
+          hasColumn(call) || call.children().stream().allMatch(Literal.class::isInstance)
+              ? Optional.empty()
+              : NeededRows.of(call, users);
+      result =
+          needed.isEmpty()
+              ? add(context, result, Set.of(call))
+              : addWhere(context, result, call, needed.get());
+    }
+    return result;
+  }
+
+  private boolean hasColumn(Expression call) {
+    return columns.get(call) instanceof Expression.Identifier;
+  }
+
+  private PlanNode addWhere(Context context, PlanNode rows, Expression call, Expression needed) {
+    // The condition's own random values must be those that the call's users will see.
+    PlanNode drawn = add(context, rows, calls(List.of(needed)), List.of(needed));
+    PlanNode flagged = with(PlanNode.Compute.of(drawn), call, known(needed), PlainType.UINT8);
+    Expression flag = lastColumn(flagged);
+    DataType type = context.compiler(rows.types()).typeOf(call);
+    Expression otherwise =
+        FunctionCall.of("defaultValueOfTypeName", new Literal.StringLiteral(type.text()));
+    PlanNode result =
+        with(
+            PlanNode.Compute.of(flagged),
+            call,
+            FunctionCall.of("if", flag, known(call), otherwise),
+            type);
+    columns.put(call, FunctionCall.of("if", flag, lastColumn(result), known(call)));
+    return result;
+  }
+
+  /** The left side of a RIGHT or FULL join. Rows without a match will draw values of their own. */
+  public PlanNode beforeOuterJoin(Context context, PlanNode rows) {
+    if (columns.isEmpty()) {
+      return rows;
+    }
+    Expression one = FunctionCall.of("materialize", Literal.IntegerLiteral.of(1));
+    PlanNode flagged = with(PlanNode.Compute.of(rows), one, one, PlainType.UINT8);
+    ExpressionCompiler compiler = context.compiler(rows.types());
+    columns.replaceAll(
+        (call, value) ->
+            FunctionCall.of(
+                "if",
+                lastColumn(flagged),
+                compiler.typeOf(call).nullable() ? value : FunctionCall.of("assumeNotNull", value),
+                call));
+    return flagged;
+  }
+
+  private static PlanNode.Compute with(
+      PlanNode.Compute step, Expression call, Expression value, DataType type) {
+    List<OutputColumn> all = new ArrayList<>(step.columns());
+    List<Expression> expressions = new ArrayList<>(step.expressions());
+    all.add(
+        new OutputColumn(
+            Expressions.free("random " + ColumnNames.of(call), step.types()::containsKey), type));
+    expressions.add(value);
+    return new PlanNode.Compute(step.input(), all, expressions);
+  }
+
+  private static Expression lastColumn(PlanNode rows) {
+    return Expression.Identifier.of(rows.columns().get(rows.columns().size() - 1).name());
   }
 
   /** An expression that reads the columns instead of making the calls. */
