@@ -45,3 +45,11 @@ OPTIMIZE TABLE t FINAL;
 SELECT count() FROM t;
 -- expect:
 -- 1
+
+-- case any_function: the seconds stay wide through every function of numbers
+CREATE TABLE t (d DateTime) ENGINE = MergeTree ORDER BY d TTL toDateTime(toUInt32(ifNull(round(abs(toUnixTimestamp(d + INTERVAL 100 YEAR)), -2), 0)));
+INSERT INTO t VALUES ('2020-01-01 00:00:00');
+OPTIMIZE TABLE t FINAL;
+SELECT count() FROM t;
+-- expect:
+-- 1

@@ -32,8 +32,6 @@ final class WideTimes {
           "toStartOfMinute", "minute");
 
   private static final Set<String> SECONDS = Set.of("toUnixTimestamp", "toRelativeSecondNum");
-  private static final Set<String> ARITHMETIC =
-      Set.of("plus", "minus", "multiply", "divide", "intDiv", "least", "greatest", "if", "multiIf");
   private static final Set<String> CONVERSIONS =
       Set.of("toUInt32", "toInt32", "toUInt64", "toInt64", "CAST");
 
@@ -75,12 +73,14 @@ final class WideTimes {
         : FunctionCall.of("toDateTime64", expression, Literal.IntegerLiteral.of(0));
   }
 
-  /** Arithmetic in which the seconds of times have 64 bits. */
+  /** A call in which the seconds of times have 64 bits. */
   private static Expression withWideSeconds(FunctionCall call, ExpressionCompiler compiler) {
     String name = ExpressionCompiler.canonicalName(call.name());
-    if (CONVERSIONS.contains(name)
-        && compiler.typeOf(call).bare().widthBytes() >= Integer.BYTES
-        && compiler.typeOf(call.arguments().get(0)).bare().isDateOrInstant()) {
+    boolean convertsToSeconds =
+        CONVERSIONS.contains(name)
+            && compiler.typeOf(call).bare().isInteger()
+            && compiler.typeOf(call).bare().widthBytes() >= Integer.BYTES;
+    if (convertsToSeconds && compiler.typeOf(call.arguments().get(0)).bare().isDateOrInstant()) {
       return FunctionCall.of("toInt64", widened(call.arguments().get(0), compiler));
     }
     if (SECONDS.contains(name)) {
@@ -90,10 +90,14 @@ final class WideTimes {
       return FunctionCall.of(
           "toUnixTimestamp64Second", new FunctionCall("toDateTime64", List.of(), arguments, false));
     }
-    return ARITHMETIC.contains(name)
-            && call.arguments().stream().allMatch(one -> compiler.typeOf(one).bare().isNumber())
-        ? ExpressionRewriter.withChildren(call, one -> widened(one, compiler))
-        : call;
+    Expression wide =
+        ExpressionRewriter.withChildren(
+            call,
+            one ->
+                one.bare() instanceof FunctionCall inner ? withWideSeconds(inner, compiler) : one);
+    return convertsToSeconds && !wide.equals(call)
+        ? FunctionCall.of("toInt64", wide.children().get(0))
+        : wide;
   }
 
   private static Expression wideCall(
