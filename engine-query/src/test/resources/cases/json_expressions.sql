@@ -144,7 +144,7 @@ SELECT (SELECT m FROM t WHERE id = 1) AS x, dynamicType(x);
 -- 0	Int64	[1,'a']	4009449561542019805	621405406050070505
 -- 0	Float64	[[1,2],2.5]	8764480409929845680	10175241463558503292
 -- 8	None	[7,NULL]	162700501631844390	605790597163206601
--- 3	3	[1,2.5,NULL]	7	['Array(UInt8)','String','UInt8']
+-- 2	3	[1,2.5]	7	['Array(UInt8)','String','UInt8']
 -- [1,2]	Array(UInt8)
 
 -- case conversions_of_variant_dynamic_and_json: casts and common types

@@ -26,7 +26,7 @@ public final class TypeKeys {
               "coppice_function_rules",
               "FunctionRules",
               "current|former|throw",
-              "With former, CAST to DateTime drops the zone, toUnixTimestamp wraps, and a tuple or array that would be NULL has default values. With throw, a call for which that matters is an error.")
+              "With former, CAST to DateTime drops the zone, toUnixTimestamp wraps, an aggregate takes the NULL of a Variant or Dynamic for a value, and a tuple or array that would be NULL has default values. With throw, a call for which that matters is an error.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> CAST_STRING_TO_VARIANT_USE_INFERENCE =

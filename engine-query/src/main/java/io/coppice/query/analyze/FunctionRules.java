@@ -12,7 +12,9 @@ import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Query;
+import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ResultTypes;
+import io.coppice.query.clause.VariantNulls;
 import io.coppice.query.context.Context;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.Trees;
@@ -23,9 +25,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides where the {@link CorrectedCalls} apply, by {@code coppice_function_rules}. A view that
- * does not name the setting has the former rules, so a new view names it if that matters.
- * Stateless.
+ * Decides where the {@link CorrectedCalls} and {@link VariantNulls} apply, by {@code
+ * coppice_function_rules}. A view that does not name the setting has the former rules, so a new
+ * view names it if that matters. Stateless.
  */
 final class FunctionRules {
   private static final SettingKey<String> KEY = TypeKeys.COPPICE_FUNCTION_RULES;
@@ -44,6 +46,29 @@ final class FunctionRules {
                 (part, types) ->
                     ResultTypes.declared(Trees.withEmptySets(part), subqueries.compiler(types)))
             .one(call);
+    return allowed(call, corrected, rules);
+  }
+
+  /** The same for the call of an aggregate function, also in a lambda or over a window. */
+  static FunctionCall ofAggregate(FunctionCall call, Relation source, Subqueries subqueries) {
+    String rules = KEY.in(subqueries.settings());
+    return rules.equals(CorrectedCalls.FORMER)
+        ? call
+        : allowed(
+            call,
+            VariantNulls.skipped(
+                call,
+                part ->
+                    ResultTypes.of(Trees.withEmptySets(part), subqueries.compiler(source.types()))),
+            rules);
+  }
+
+  private static boolean mayChange(FunctionCall call) {
+    return CorrectedCalls.mayChange(call)
+        || (!call.arguments().isEmpty() && AggregatePlan.aggregates(call));
+  }
+
+  private static FunctionCall allowed(FunctionCall call, FunctionCall corrected, String rules) {
     if (rules.equals(CorrectedCalls.THROW) && !corrected.equals(call)) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS, "the result of %s depends on %s", call.name(), KEY);
@@ -53,7 +78,7 @@ final class FunctionRules {
 
   /** The setting that the query of a new view has to store, if any. */
   static Map<String, Literal> ofNewView(Context author, Query.Body query) {
-    if (!has(query, CorrectedCalls::mayChange)) {
+    if (!has(query, FunctionRules::mayChange)) {
       return Map.of();
     }
     boolean matters =
@@ -65,7 +90,7 @@ final class FunctionRules {
 
   /** The setting of a stored query that names none, if it may matter. */
   static Map<String, Literal> ofStoredView(Query.Body query) {
-    return has(query, CorrectedCalls::mayChange) ? setting(CorrectedCalls.FORMER) : Map.of();
+    return has(query, FunctionRules::mayChange) ? setting(CorrectedCalls.FORMER) : Map.of();
   }
 
   /** Whether resolved expressions have the same values in two contexts, as far as settings go. */

@@ -689,8 +689,8 @@ public final class NameResolver {
 
   private FunctionCall withArguments(FunctionCall call) {
     List<Expression> arguments = call.arguments();
-    boolean counts =
-        AggregateFunctions.known(call.name()) && call.name().matches("(?i)count(?!Distinct).*");
+    boolean aggregates = AggregateFunctions.known(call.name());
+    boolean counts = aggregates && call.name().matches("(?i)count(?!Distinct).*");
     List<Expression> resolved = new ArrayList<>();
     for (Expression argument : arguments) {
       if (argument instanceof Asterisk && counts) {
@@ -705,7 +705,8 @@ public final class NameResolver {
       }
     }
     List<Expression> parameters = call.parameters().stream().map(this::resolve).toList();
-    return new FunctionCall(implementation(call.name()), parameters, resolved, false);
+    FunctionCall made = new FunctionCall(implementation(call.name()), parameters, resolved, false);
+    return aggregates ? FunctionRules.ofAggregate(made, source, subqueries) : made;
   }
 
   /** Whether the REPLACE or APPLY of a {@code *} names the parameter of a lambda around it. */

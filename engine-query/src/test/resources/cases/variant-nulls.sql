@@ -1,0 +1,30 @@
+-- case aggregates: they skip the NULL of a Variant, a Dynamic and a missing path
+CREATE TABLE t (k UInt8, d Dynamic, v Variant(String, UInt8), j JSON) ORDER BY k;
+INSERT INTO t VALUES (1, NULL, NULL, '{}'), (2, 5, 5, '{"a":1}'), (3, 'a', 'a', '{}'), (4, NULL, NULL, '{}');
+SELECT count(d), COUNT(v), count(j.a), count(DISTINCT d), uniq(v), any(d), anyLast(v), groupArray(d), argMax(d, k), countIf(d, k > 2) FROM t;
+SELECT groupArray(c) FROM (SELECT count(d) OVER (ORDER BY k) AS c FROM t);
+SELECT toTypeName(countState(d)), finalizeAggregation(countState(d)), any(d) RESPECT NULLS, count(arrayJoin([d])) FROM t;
+SELECT count(d) FROM t FORMAT TSVWithNames;
+SELECT count(d) FROM t SETTINGS coppice_function_rules = 'former';
+-- expect:
+-- 2	2	1	2	2	5	a	[5,'a']	a	1
+-- [0,1,2,2]
+-- AggregateFunction(count, Dynamic)	2	\N	2
+-- count(d)
+-- 2
+-- 4
+
+-- case stored: a view keeps its rules, and a projection does not change the answer
+CREATE TABLE t (k UInt8, d Dynamic, PROJECTION p (SELECT k, count(d) GROUP BY k)) ORDER BY ();
+INSERT INTO t VALUES (1, NULL), (1, 5);
+CREATE VIEW current AS SELECT count(d) FROM t;
+SET coppice_function_rules = 'former';
+CREATE VIEW former AS SELECT count(d) FROM t;
+SELECT * FROM current;
+SET coppice_function_rules = 'current';
+SELECT * FROM former;
+SELECT count(d) FROM t GROUP BY k;
+-- expect:
+-- 1
+-- 2
+-- 1
