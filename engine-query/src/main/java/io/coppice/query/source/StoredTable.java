@@ -1,5 +1,7 @@
 package io.coppice.query.source;
 
+import io.coppice.engine.Replication;
+import io.coppice.engine.insert.CheckedDefaults;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.view.TableVersion;
@@ -38,9 +40,13 @@ public interface StoredTable {
   /** A MergeTree table in the snapshot of a statement. */
   static StoredTable of(Context context, TableVersion table) {
     EngineSnapshot snapshot = context.snapshot().get();
+    HeldTable held = snapshot.parts(table);
     return new InSnapshot(
         table.create(),
-        snapshot.parts(table),
+        Replication.of(table.create())
+            ? CheckedDefaults.of(held.definition(), context.settings())
+            : held.definition(),
+        held,
         QueryKeys.SELECT_SEQUENTIAL_CONSISTENCY.in(context.settings()) > 0
             ? snapshot.confirmed(table)
             : Optional.empty());
@@ -52,16 +58,14 @@ public interface StoredTable {
    * @param confirmed tells the parts to read, if not all are read
    */
   record InSnapshot(
-      CreateTable create, HeldTable table, Optional<Supplier<Predicate<PartName>>> confirmed)
+      CreateTable create,
+      TableDefinition definition,
+      HeldTable table,
+      Optional<Supplier<Predicate<PartName>>> confirmed)
       implements StoredTable {
     @Override
     public TableName name() {
       return create.name();
-    }
-
-    @Override
-    public TableDefinition definition() {
-      return table.definition();
     }
 
     @Override
@@ -81,7 +85,7 @@ public interface StoredTable {
 
     @Override
     public Scan scan() {
-      return table.scan(confirmed.map(Supplier::get).orElse(part -> true));
+      return table.scan(confirmed.map(Supplier::get).orElse(part -> true)).table(definition);
     }
   }
 }

@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Lets an insert into a replicated table fail where {@code toUnixTimestamp} would wrap in a
- * default. A plain table stores that check, but a replica's definition must equal those of
+ * Lets an insert or a query of a replicated table fail where {@code toUnixTimestamp} would wrap in
+ * a default. A plain table stores that check, but a replica's definition must equal those of
  * ClickHouse and of earlier releases. A Distributed table may have copied that definition.
  * Stateless.
  */
 public final class CheckedDefaults {
   private CheckedDefaults() {}
 
-  /** The definition by which an insert computes a replica's defaults. */
+  /** The definition by which a statement computes a replica's defaults. */
   public static TableDefinition of(TableDefinition table, Map<String, Literal> settings) {
     if (table.columns().stream().noneMatch(CheckedDefaults::needsCheck)
         || TypeKeys.COPPICE_FUNCTION_RULES.in(settings).equals(CorrectedCalls.FORMER)) {
