@@ -43,3 +43,55 @@ SELECT avg(small) FROM t GROUP BY k SETTINGS max_rows_to_read = 5;
 -- expect:
 -- 62
 -- 7
+
+-- case avg_of_wide_values: an average does not wrap in 128 or 256 bits either
+CREATE TABLE t (k UInt8, i Int128, u UInt256, PROJECTION p (SELECT k, avg(i) GROUP BY k)) ORDER BY ();
+INSERT INTO t SELECT number % 2, -bitShiftLeft(toInt128(1), 126), bitShiftLeft(toUInt256(1), 255) FROM numbers(40);
+SELECT log2(-avg(i)), log2(avg(u)), log2(-avgIf(i, k = 1)), sum(i) FROM t;
+SELECT DISTINCT log2(-avg(i)) FROM t GROUP BY k;
+SELECT DISTINCT log2(avg(u)) FROM t GROUP BY ROLLUP(k);
+SELECT DISTINCT log2(-avg(i) OVER (ORDER BY k ROWS 15 PRECEDING)) FROM t;
+SELECT round(avg(toDecimal128('90000000000000000000000000000000000000', 0)) / 1e37, 6) FROM t;
+SELECT log2(-avgMerge(s)) FROM (SELECT initializeAggregation('avgState', i) AS s FROM t);
+SELECT avgState(i) FROM t;
+-- expect:
+-- 126	255	126	0
+-- 126
+-- 255
+-- 126
+-- 9
+-- 126
+-- error 407
+
+-- case avg_state_that_wraps: neither a query nor a merge writes it unless a setting says so
+CREATE TABLE t (k UInt8, s AggregateFunction(avg, Int64)) ENGINE = AggregatingMergeTree ORDER BY k;
+INSERT INTO t SELECT 1, avgState(toInt64(4611686018427387904)) FROM numbers(4);
+SELECT avgMapState(map(1, toInt64(4611686018427387904))) FROM numbers(4);
+SELECT finalizeAggregation(avgState(toInt64(4611686018427387904))) FROM numbers(4) SETTINGS coppice_allow_value_loss = 1;
+INSERT INTO t SELECT 1, avgState(toInt64(4611686018427387904));
+INSERT INTO t SELECT 1, avgState(toInt64(4611686018427387904));
+OPTIMIZE TABLE t FINAL;
+SELECT finalizeAggregation(s) FROM t FINAL;
+SELECT log2(avgMerge(s)), count() FROM t;
+ALTER TABLE t MODIFY SETTING allow_wrapped_averages = 1;
+OPTIMIZE TABLE t FINAL;
+SELECT count() FROM t;
+-- expect:
+-- error 407
+-- error 407
+-- 0
+-- error 407
+-- error 407
+-- 62	2
+-- 1
+
+-- case avg_in_a_forced_projection: wrapped sums stop no merge, and answer no query
+CREATE TABLE t (k UInt8, i Int64, m Map(UInt8, Int64), PROJECTION p (SELECT k, avg(i), avgMap(m) GROUP BY k)) ORDER BY ();
+INSERT INTO t SELECT 1, 4611686018427387904, map(1, 4611686018427387904);
+INSERT INTO t SELECT 1, 4611686018427387904, map(1, 4611686018427387904);
+OPTIMIZE TABLE t FINAL;
+SELECT log2(avgMap(m)[1]) FROM t GROUP BY k;
+SELECT avg(i) FROM t GROUP BY k SETTINGS force_optimize_projection = 1;
+-- expect:
+-- 62
+-- error 584

@@ -3,6 +3,7 @@ package io.coppice.parts.table;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.MergeKeys;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingType;
@@ -57,7 +58,91 @@ public record TableSettings(
     CodecChain defaultCodec,
     Profile profile,
     SemiStructuredSettings semiStructured,
-    TextIndexLayout textIndexLayout) {
+    TextIndexLayout textIndexLayout,
+    boolean allowWrappedAverages) {
+  /** For a table whose merges refuse to wrap the sum of an average. */
+  public TableSettings(
+      long indexGranularity,
+      long indexGranularityBytes,
+      long minIndexGranularityBytes,
+      boolean constAdaptiveGranularity,
+      long minBytesForWidePart,
+      long minRowsForWidePart,
+      long minCompressBlockSize,
+      long maxCompressBlockSize,
+      boolean compressMarks,
+      CodecChain marksCodec,
+      int marksBlockSize,
+      boolean compressPrimaryKey,
+      CodecChain primaryKeyCodec,
+      int primaryKeyBlockSize,
+      double sparseRatio,
+      boolean exactDefaultCounts,
+      boolean serializationWithTypes,
+      boolean stringsWithSizes,
+      boolean typesForNested,
+      boolean sparseNullable,
+      boolean marksForSubstreams,
+      boolean framePerColumnInCompact,
+      long packedSkipIndexMaxBytes,
+      boolean escapeIndexFileNames,
+      boolean hashLongFileNames,
+      int maxFileNameLength,
+      long adaptiveWriteBufferFromColumns,
+      int adaptiveWriteBufferInitialBytes,
+      boolean allowNullableKey,
+      boolean allowFloatPartitionKey,
+      boolean minMaxForBlockNumbers,
+      boolean assignPartUuids,
+      boolean fsyncAfterInsert,
+      boolean fsyncPartDirectory,
+      boolean shareNestedOffsets,
+      CodecChain defaultCodec,
+      Profile profile,
+      SemiStructuredSettings semiStructured,
+      TextIndexLayout textIndexLayout) {
+    this(
+        indexGranularity,
+        indexGranularityBytes,
+        minIndexGranularityBytes,
+        constAdaptiveGranularity,
+        minBytesForWidePart,
+        minRowsForWidePart,
+        minCompressBlockSize,
+        maxCompressBlockSize,
+        compressMarks,
+        marksCodec,
+        marksBlockSize,
+        compressPrimaryKey,
+        primaryKeyCodec,
+        primaryKeyBlockSize,
+        sparseRatio,
+        exactDefaultCounts,
+        serializationWithTypes,
+        stringsWithSizes,
+        typesForNested,
+        sparseNullable,
+        marksForSubstreams,
+        framePerColumnInCompact,
+        packedSkipIndexMaxBytes,
+        escapeIndexFileNames,
+        hashLongFileNames,
+        maxFileNameLength,
+        adaptiveWriteBufferFromColumns,
+        adaptiveWriteBufferInitialBytes,
+        allowNullableKey,
+        allowFloatPartitionKey,
+        minMaxForBlockNumbers,
+        assignPartUuids,
+        fsyncAfterInsert,
+        fsyncPartDirectory,
+        shareNestedOffsets,
+        defaultCodec,
+        profile,
+        semiStructured,
+        textIndexLayout,
+        false);
+  }
 
   /** With the default settings of Variant, Dynamic, JSON and text indexes. */
   public TableSettings(
@@ -242,7 +327,8 @@ public record TableSettings(
             codec(PartKeys.DEFAULT_COMPRESSION_CODEC, given, CodecChain.LZ4),
             profile,
             SemiStructuredSettings.of(given),
-            textIndexLayout(given));
+            textIndexLayout(given),
+            MergeKeys.ALLOW_WRAPPED_AVERAGES.in(given));
 
     if (settings.indexGranularityBytes > 0
         && settings.indexGranularityBytes < settings.minIndexGranularityBytes) {
@@ -406,7 +492,8 @@ public record TableSettings(
         codec,
         profile,
         semiStructured,
-        textIndexLayout);
+        textIndexLayout,
+        true); // queries check the table's rows before they use such averages
   }
 
   /** Whether granules are sized by their bytes, which marks then tell. */

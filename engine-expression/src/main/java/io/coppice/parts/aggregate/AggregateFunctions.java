@@ -1,5 +1,6 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.AddedFunctions;
@@ -67,6 +68,19 @@ public final class AggregateFunctions {
     /** States of no groups, in {@code allocator}; the caller closes them. */
     public Aggregator create(BufferAllocator allocator) {
       return maker.make(allocator);
+    }
+
+    /** The same function, which also writes states of {@code avg} whose sums have wrapped. */
+    @Internal
+    public Resolved allowingWrappedAverages() {
+      return new Resolved(
+          name,
+          type,
+          allocator -> {
+            Aggregator states = create(allocator);
+            states.allowWrappedAverages();
+            return states;
+          });
     }
   }
 

@@ -10,6 +10,8 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ResultVectors;
 import io.coppice.expression.vector.ScratchArrays;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.MergeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.FirstRows;
 import io.coppice.parts.expression.Values;
@@ -223,6 +225,18 @@ public abstract class Aggregator implements AutoCloseable {
 
   /** A row for each of so many groups, in arrays that are not those of the states. */
   abstract Values results(int groups);
+
+  /** Lets {@link #save} write a state of {@code avg} whose sum has wrapped. */
+  void allowWrappedAverages() {}
+
+  static EngineException wrappedAverage(DataType argument) {
+    return EngineException.of(
+        ErrorCode.DECIMAL_OVERFLOW,
+        "the sum in a state of avg(%s) overflows; average a wider type or Float64. To let it wrap, set %s = 1 for a query, or %s = 1 for the merges of a table",
+        argument.text(),
+        ChangeKeys.COPPICE_ALLOW_VALUE_LOSS,
+        MergeKeys.ALLOW_WRAPPED_AVERAGES);
+  }
 
   /** Gets ready to {@link #save} the states of groups [0, {@code groups}). */
   void arrange(int groups) {}

@@ -58,6 +58,11 @@ abstract class Combinator extends Aggregator {
   }
 
   @Override
+  void allowWrappedAverages() {
+    of.allowWrappedAverages();
+  }
+
+  @Override
   void arrange(int groups) {
     of.arrange(groups);
   }

@@ -18,7 +18,7 @@ import java.util.List;
 
 /**
  * {@code sum} and {@code avg} of integers of up to 64 bits, {@code avg} of dates and times. Sums
- * wrap round as in ClickHouse, also in a written state. Averages do not.
+ * wrap round as in ClickHouse. Averages do not, and a state that cannot hold its sum is refused.
  */
 final class LongSums extends BlockAggregator {
 
@@ -26,6 +26,9 @@ final class LongSums extends BlockAggregator {
   private static final Bounds SMALL_SIGNED = new Bounds(-1L << 32, 1L << 32);
 
   private static final Bounds SMALL_UNSIGNED = new Bounds(0, 1L << 32);
+
+  /** After so many rows, the rough sums take in the small values too. */
+  private static final long MOST_UNCOUNTED_ROWS = 1L << 29;
 
   private final DataType argument;
   private final boolean signed;
@@ -35,6 +38,9 @@ final class LongSums extends BlockAggregator {
 
   /** Rounded sums of large values, which tell how often an exact sum has wrapped. */
   private double[] roughSums = new double[0];
+
+  private long rowsSinceRoughSums;
+  private boolean savesWrapped;
 
   private final long[] values = new long[NumberVectors.BLOCK];
 
@@ -78,6 +84,25 @@ final class LongSums extends BlockAggregator {
   void read(List<BatchColumn> arguments, int first, int size) {
     numbers = arguments.get(0).numbers(argument);
     start = first;
+    countRows(size);
+  }
+
+  /** Keeps each rough sum within 2^62 of the true one. */
+  private void countRows(long rows) {
+    rowsSinceRoughSums += rows;
+    if (average && rowsSinceRoughSums > MOST_UNCOUNTED_ROWS) {
+      Arrays.setAll(roughSums(), this::wholeSum);
+      rowsSinceRoughSums = 0;
+    }
+  }
+
+  private double wraps(int group) {
+    double rough = group < roughSums.length ? roughSums[group] : 0;
+    return rough == 0 ? 0 : Math.rint((rough - number(sums[group])) / 0x1p64);
+  }
+
+  private double wholeSum(int group) {
+    return number(sums[group]) + wraps(group) * 0x1p64;
   }
 
   @Override
@@ -178,10 +203,19 @@ final class LongSums extends BlockAggregator {
         }
       }
     }
+    countRows(theirs.rowsSinceRoughSums);
+  }
+
+  @Override
+  void allowWrappedAverages() {
+    savesWrapped = true;
   }
 
   @Override
   void save(int group, ByteWriter to) {
+    if (!savesWrapped && wraps(group) != 0) {
+      throw wrappedAverage(argument);
+    }
     to.u64(sums[group]);
     if (average) {
       to.varUInt(counts[group]);
@@ -203,6 +237,7 @@ final class LongSums extends BlockAggregator {
     Arrays.fill(sums, 0);
     Arrays.fill(counts, 0);
     Arrays.fill(roughSums, 0);
+    rowsSinceRoughSums = 0;
     return true;
   }
 
@@ -223,10 +258,7 @@ final class LongSums extends BlockAggregator {
     }
     double[] averages = Heap.doubles(groups);
     for (int i = 0; i < groups; i++) {
-      double sum = number(sums[i]);
-      double rough = i < roughSums.length ? roughSums[i] : 0;
-      double wraps = rough == 0 ? 0 : Math.rint((rough - sum) / 0x1p64);
-      averages[i] = (sum + wraps * 0x1p64) / counts[i];
+      averages[i] = wholeSum(i) / counts[i];
     }
     return Results.ofAverages(averages, groups, type());
   }

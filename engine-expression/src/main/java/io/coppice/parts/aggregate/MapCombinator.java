@@ -93,6 +93,11 @@ final class MapCombinator extends Aggregator {
   }
 
   @Override
+  void allowWrappedAverages() {
+    function.allowWrappedAverages();
+  }
+
+  @Override
   void save(int group, ByteWriter to) {
     to.varUInt(entries.size(group));
     for (int entry : maps.sorted(group)) {

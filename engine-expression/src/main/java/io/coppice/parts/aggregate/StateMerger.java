@@ -32,6 +32,7 @@ public final class StateMerger implements AutoCloseable {
   /** States to which others are moved when some are forgotten; null if there are none yet. */
   private Aggregator spare;
 
+  private boolean savesWrapped;
   private int groupCount;
   private byte[] bytes = new byte[0];
   private int size;
@@ -109,6 +110,12 @@ public final class StateMerger implements AutoCloseable {
     size = 0;
   }
 
+  /** Lets it write states of {@code avg} whose sums have wrapped. */
+  @Internal
+  public void allowWrappedAverages() {
+    savesWrapped = true;
+  }
+
   /** Appends the states of groups to a vector that has {@code at} rows. */
   public void write(int[] groups, int count, FieldVector to, int at) {
     BatchColumn.of(saved(groups, count), type, count, BatchMemory.ofVectors()).appendTo(to, at);
@@ -117,6 +124,9 @@ public final class StateMerger implements AutoCloseable {
   /** The states of groups; valid until others are asked for. */
   @Internal
   public Values.Strings saved(int[] groups, int count) {
+    if (savesWrapped) {
+      states.allowWrappedAverages();
+    }
     states.arrange(groupCount);
     written.clear();
     int[] offsets = Heap.ints(count + 1);

@@ -32,6 +32,16 @@ final class WideSums extends BlockAggregator {
   private long[] sums = new long[0];
   private long[] counts = new long[0];
 
+  /**
+   * For an average of wide values, the rounded sums of their highest words. They tell how often a
+   * sum has wrapped.
+   */
+  private double[] roughSums = new double[0];
+
+  private final boolean unsigned;
+  private final boolean countsWraps;
+  private boolean savesWrapped;
+
   /** The column of the present block if its numbers have up to 64 bits, and the block's start. */
   private NumberBuffer narrow;
 
@@ -45,6 +55,8 @@ final class WideSums extends BlockAggregator {
     super(result);
     this.argument = argument;
     this.average = average;
+    this.unsigned = argument == PlainType.UINT128 || argument == PlainType.UINT256;
+    this.countsWraps = average && Types.big(argument);
     this.words = argument.widthBytes() <= 16 ? 2 : 4;
   }
 
@@ -67,6 +79,7 @@ final class WideSums extends BlockAggregator {
       int size = capacity(counts.length, groups);
       sums = Heap.copyOf(sums, Math.multiplyExact(size, words));
       counts = Heap.copyOf(counts, size);
+      roughSums = countsWraps ? Heap.copyOf(roughSums, size) : roughSums;
     }
   }
 
@@ -95,6 +108,9 @@ final class WideSums extends BlockAggregator {
   @Override
   void addRun(int group, int from, int to) {
     counts[group] += average ? to - from : 0;
+    if (countsWraps) {
+      roughSums[group] += roughSum(from, to);
+    }
     if (narrow != null) {
       addNarrowRun(group, from, to);
       return;
@@ -120,6 +136,26 @@ final class WideSums extends BlockAggregator {
         group * 2 + 1,
         high + (middle >>> 32),
         add(group * 2, middle << 32, 0) + add(group * 2, lowest, 0));
+  }
+
+  private double roughSum(int from, int to) {
+    double sum = 0;
+    for (int i = from; i < to; i++) {
+      sum += highestWord(wide, start + i);
+    }
+    return sum;
+  }
+
+  private double highestWord(long[] numbers, int index) {
+    return number(numbers[(index + 1) * words - 1]);
+  }
+
+  private double number(long word) {
+    return unsigned ? NumberVectors.unsigned(word) : (double) word;
+  }
+
+  private double wraps(int group) {
+    return countsWraps ? Math.rint((roughSums[group] - highestWord(sums, group)) / 0x1p64) : 0;
   }
 
   private void addNarrowRun(int group, int from, int to) {
@@ -165,6 +201,11 @@ final class WideSums extends BlockAggregator {
         if (groups[first + i] >= 0) {
           addValue(groups[first + i], i);
         }
+      }
+    }
+    for (int i = from; countsWraps && i < to; i++) {
+      if (groups[first + i] >= 0) {
+        roughSums[groups[first + i]] += highestWord(wide, start + i);
       }
     }
     if (average && counts.length > 0) {
@@ -218,6 +259,7 @@ final class WideSums extends BlockAggregator {
     if (other instanceof WideSums theirs && (theirs.average || !average)) {
       sums = theirs.sums;
       counts = theirs.counts;
+      roughSums = theirs.roughSums;
       return true;
     }
     return false;
@@ -236,6 +278,9 @@ final class WideSums extends BlockAggregator {
         if (average) {
           counts[groups[i]] += theirs.counts[i];
         }
+        if (countsWraps) {
+          roughSums[groups[i]] += theirs.roughSums[i];
+        }
         long carry = 0;
         for (int word = 0; word < words; word++) {
           carry = add(groups[i] * words + word, theirs.sums[i * words + word], carry);
@@ -245,7 +290,15 @@ final class WideSums extends BlockAggregator {
   }
 
   @Override
+  void allowWrappedAverages() {
+    savesWrapped = true;
+  }
+
+  @Override
   void save(int group, ByteWriter to) {
+    if (!savesWrapped && wraps(group) != 0) {
+      throw wrappedAverage(argument);
+    }
     for (int word = 0; word < words; word++) {
       to.u64(sums[group * words + word]);
     }
@@ -257,8 +310,13 @@ final class WideSums extends BlockAggregator {
   @Override
   void load(int group, ByteReader from) {
     long carry = 0;
+    long last = 0;
     for (int word = 0; word < words; word++) {
-      carry = add(group * words + word, from.u64(), carry);
+      last = from.u64();
+      carry = add(group * words + word, last, carry);
+    }
+    if (countsWraps) {
+      roughSums[group] += number(last);
     }
     if (average) {
       counts[group] += from.varUInt();
@@ -269,6 +327,7 @@ final class WideSums extends BlockAggregator {
   public boolean clear() {
     Arrays.fill(sums, 0);
     Arrays.fill(counts, 0);
+    Arrays.fill(roughSums, 0);
     return true;
   }
 
@@ -279,7 +338,7 @@ final class WideSums extends BlockAggregator {
 
   @Override
   public long heapBytes() {
-    return 8L * sums.length + 8L * counts.length;
+    return 8L * sums.length + 8L * counts.length + 8L * roughSums.length;
   }
 
   @Override
@@ -308,7 +367,8 @@ final class WideSums extends BlockAggregator {
   private double sum(int group) {
     long low = sums[group * words];
     boolean small = words == 2 && sums[group * 2 + 1] == low >> 63 && argument != PlainType.UINT128;
-    double whole = small ? (double) low : large(group);
+    double whole =
+        (small ? (double) low : large(group)) + Math.scalb(wraps(group), Long.SIZE * words);
     return argument instanceof DecimalType decimal ? whole / Math.pow(10, decimal.scale()) : whole;
   }
 
@@ -318,7 +378,7 @@ final class WideSums extends BlockAggregator {
       long word = sums[group * words + words - 1 - i / 8];
       bytes[i] = (byte) (word >>> 56 - i % 8 * 8);
     }
-    boolean unsigned = argument == PlainType.UINT128 || argument == PlainType.UINT256;
+
     BigInteger value = unsigned ? new BigInteger(1, bytes) : new BigInteger(bytes);
     return new BigDecimal(value).doubleValue();
   }

@@ -119,7 +119,7 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_value_loss",
               false,
-              "MODIFY COLUMN and ATTACH convert stored values even if they wrap, lose digits or become NULL.")
+              "MODIFY COLUMN and ATTACH convert stored values even if they wrap, lose digits or become NULL. A query writes and uses states of avg whose sums wrap.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Boolean> COPPICE_ALLOW_FILL_ON_EACH_REPLICA =

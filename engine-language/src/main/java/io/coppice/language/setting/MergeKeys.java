@@ -168,5 +168,12 @@ public final class MergeKeys {
           0,
           "Compressed bytes from which a merged part is synced; 0 for never.");
 
+  public static final SettingKey<Boolean> ALLOW_WRAPPED_AVERAGES =
+      KEYS.flag(
+              "allow_wrapped_averages",
+              false,
+              "A merge or FINAL joins states of avg even if their sum wraps.")
+          .with(SettingKey.Trait.OWN);
+
   private MergeKeys() {}
 }

@@ -29,7 +29,7 @@ final class AggregatedColumns {
       if (column.type() instanceof SimpleAggregateType simple && !keys.contains(column.name())) {
         folded.add(AggregatedColumn.of(i, simple, allocator));
       } else if (column.type() instanceof AggregateType states) {
-        folded.add(new MergedStates(i, states, allocator));
+        folded.add(new MergedStates(i, states, table.settings(), allocator));
       } else {
         first.add(i);
       }

@@ -36,7 +36,7 @@ final class CoalescedColumns {
       } else if (column.type() instanceof SimpleAggregateType simple) {
         folded.add(AggregatedColumn.of(i, simple, allocator));
       } else if (column.type() instanceof AggregateType states) {
-        folded.add(new MergedStates(i, states, allocator));
+        folded.add(new MergedStates(i, states, table.settings(), allocator));
       } else if (ArrowMapping.field("", column.type()).isNullable()) {
         folded.add(new PickedRows(PickedRows.Choice.LAST_NOT_NULL, List.of(i), false));
       } else if (column.type().isVariantOrDynamic()) {

@@ -4,6 +4,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.aggregate.StateMerger;
+import io.coppice.parts.table.TableSettings;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -18,10 +19,13 @@ final class MergedStates implements FoldedColumn {
   /**
    * @param column number of it
    */
-  MergedStates(int column, AggregateType type, BufferAllocator allocator) {
+  MergedStates(int column, AggregateType type, TableSettings settings, BufferAllocator allocator) {
     this.column = column;
     this.type = type;
     this.states = new StateMerger(type, allocator);
+    if (settings.allowWrappedAverages()) {
+      states.allowWrappedAverages();
+    }
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import io.coppice.parts.table.TableSettings;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.apache.arrow.memory.BufferAllocator;
  */
 final class SummedColumns {
   private final List<ColumnDefinition> columns;
+  private final TableSettings settings;
   private final BufferAllocator allocator;
   private final Set<String> named = new HashSet<>();
   private final Set<String> keys = new HashSet<>(RowOrigin.COLUMNS);
@@ -34,6 +36,7 @@ final class SummedColumns {
   private SummedColumns(
       TableDefinition table, List<ColumnDefinition> columns, BufferAllocator allocator) {
     this.columns = columns;
+    this.settings = table.settings();
     this.allocator = allocator;
     table.engineArguments().forEach(a -> a.collectNames(named));
     keys.addAll(TableDependencies.of(table).keyColumns());
@@ -121,7 +124,7 @@ final class SummedColumns {
     } else if (type instanceof SimpleAggregateType simple) {
       folded.add(AggregatedColumn.of(i, simple, allocator));
     } else if (type instanceof AggregateType states) {
-      folded.add(new MergedStates(i, states, allocator));
+      folded.add(new MergedStates(i, states, settings, allocator));
     } else {
       folded.add(new SummedColumn(i, type, true, allocator));
     }

@@ -209,7 +209,7 @@ final class ProjectionCompiler {
     List<TypedExpression> arguments = call.arguments().stream().map(compiler::compile).toList();
     arguments.forEach(argument -> inputs.addAll(argument.columns()));
     AggregateFunctions.Resolved function =
-        AggregateCalls.resolve(Projection.giving(call), compiler);
+        AggregateCalls.resolve(Projection.giving(call), compiler).allowingWrappedAverages();
     if (call.name().endsWith("State")
         || call.name().endsWith("Merge")
         || !(function.type() instanceof AggregateType type)) {

@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
@@ -183,6 +184,9 @@ public final class AggregatePlan {
     AggregateFunctions.Resolved function =
         AggregateFunctions.withParameters(
             call.name(), parameters, arguments.stream().map(TypedExpression::type).toList());
+    if (ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings())) {
+      function = function.allowingWrappedAverages();
+    }
     String name = free(ColumnNames.of(call));
     aggregates.add(
         new GroupRows.Aggregate(

@@ -67,7 +67,7 @@ public record PartialAggregate(
   }
 
   /** Whether a call is an average of 64-bit integers, whose sum can wrap in its state. */
-  public static boolean averagesLongs(String function, List<DataType> types) {
+  private static boolean averagesLongs(String function, List<DataType> types) {
     return function.matches("(?i)avg(If|OrNull|OrDefault)*")
         && Set.of(PlainType.INT64, PlainType.UINT64).contains(types.get(0).bare());
   }

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.FormerIntervals;
@@ -209,7 +210,7 @@ final class ProjectionChoice {
         boolean there = reports.size() == 1 || reports.get(0).parts() > 0;
         if (there
             && cost < least
-            && (settings.insists()
+            && (ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings())
                 || !WrappedAverages.mayOccur(
                     context,
                     candidate.wish(),
