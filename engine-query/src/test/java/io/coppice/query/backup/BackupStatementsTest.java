@@ -561,6 +561,10 @@ class BackupStatementsTest {
     sql("CREATE TABLE b (k Int64, v " + now + ") ORDER BY k");
     sql("RESTORE TABLE a AS b FROM File('a')");
     assertThat(sql("SELECT sum(ifNull(v, 0)) FROM b").strip()).isEqualTo(sum);
+    if (!old.contains("ALIAS")) {
+      sql("ALTER TABLE b REPLACE PARTITION tuple() FROM a");
+      assertThat(sql("SELECT sum(ifNull(v, 0)) FROM b").strip()).isEqualTo(sum);
+    }
   }
 
   @ParameterizedTest

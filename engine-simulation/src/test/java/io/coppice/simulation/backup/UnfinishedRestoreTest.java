@@ -322,6 +322,11 @@ class UnfinishedRestoreTest {
             last.sql(
                 "SELECT toString(toYear(delete_ttl_info_max)) FROM system.parts WHERE table = 'y'"))
         .containsExactly("2100");
+
+    first.sql("ALTER TABLE x DROP PROJECTION p SETTINGS mutations_sync = 1");
+    first.sql("ALTER TABLE y ATTACH PARTITION tuple() FROM x");
+    cluster.world.settle();
+    assertThat(last.sql("SELECT v FROM y")).containsExactly("5", "5");
   }
 
   @Test

@@ -46,7 +46,6 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationTask;
-import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
@@ -63,7 +62,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -572,33 +570,6 @@ record TableRestores(
     storage.lookForWork();
   }
 
-  /** Writes the columns that a part lacks, and that the table would fill with other values. */
-  private static List<Alter.Command> keepingDefaults(
-      TableState table, TableDefinition original, StagedPart part, Scratch scratch)
-      throws IOException {
-    Set<String> names = new TreeSet<>();
-    for (ColumnDefinition column : original.storedColumns()) {
-      if (!table
-          .definition()
-          .column(column.name())
-          .flatMap(ColumnDefinition::expression)
-          .equals(column.expression())) {
-        names.add(column.name());
-      }
-    }
-    if (!names.isEmpty()) {
-      String file = part.path() + "/" + ColumnsFile.NAME;
-      ColumnsFile.read(scratch.disk().readAll(file, ColumnsFile.LIMIT_BYTES), file)
-          .columns()
-          .forEach(column -> names.remove(column.name()));
-    }
-    return names.stream()
-        .<Alter.Command>map(
-            name ->
-                new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()))
-        .toList();
-  }
-
   /**
    * The path of a staged part after its pending mutations.
    *
@@ -607,7 +578,8 @@ record TableRestores(
   private static String mutated(
       TableState table, TableDefinition original, StagedPart part, Scratch scratch)
       throws IOException {
-    List<Alter.Command> defaults = keepingDefaults(table, original, part, scratch);
+    List<Alter.Command> defaults =
+        PartAdaptation.keepingDefaults(original, table.definition(), scratch.disk(), part.path());
     TableDefinition definition = defaults.isEmpty() ? table.definition() : original;
     List<Alter.Command> commands =
         Stream.concat(

@@ -87,7 +87,7 @@ public final class PartAdaptation {
       }
       commands.addAll(dropRowIds(part.columns().keySet()));
       if (!commands.isEmpty()) {
-        rewrite(part, from, to, commands);
+        rewrite(part, from, to, commands, definition);
       }
       return !commands.isEmpty();
     } catch (EngineException e) {
@@ -99,6 +99,11 @@ public final class PartAdaptation {
    * Adapts a part of another table, in its directory in this one. Its TTL times are computed again.
    */
   public void copied(TableState source, String directory, PartName name) throws IOException {
+    List<Command> defaults =
+        keepingDefaults(source.definition(), definition, table.directory(), directory);
+    if (!defaults.isEmpty()) {
+      replace(directory, name, defaults, source.definition());
+    }
     adopted(directory, name);
     redefined(source.create(), directory, name);
   }
@@ -122,19 +127,46 @@ public final class PartAdaptation {
       commands.add(new Alter.MaterializeTtl(Optional.empty()));
     }
     if (!commands.isEmpty()) {
-      replace(directory, name, commands);
+      replace(directory, name, commands, definition);
     }
+  }
+
+  /**
+   * The commands that write the columns which a part lacks, and which its new table would fill with
+   * other values. They run under the old definition.
+   */
+  public static List<Command> keepingDefaults(
+      TableDefinition old, TableDefinition now, Disk disk, String part) throws IOException {
+    Set<String> names = new LinkedHashSet<>();
+    for (ColumnDefinition column : old.storedColumns()) {
+      if (!now.column(column.name())
+          .flatMap(ColumnDefinition::expression)
+          .equals(column.expression())) {
+        names.add(column.name());
+      }
+    }
+    if (!names.isEmpty()) {
+      columnNames(disk, part).forEach(names::remove);
+    }
+    return names.stream()
+        .<Command>map(
+            name ->
+                new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()))
+        .toList();
+  }
+
+  private static List<String> columnNames(Disk disk, String part) throws IOException {
+    String file = part + "/" + ColumnsFile.NAME;
+    return ColumnsFile.read(disk.readAll(file, ColumnsFile.LIMIT_BYTES), file).columns().stream()
+        .map(ColumnsFile.Column::name)
+        .toList();
   }
 
   /** Adapts a part that has the table's columns, in its temporary directory. */
   void adopted(String directory, PartName name) throws IOException {
-    String file = directory + "/" + ColumnsFile.NAME;
-    ColumnsFile stored =
-        ColumnsFile.read(table.directory().readAll(file, ColumnsFile.LIMIT_BYTES), file);
-    List<Command> commands =
-        dropRowIds(stored.columns().stream().map(ColumnsFile.Column::name).toList());
+    List<Command> commands = dropRowIds(columnNames(table.directory(), directory));
     if (!commands.isEmpty()) {
-      replace(directory, name, commands);
+      replace(directory, name, commands, definition);
     }
   }
 
@@ -165,9 +197,11 @@ public final class PartAdaptation {
     }
   }
 
-  private void replace(String directory, PartName name, List<Command> commands) throws IOException {
+  private void replace(
+      String directory, PartName name, List<Command> commands, TableDefinition under)
+      throws IOException {
     String adapted = table.temporary();
-    rewrite(open(directory, name), directory, adapted, commands);
+    rewrite(open(directory, name), directory, adapted, commands, under);
     table.directory().deleteRecursively(directory);
     table.directory().rename(adapted, directory);
     table.directory().syncDirectory("");
@@ -182,7 +216,8 @@ public final class PartAdaptation {
   }
 
   /** Rows that have expired stay until a merge, as they do after an insert. */
-  private void rewrite(LoadedPart part, String from, String to, List<Command> commands)
+  private void rewrite(
+      LoadedPart part, String from, String to, List<Command> commands, TableDefinition under)
       throws IOException {
     Disk directory = table.directory().beside(from);
     try (MutationTask task =
@@ -190,7 +225,7 @@ public final class PartAdaptation {
             new MutationTask.Source(part, from),
             table.temporary(),
             commands,
-            table.hooks().forWriting(definition),
+            table.hooks().forWriting(under),
             new MutationOptions(false, false, false, true),
             directory,
             Surroundings.on(table.resources().config().time()).among(table.objects()),
