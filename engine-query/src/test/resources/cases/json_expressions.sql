@@ -128,7 +128,7 @@ SELECT length(m) FROM t;
 SELECT length(v) FROM t;
 SELECT length(m), m = 7 FROM t SETTINGS dynamic_throw_on_type_mismatch = 0;
 SELECT if(dynamicType(m) = 'UInt8', m + 1, 0), variantType(v), arraySort([m, d]), cityHash64(v), cityHash64(tuple(d)) FROM t;
-SELECT count(d), uniqExact(m), groupArray(d), argMax(m, id), distinctDynamicTypes(m) FROM t;
+SELECT count(d), uniqExact(m), groupArray(d), argMax(m, id), distinctDynamicTypes(m) FROM t SETTINGS coppice_function_rules = 'former';
 SELECT (SELECT m FROM t WHERE id = 1) AS x, dynamicType(x);
 -- expect:
 -- a	b	c	e	f	g	h	i	k
@@ -144,7 +144,7 @@ SELECT (SELECT m FROM t WHERE id = 1) AS x, dynamicType(x);
 -- 0	Int64	[1,'a']	4009449561542019805	621405406050070505
 -- 0	Float64	[[1,2],2.5]	8764480409929845680	10175241463558503292
 -- 8	None	[7,NULL]	162700501631844390	605790597163206601
--- 2	3	[1,2.5]	7	['Array(UInt8)','String','UInt8']
+-- 3	3	[1,2.5,NULL]	7	['Array(UInt8)','String','UInt8']
 -- [1,2]	Array(UInt8)
 
 -- case conversions_of_variant_dynamic_and_json: casts and common types

@@ -2,6 +2,7 @@ package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.time.TimeSource;
 import io.coppice.cli.admin.RemoteServer;
 import io.coppice.cli.server.LocalCluster;
@@ -13,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -58,6 +61,22 @@ class RebalanceCommandTest {
     }
   }
 
+  /** The different answers that queries of all shards give for the first rows. */
+  private Set<String> countsWhile(AtomicBoolean going) {
+    Set<String> counts = new TreeSet<>();
+    for (int i = 0; going.get(); i++) {
+      try {
+        counts.add(
+            sql(
+                i % cluster.servers().size(),
+                "SELECT count() FROM cluster(local, `my db`.t) WHERE k < " + ROWS));
+      } catch (EngineException e) {
+        assertThat(e).hasMessageContaining("is moving between shards");
+      }
+    }
+    return counts;
+  }
+
   private Object[] command(Object... more) {
     String server = cluster.servers().get(0).nativeAddresses().get(0).getAuthority();
     return Stream.concat(Stream.of("rebalance", "--server", server), Stream.of(more)).toArray();
@@ -75,6 +94,7 @@ class RebalanceCommandTest {
         .contains("120,000 | 0 | 0", "would make 8 moves", "40,000 | 40,000 | 40,000");
     assertThat(sql(0, "SELECT count() FROM `my db`.t")).isEqualTo("" + ROWS);
 
+    sql(0, "SYSTEM SYNC REPLICA ON CLUSTER local `my db`.t");
     AtomicBoolean going = new AtomicBoolean(true);
     CompletableFuture<Long> inserted =
         CompletableFuture.supplyAsync(
@@ -87,6 +107,8 @@ class RebalanceCommandTest {
               return next;
             },
             task -> new Thread(task).start());
+    CompletableFuture<Set<String>> counts =
+        CompletableFuture.supplyAsync(() -> countsWhile(going), task -> new Thread(task).start());
     try {
       Process killed =
           Cli.process(directory, command("`my db`.t")).redirectErrorStream(true).start();
@@ -110,6 +132,7 @@ class RebalanceCommandTest {
     } finally {
       going.set(false);
     }
+    assertThat(counts.join()).containsExactly("" + ROWS);
     long rows = inserted.join();
     sql(0, "SYSTEM SYNC REPLICA ON CLUSTER local `my db`.t");
     assertThat(sql(0, "SELECT count() FROM every GROUP BY _shard_num").lines().map(Long::valueOf))

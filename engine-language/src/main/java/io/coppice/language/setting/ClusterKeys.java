@@ -76,7 +76,7 @@ public final class ClusterKeys {
       KEYS.count(
           "max_replica_delay_for_distributed_queries",
           300,
-          "Seconds of delay at which a query avoids a replica; 0 for no limit.");
+          "Seconds of delay at which a query avoids a replica; 0 for no limit. With 0 a query also ignores partitions that move between shards.");
   public static final SettingKey<Boolean> FALLBACK_TO_STALE_REPLICAS_FOR_DISTRIBUTED_QUERIES =
       KEYS.flag(
           "fallback_to_stale_replicas_for_distributed_queries",

@@ -106,6 +106,11 @@ public final class ExpectedTables extends QueryRewriter {
         .ifPresent(open::add);
   }
 
+  private void addShard(TableName name) {
+    add(name);
+    snapshot.catalog().find(name.in(database)).ifPresent(snapshot::expectAsShard);
+  }
+
   /** Adds the tables that a read of a table reads. */
   private void behind(TableVersion table) {
     database = table.name().database().orElseThrow();
@@ -118,7 +123,7 @@ public final class ExpectedTables extends QueryRewriter {
     } else if (table.storage() instanceof MergeTable) {
       snapshot.catalog().members(table).forEach(this::add);
     } else if (table.storage() instanceof DistributedTable shards) {
-      AccessPaths.onShards(shards.cluster(), shards.remoteTable()).forEach(this::add);
+      AccessPaths.onShards(shards.cluster(), shards.remoteTable()).forEach(this::addShard);
     }
     for (ColumnDefinition column : table.columns()) {
       column.expression().ifPresent(this::lookups);
@@ -178,12 +183,12 @@ public final class ExpectedTables extends QueryRewriter {
     } else if (ShardFunctions.NAMES.contains(call.name())
         && words.size() > 1
         && !words.get(1).isEmpty()) {
-      add(EngineObjects.name(words.get(1), database));
+      addShard(EngineObjects.name(words.get(1), database));
       words.stream()
           .skip(2)
           .limit(1)
           .filter(word -> !word.isEmpty())
-          .forEach(word -> add(TableName.of(words.get(1), word)));
+          .forEach(word -> addShard(TableName.of(words.get(1), word)));
     } else {
       add(EngineObjects.name(call.name(), database)); // a view with parameters
     }

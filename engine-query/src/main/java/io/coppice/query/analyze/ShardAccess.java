@@ -27,6 +27,7 @@ import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.shard.ShardSettings;
 import io.coppice.query.shard.ShippedSets;
 import io.coppice.query.shard.TableStatuses;
+import io.coppice.replicated.plan.MoveWatch;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -163,7 +164,18 @@ public final class ShardAccess
 
   @Override
   public Optional<TableStatus> status(Cluster.Replica self, TableName table) {
-    return TableStatuses.of(context.engine(), table.in(database(self)));
+    return TableStatuses.of(context.engine(), table.in(database(self)), moveMark(self, table));
+  }
+
+  @Override
+  public void requireNoMove(Cluster.Replica self, TableName table) {
+    if (ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES.in(context.settings()) > 0) {
+      moveMark(self, table).ifPresent(MoveWatch.Mark::requireNoMove);
+    }
+  }
+
+  private Optional<MoveWatch.Mark> moveMark(Cluster.Replica self, TableName table) {
+    return context.snapshot().get().moveMark(table.in(database(self)));
   }
 
   @Override

@@ -16,6 +16,12 @@ public interface LocalShard {
   /** The status of one of its tables; empty if it has none of that name. */
   Optional<TableStatus> status(Cluster.Replica self, TableName table);
 
+  /**
+   * Fails if rows have moved between shards since its snapshot. Called when all shards have told
+   * their status.
+   */
+  default void requireNoMove(Cluster.Replica self, TableName table) {}
+
   /** The rows of a statement, which can read these tables by name. The caller closes them. */
   Rows run(Cluster.Replica self, Statement statement, Map<String, List<VectorSchemaRoot>> tables)
       throws IOException;

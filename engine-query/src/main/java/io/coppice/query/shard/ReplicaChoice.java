@@ -114,10 +114,10 @@ final class ReplicaChoice {
         }
       }
     }
-    return leastStale(stale);
+    return leastStale(stale, local);
   }
 
-  private Optional<Chosen> leastStale(List<Stale> stale) {
+  private Optional<Chosen> leastStale(List<Stale> stale, LocalShard local) {
     stale.sort(Comparator.comparing(Stale::delaySeconds));
     for (Stale one : stale) {
       if (!settings.get(ClusterKeys.FALLBACK_TO_STALE_REPLICAS_FOR_DISTRIBUTED_QUERIES)) {
@@ -126,7 +126,18 @@ final class ReplicaChoice {
         continue;
       }
       Optional<Chosen> chosen = connect(one.replica());
-      if (chosen.isPresent()) {
+      boolean usable = false;
+      try {
+        // The request also makes the replica check the query for moves between shards.
+        usable = chosen.isPresent() && status(chosen.get(), local).isPresent();
+      } catch (IOException e) {
+        failures.put(one.replica().address(), reason(e));
+      } finally {
+        if (!usable) {
+          chosen.flatMap(Chosen::client).ifPresent(NativeClient::close);
+        }
+      }
+      if (usable) {
         return chosen;
       }
     }

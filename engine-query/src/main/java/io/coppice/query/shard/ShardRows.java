@@ -3,6 +3,7 @@ package io.coppice.query.shard;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.Statement;
 import io.coppice.protocol.Revision;
@@ -79,12 +80,14 @@ public final class ShardRows implements Rows {
         enough < shards.size() || context.settings().get(ClusterKeys.SKIP_UNAVAILABLE_SHARDS);
     ShardRows rows = new ShardRows(context);
     List<EngineException> skipped = new ArrayList<>();
+    List<Cluster.Replica> own = new ArrayList<>();
     try {
       for (int i = 0; i < shards.size() && rows.all.size() < enough; i++) {
         ReplicaChoice replicas = new ReplicaChoice(context, table, shards.get(i));
         Optional<ReplicaChoice.Chosen> chosen = replicas.choose(Revision.OLDEST, local);
         if (chosen.isPresent()) {
           rows.all.add(new ShardStream(context, local, replicas, shards.get(i), chosen.get()));
+          chosen.filter(one -> one.client().isEmpty()).ifPresent(one -> own.add(one.replica()));
         } else if (skips) {
           skipped.add(replicas.unavailable());
         } else {
@@ -93,6 +96,9 @@ public final class ShardRows implements Rows {
       }
       if (rows.all.isEmpty() && !skipped.isEmpty()) {
         throw skipped.get(0);
+      }
+      if (enough > 1) {
+        table.remoteTable().ifPresent(name -> own.forEach(self -> local.requireNoMove(self, name)));
       }
       return rows;
     } catch (RuntimeException | Error e) {

@@ -260,6 +260,7 @@ public final class ShardMove {
         return tenure;
       }
       leaving.addAll(List.of(tenure.fence(), Op.set(replica.paths().log(), "")));
+      leaving.addAll(List.of(MoveNotice.counting(replica.paths()), MoveNotice.counting(to)));
       leaving.addAll(locks.release());
       leaving.add(replica.append(replica.entry(new Action.DropRange(range, false))));
       String endpoint = replica.own().of("move-" + range.text());
@@ -275,7 +276,9 @@ public final class ShardMove {
                   parts,
                   leaving));
       Runnable stopServing = serve(tenure, endpoint, copies);
-      try {
+      try (MoveNotice notice = new MoveNotice(tenure, to)) {
+        notice.give();
+        awaitNews(tenure, notice::isHeard);
         negotiate(tenure);
       } finally {
         stopServing.run();
@@ -333,7 +336,7 @@ public final class ShardMove {
 
   /** Writes the offer and waits for the reply. Throws unless the target has committed. */
   private void negotiate(Tenure tenure) {
-    tenure.multi(List.of(Op.create(to.moves(), ""))); // refused if it is there
+
     List<Op> ops =
         List.of(
             Op.set(to.moves(), ""),

@@ -100,7 +100,9 @@ public record TablePaths(String root) {
     return of("quorum/failed_parts");
   }
 
-  /** Where other shards offer partitions; it is created with the first offer. */
+  /**
+   * Where other shards offer partitions; it is created with the first move, or query across shards.
+   */
   public String moves() {
     return of("coppice_moves");
   }

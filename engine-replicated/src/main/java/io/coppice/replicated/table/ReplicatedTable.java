@@ -17,6 +17,7 @@ import io.coppice.replicated.plan.Alters;
 import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.plan.MergePlanner;
+import io.coppice.replicated.plan.MoveWatch;
 import io.coppice.replicated.plan.Partitions;
 import io.coppice.replicated.plan.ShardMove;
 import io.coppice.replicated.producer.HeldPositions;
@@ -60,12 +61,20 @@ public final class ReplicatedTable {
   private final Replica replica;
   private final Downloads downloads;
   private final ReplicaRestarter restarter;
+  private final MoveWatch moves;
 
   /** A replica that does nothing until it is started. */
   public ReplicatedTable(Replica replica) {
     this.replica = replica;
     this.downloads = new Downloads(replica);
     this.restarter = new ReplicaRestarter(replica, downloads);
+    this.moves = new MoveWatch(replica, restarter::enter);
+  }
+
+  /** For a query across shards, before its snapshot. */
+  @Internal
+  public MoveWatch.Mark markMoves() {
+    return moves.mark();
   }
 
   /** The positions of the table's producers. */

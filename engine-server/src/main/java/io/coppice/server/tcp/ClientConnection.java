@@ -24,6 +24,7 @@ import io.coppice.protocol.Timeouts;
 import io.coppice.query.Session;
 import io.coppice.query.shard.TableStatuses;
 import io.coppice.query.system.AccessPaths;
+import io.coppice.replicated.plan.MoveWatch;
 import io.coppice.server.admission.Account;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.listen.Port;
@@ -60,6 +61,10 @@ final class ClientConnection implements AutoCloseable {
   private final Connection connection;
   private final InetAddress from;
   private final Admission admission;
+
+  /** Of the tables whose status was asked for since the last statement. */
+  private final List<MoveWatch.Mark> moveMarks = new ArrayList<>();
+
   private final TcpSettings settings;
   private final BufferAllocator allocator;
   private final long openedNanos;
@@ -220,22 +225,26 @@ final class ClientConnection implements AutoCloseable {
     Heap.beginStatement();
     QueryPacket packet =
         QueryPacket.read(connection.reader(), client.revision(), Parser.MAX_TEXT_CHARS);
-    try (NativeQuery query = new NativeQuery(client, packet)) {
+    try (NativeQuery query = new NativeQuery(client, packet, List.copyOf(moveMarks))) {
       running = Optional.of(query);
       query.run();
     } finally {
       running = Optional.empty();
+      moveMarks.clear();
     }
   }
 
   private void tablesStatus(Client client) throws IOException {
+    moveMarks.clear();
     Map<TableName, TableStatus> found = new LinkedHashMap<>();
     for (TableName asked : TableStatus.readRequest(connection.reader())) {
       TableName name = asked.in(client.session().database());
-      TableStatuses.of(admission.engine(), name)
-          .filter(
-              any -> client.session().permissions().shows(AccessPaths.of(admission.engine(), name)))
-          .ifPresent(status -> found.put(asked, status));
+      if (client.session().permissions().shows(AccessPaths.of(admission.engine(), name))) {
+        Optional<MoveWatch.Mark> mark = TableStatuses.markMoves(admission.engine(), name);
+        mark.ifPresent(moveMarks::add);
+        TableStatuses.of(admission.engine(), name, mark)
+            .ifPresent(status -> found.put(asked, status));
+      }
     }
     connection.send(TableStatus.response(found, client.revision()));
   }

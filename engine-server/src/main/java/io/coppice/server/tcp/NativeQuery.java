@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.DescribeTable;
@@ -38,6 +39,7 @@ import io.coppice.query.context.CustomSettings;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.Secrets;
+import io.coppice.replicated.plan.MoveWatch;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.admission.ClientStatement;
 import io.coppice.server.admission.QuerySlots;
@@ -80,6 +82,7 @@ final class NativeQuery implements AutoCloseable {
   private final ClientConnection.Client client;
   private final Connection connection;
   private final QueryPacket packet;
+  private final List<MoveWatch.Mark> moveMarks;
   private final BlockChannel blocks;
   private final ExternalTables externalTables = new ExternalTables();
   private final Cancellation cancellation = new Cancellation();
@@ -112,8 +115,9 @@ final class NativeQuery implements AutoCloseable {
     OUTPUT
   }
 
-  NativeQuery(ClientConnection.Client client, QueryPacket packet) {
+  NativeQuery(ClientConnection.Client client, QueryPacket packet, List<MoveWatch.Mark> moveMarks) {
     this.client = client;
+    this.moveMarks = moveMarks;
     this.connection = client.connection();
     this.packet = packet;
     this.begunNanos = nowNanos();
@@ -237,6 +241,13 @@ final class NativeQuery implements AutoCloseable {
                 ? own.execute(text.item(), new ByteArrayInputStream(inline))
                 : execute(statement, own)) {
       inserted = result.inserted();
+      if (secondary()
+          && statement instanceof Query
+          && own.setting(ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES, statement)
+              .filter(delay -> delay == 0)
+              .isEmpty()) {
+        moveMarks.forEach(MoveWatch.Mark::requireNoMove);
+      }
       if (result.givesRows()) {
         sendRows(result);
       }

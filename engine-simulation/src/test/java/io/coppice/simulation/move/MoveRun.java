@@ -4,13 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.Engine;
+import io.coppice.language.statement.TableName;
 import io.coppice.replicated.exchange.SimPartTransport;
+import io.coppice.replicated.plan.MoveWatch;
+import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.Weather;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -41,6 +48,7 @@ final class MoveRun {
     for (long key = 0; key < FIRST_ROWS; key++) {
       insert(key, key % 4 == 0 ? List.of("c") : List.of("a", "b"));
     }
+    world.settle();
     world.setWeather(new Weather(0.3, 0.05, 0.01 * random.nextInt(3), 0.2));
     for (SimPartTransport.Fault fault : SimPartTransport.Fault.values()) {
       world.transport().chance(fault, fault == SimPartTransport.Fault.DELAY ? 0.5 : 0.01);
@@ -59,6 +67,7 @@ final class MoveRun {
     tasks.add(repeat(3, () -> unlessAway(() -> anyMachine().sql("OPTIMIZE TABLE t FINAL"))));
     tasks.add(repeat(random.nextInt(4), this::mutate));
     tasks.add(repeat(random.nextInt(3), this::fail));
+    tasks.add(repeat(20, this::readAllShards));
     tasks.forEach(SimWorld.Task::join);
 
     world.setWeather(Weather.CALM);
@@ -119,6 +128,51 @@ final class MoveRun {
       }
     }
     inserted.add(key);
+  }
+
+  /** As an initiator that avoids stale replicas: first every status, and then the queries. */
+  private void readAllShards() {
+    unlessAway(
+        () -> {
+          Map<SimReplica, Runnable> checks = new LinkedHashMap<>();
+          for (Cluster.Shard shard : MoveWorld.GRID.shards()) {
+            SimReplica machine =
+                grid.machine(shard.replicas().get(random.nextInt(shard.replicas().size())).host());
+            checks.put(machine, machine.call(Duration.ofMinutes(1), MoveRun::mark));
+          }
+          List<String> keys = new ArrayList<>();
+          checks.forEach(
+              (machine, check) -> {
+                world.run(someTime());
+                keys.addAll(machine.sql("SELECT k FROM t WHERE k < " + FIRST_ROWS));
+                machine.call(
+                    Duration.ofMinutes(1),
+                    engine -> {
+                      check.run();
+                      return engine;
+                    });
+              });
+          return assertThat(keys)
+              .as("a query reads each row once")
+              .hasSize(FIRST_ROWS)
+              .doesNotHaveDuplicates();
+        });
+  }
+
+  private static Runnable mark(Engine engine) {
+    ReplicatedTable replica = engine.table(TableName.of("default", "t")).replica().orElseThrow();
+    Runnable fresh =
+        () -> {
+          if (replica.readOnly()) {
+            throw new EngineException(ErrorCode.TABLE_IS_READ_ONLY, "a stale replica");
+          }
+        };
+    fresh.run();
+    MoveWatch.Mark mark = replica.markMoves();
+    return () -> {
+      mark.requireNoMove();
+      fresh.run();
+    };
   }
 
   private void mutate() {

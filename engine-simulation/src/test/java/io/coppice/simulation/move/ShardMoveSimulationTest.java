@@ -76,6 +76,11 @@ class ShardMoveSimulationTest {
   }
 
   @Test
+  void aMoveThatQueriesDoNotNoticeIsCaught() {
+    caught("a query reads each row once", without(op -> op.path().endsWith("/count")));
+  }
+
+  @Test
   void aSourceThatForgetsItsDeduplicationIdsIsCaught() {
     caught(
         "each row once",

@@ -12,6 +12,7 @@ import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.plan.MoveWatch;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ public final class EngineSnapshot implements AutoCloseable {
   private final CatalogVersion catalog;
   private final boolean withHidden;
   private final QuorumChecks quorums;
+  private final Map<Table, MoveWatch.Mark> moveMarks;
   private final Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
   private volatile boolean tooOld;
 
@@ -51,12 +53,14 @@ public final class EngineSnapshot implements AutoCloseable {
       VersionStore.Version version,
       CatalogVersion catalog,
       boolean withHidden,
-      QuorumChecks quorums) {
+      QuorumChecks quorums,
+      Map<Table, MoveWatch.Mark> moveMarks) {
     this.snapshots = snapshots;
     this.version = version;
     this.catalog = catalog;
     this.withHidden = withHidden;
     this.quorums = quorums;
+    this.moveMarks = moveMarks;
   }
 
   public CatalogVersion catalog() {
@@ -89,6 +93,25 @@ public final class EngineSnapshot implements AutoCloseable {
         tooOld = true;
       }
     }
+  }
+
+  /** Lets a replica that is read as one of several shards follow the moves between them first. */
+  public void expectAsShard(TableVersion table) {
+    replicated(table)
+        .filter(replica -> !moveMarks.containsKey(replica))
+        .ifPresent(
+            replica -> {
+              MoveWatch.Mark mark = replica.replica().orElseThrow().markMoves();
+              moveMarks.put(replica, mark);
+              if (mark.moves().orElse(0) > 0) {
+                tooOld = true;
+              }
+            });
+  }
+
+  /** The mark that {@link #expectAsShard} has taken of a table before this moment. */
+  public Optional<MoveWatch.Mark> moveMark(TableName table) {
+    return catalog.find(table).flatMap(EngineSnapshot::replicated).map(moveMarks::get);
   }
 
   /** Whether an expected table needs a later moment. */

@@ -1,14 +1,17 @@
 package io.coppice.engine.snapshot;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.engine.Table;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
+import io.coppice.replicated.plan.MoveWatch;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -63,10 +66,11 @@ public final class SnapshotSource {
    */
   public EngineSnapshot open(boolean withHidden, Consumer<EngineSnapshot> expecting) {
     QuorumChecks quorums = new QuorumChecks();
+    Map<Table, MoveWatch.Mark> moveMarks = new ConcurrentHashMap<>();
     while (true) {
       VersionStore.Version version = store.current();
       EngineSnapshot snapshot =
-          new EngineSnapshot(this, version, version.get(catalog), withHidden, quorums);
+          new EngineSnapshot(this, version, version.get(catalog), withHidden, quorums, moveMarks);
       boolean complete = false;
       try {
         expecting.accept(snapshot);
