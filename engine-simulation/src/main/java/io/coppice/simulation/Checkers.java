@@ -13,6 +13,7 @@ import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.producer.HeldPositions;
 import io.coppice.replicated.queue.QueueInfo;
+import io.coppice.replicated.replica.LookupDigests;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.SetAsideParts;
 import io.coppice.replicated.replica.TablePaths;
@@ -168,6 +169,7 @@ final class Checkers {
                 "removal_mark.txt",
                 SchemaHistory.FILE,
                 SetAsideParts.FILE,
+                LookupDigests.FILE,
                 Watermark.FILE,
                 HeldPositions.FILE));
     copy.active().forEach(part -> expected.add(part.text()));

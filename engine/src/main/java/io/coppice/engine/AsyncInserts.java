@@ -408,17 +408,24 @@ public final class AsyncInserts {
   /** As {@link #flushRoutes(Predicate)}; false if some are not written within a time. */
   @Internal
   public boolean flushRoutes(Predicate<InsertRoute> routes, Duration most) {
-    List<AsyncInsertBatch> meant = take(one -> routes.test(one.route()));
-    meant.forEach(this::begin);
-    CompletableFuture<?> all =
-        CompletableFuture.allOf(
-            meant.stream().map(AsyncInsertBatch::stored).toArray(CompletableFuture<?>[]::new));
+    CompletableFuture<?> all = beginFlush(routes);
     try (Cancellation.Binding shielded = Cancellation.shield()) {
       return all.isDone() || awaitDone(all, most);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return all.isDone();
     }
+  }
+
+  /**
+   * Begins to write the inserts on some routes. The result is done when they are stored or refused.
+   */
+  @Internal
+  public CompletableFuture<?> beginFlush(Predicate<InsertRoute> routes) {
+    List<AsyncInsertBatch> meant = take(one -> routes.test(one.route()));
+    meant.forEach(this::begin);
+    return CompletableFuture.allOf(
+        meant.stream().map(AsyncInsertBatch::stored).toArray(CompletableFuture<?>[]::new));
   }
 
   /** Ends the gathering of some batches, and returns them with such as are being written. */

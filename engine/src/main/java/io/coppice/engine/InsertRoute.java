@@ -7,6 +7,7 @@ import io.coppice.engine.distributed.DistributedStorage;
 import io.coppice.engine.insert.CheckedDefaults;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.producer.ProducerInsert;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MergeStorage;
 import io.coppice.engine.view.Routes;
@@ -157,6 +158,15 @@ public final class InsertRoute {
 
   public StorageContext context() {
     return context;
+  }
+
+  /** Tells the other replicas of the tables on the route that acknowledged rows may wait here. */
+  public void announceQueuedRows() {
+    for (TableVersion one : routes.reached(version)) {
+      if (one.storage() instanceof ReplicatedStorage replica) {
+        replica.announceQueuedRows();
+      }
+    }
   }
 
   public boolean feedsViews() {

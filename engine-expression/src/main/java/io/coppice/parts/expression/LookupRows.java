@@ -5,6 +5,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.SipHash;
 import io.coppice.expression.call.Function;
 import io.coppice.expression.function.lookup.RangeIndex;
 import io.coppice.expression.keys.LookupKeys;
@@ -402,6 +403,46 @@ public final class LookupRows {
         List.of(number),
         new Function.Resolved(shape.columns().get(place).type().withoutLowCardinality(), kernel),
         column);
+  }
+
+  /** A hash of the defaults and of the rows that can be found, in any order. It is stored. */
+  public long digest() {
+    SipHash hash = new SipHash();
+    long sum = 0;
+    for (int i = 0; i <= count(); i++) {
+      hash.reset();
+      for (Values column : columns) {
+        update(hash, column, i < count() ? row(i) : absent());
+      }
+      sum += hash.hash64();
+    }
+    return sum;
+  }
+
+  private static void update(SipHash hash, Values values, int row) {
+    hash.updateU8(values.isNull(row) ? 1 : 0);
+    if (values.isNull(row)) {
+      return;
+    }
+    int at = values.at(row);
+    if (values instanceof Values.Longs longs) {
+      hash.updateU64(longs.values()[at]);
+    } else if (values instanceof Values.Doubles doubles) {
+      hash.updateU64(Double.doubleToLongBits(doubles.values()[at]));
+    } else if (values instanceof Values.Bigs bigs) {
+      byte[] bytes = bigs.values()[at].toByteArray();
+      hash.updateU32(bytes.length).update(bytes);
+    } else if (values instanceof Values.Strings strings) {
+      byte[] bytes = strings.get(row);
+      hash.updateU32(bytes.length).update(bytes);
+    } else if (values instanceof Values.Tuples tuples) {
+      tuples.elements.forEach(element -> update(hash, element, at));
+    } else if (values instanceof Values.Lists lists) {
+      hash.updateU32(lists.offsets[at + 1] - lists.offsets[at]);
+      for (int i = lists.offsets[at]; i < lists.offsets[at + 1]; i++) {
+        update(hash, lists.elements, i);
+      }
+    }
   }
 
   /** What the rows and their index take on the heap. */

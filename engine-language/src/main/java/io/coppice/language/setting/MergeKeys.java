@@ -125,6 +125,12 @@ public final class MergeKeys {
           "materialize_ttl_recalculate_only",
           false,
           "MODIFY TTL and MATERIALIZE TTL only compute when rows expire. Later merges delete them.");
+  public static final SettingKey<Boolean> MUTATIONS_ALLOW_CHANGED_DICTIONARIES =
+      KEYS.flag(
+              "mutations_allow_changed_dictionaries",
+              false,
+              "A mutation goes on although a dictionary or Join table has other rows than at its first part.")
+          .with(SettingKey.Trait.OWN);
   public static final SettingKey<Long> MERGE_MAX_BLOCK_SIZE =
       KEYS.positive("merge_max_block_size", 8192, "Rows that a merge handles in one step.");
   public static final SettingKey<Long> MERGE_MAX_BLOCK_SIZE_BYTES =

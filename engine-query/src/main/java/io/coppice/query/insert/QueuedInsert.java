@@ -104,11 +104,24 @@ public final class QueuedInsert {
             Inserts.settings(context, table),
             InsertSetting.async(context.settings()));
     if (taken.queued() && !InsertKeys.WAIT_FOR_ASYNC_INSERT.in(context.settings())) {
-      reportFailure(queue, taken.result(), table.table(), rows);
-      return new InsertResult(rows, List.of(), heldBytes, 0, 0);
+      if (announced(table)) {
+        reportFailure(queue, taken.result(), table.table(), rows);
+        return new InsertResult(rows, List.of(), heldBytes, 0, 0);
+      }
+      queue.flush(table.table().table());
     }
     return queue.await(
         taken.result(), InsertKeys.WAIT_FOR_ASYNC_INSERT_TIMEOUT.in(context.settings()));
+  }
+
+  /** False if a replica is read-only. Writing the rows tells their client why. */
+  private static boolean announced(InsertRoute table) {
+    try {
+      table.announceQueuedRows();
+      return true;
+    } catch (EngineException readOnly) {
+      return false;
+    }
   }
 
   /** Reports a failure in the log and the status, because the client already has its answer. */

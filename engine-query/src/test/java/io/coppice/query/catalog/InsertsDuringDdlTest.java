@@ -378,7 +378,8 @@ class InsertsDuringDdlTest {
           QUEUED,
           "INSERT INTO t VALUES (1)",
           "INSERT INTO u VALUES (2)");
-      b.run("ALTER TABLE r RENAME COLUMN k TO j SETTINGS alter_sync = 2");
+      b.run(
+          "ALTER TABLE r RENAME COLUMN k TO j SETTINGS alter_sync = 2, coppice_allow_row_loss = 1");
       a.run("SYSTEM FLUSH ASYNC INSERT QUEUE");
       assertThat(a.tsv("SELECT (SELECT sum(k) FROM log), (SELECT sum(j) FROM r)"))
           .isEqualTo("3\t1");
@@ -423,7 +424,8 @@ class InsertsDuringDdlTest {
           "SET async_insert_deduplicate = " + deduplicate,
           "INSERT INTO r VALUES ('abc')",
           "INSERT INTO r VALUES ('5')");
-      b.run("ALTER TABLE r MODIFY COLUMN y Int32 SETTINGS alter_sync = 2");
+      b.run(
+          "ALTER TABLE r MODIFY COLUMN y Int32 SETTINGS alter_sync = 2, coppice_allow_row_loss = 1");
       a.run("SYSTEM FLUSH ASYNC INSERT QUEUE");
       assertThat(a.tsv("SELECT y FROM r")).isEqualTo("5");
       assertThat(logged).singleElement().asString().contains("1 rows into default.r", "abc");
@@ -524,7 +526,8 @@ class InsertsDuringDdlTest {
           QUEUED,
           "INSERT INTO r VALUES (1)",
           "INSERT INTO t VALUES (2)");
-      b.run("ALTER TABLE r RENAME COLUMN k TO j SETTINGS alter_sync = 2");
+      b.run(
+          "ALTER TABLE r RENAME COLUMN k TO j SETTINGS alter_sync = 2, coppice_allow_row_loss = 1");
       a.run("INSERT INTO t VALUES (4)", "SYSTEM FLUSH ASYNC INSERT QUEUE");
       b.awaits("SELECT sum(j), count() FROM r", "7\t3");
     }

@@ -107,4 +107,38 @@ class ReplicaChangesTest {
       assertThat(a.tsv("SELECT min(s), max(s) FROM t")).isEqualTo("7\t60");
     }
   }
+
+  @Test
+  void aReplicaWithAStoppedLogTakesInsertsAfterAConversion() throws IOException {
+    try (TestReplica a = open("a", REPLICATED)) {
+      a.run(
+          "ALTER TABLE t MODIFY COLUMN n Int32",
+          "SYSTEM STOP PULLING REPLICATION LOG t",
+          "INSERT INTO t VALUES (1, 500)");
+      a.refuses(ErrorCode.ABORTED, "ALTER TABLE t MODIFY COLUMN n Int8");
+    }
+  }
+
+  /** The second part fails until the dictionary changes. Reopening the table loads it again. */
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", REPLICATED})
+  void aMutationStopsAtADictionaryThatHasChanged(String engine) throws IOException {
+    try (TestReplica a = open("a", engine)) {
+      a.run(
+          "INSERT INTO t VALUES (1, 0), (2, 0)",
+          "CREATE TABLE s (k UInt64, n Int64, more Array(Tuple(Nullable(String), Int128, Float64))) ORDER BY k",
+          "INSERT INTO s VALUES (1, 1, [(NULL, -1, 0.5), ('a', 2, nan)]), (2, 0, [])",
+          "CREATE DICTIONARY d (k UInt64, n Int64, more Array(Tuple(Nullable(String), Int128, Float64))) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 's')) LAYOUT(DIRECT())",
+          "ALTER TABLE t UPDATE n = intDiv(10, dictGet('d', 'n', k)) WHERE 1 SETTINGS mutations_sync = 0");
+      String failures = "SELECT count() FROM system.mutations WHERE latest_fail_reason ILIKE ";
+      a.awaits("SELECT sum(n) FROM t", "10");
+      a.run("DETACH TABLE t", "ATTACH TABLE t");
+      a.awaits(failures + "'%zero%'", "1");
+      a.run("DETACH TABLE t", "ALTER TABLE s UPDATE n = 2 WHERE 1", "ATTACH TABLE t");
+      a.awaits(failures + "'%has other rows%'", "1");
+      assertThat(a.tsv("SELECT sum(n) FROM t")).isEqualTo("10");
+      a.run("ALTER TABLE t MODIFY SETTING mutations_allow_changed_dictionaries = 1");
+      a.awaits("SELECT sum(n) FROM t", "15");
+    }
+  }
 }

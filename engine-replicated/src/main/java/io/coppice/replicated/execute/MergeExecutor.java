@@ -204,6 +204,7 @@ final class MergeExecutor {
     List<Command> commands =
         UnfinishedMutations.commands(
             replica,
+            Optional.of(tenure),
             tenure.log().mutations().pending(source).headMap(result.mutation(), true).values());
     return replica.local().mutate(source, result, commands, seconds, between);
   }

@@ -473,6 +473,8 @@ public final class Membership {
                   paths.metadata(),
                   paths.columns(),
                   paths.of(TablePaths.LOADS),
+                  paths.of(TablePaths.RESTORES),
+                  paths.of(TablePaths.RESTORED_PARTS),
                   paths.moves(),
                   paths.movedParts(),
                   paths.shared().root(),

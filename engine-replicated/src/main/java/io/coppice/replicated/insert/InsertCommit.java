@@ -62,6 +62,9 @@ public final class InsertCommit {
   private final QuorumWait quorum;
   private final int schemaVersion;
   private Optional<Marking> marking = Optional.empty();
+  private Optional<TypeCheck> typeCheck = Optional.empty();
+  private boolean heldBack;
+  private List<Slice> all = List.of();
   private int roundTrips;
 
   /** The places of parts that are committed in one transaction, for each such group. */
@@ -77,6 +80,20 @@ public final class InsertCommit {
 
   /** The outcome of each part, and how often the coordinator was waited for, quorums apart. */
   public record Result(List<Outcome> outcomes, int roundTrips) {}
+
+  /** Refuses a part whose values do not fit the present types of the table. */
+  public interface TypeCheck {
+    void run(NewPart part) throws IOException;
+  }
+
+  /** The failure of a {@link TypeCheck} before any part was committed. */
+  public static final class Unfit extends EngineException {
+    private static final long serialVersionUID = 1;
+
+    Unfit(EngineException cause) {
+      super(cause.code(), cause.getMessage(), cause);
+    }
+  }
 
   private record Marking(ProducerZnodes znodes, PositionChange change) {}
 
@@ -110,6 +127,12 @@ public final class InsertCommit {
     this.quorum = new QuorumWait(tenures, asked);
   }
 
+  /** Passes the {@link ConversionGate}, and checks each part before each attempt. */
+  public InsertCommit checking(TypeCheck check) {
+    typeCheck = Optional.of(check);
+    return this;
+  }
+
   /**
    * Commits each of these groups of parts whole or not at all, and drops it if the table has one of
    * its parts. No part is then abandoned for lack of a quorum, because a retry would not bring it.
@@ -134,6 +157,7 @@ public final class InsertCommit {
    */
   public Result run(List<NewPart> parts) {
     List<Slice> slices = parts.stream().map(Slice::new).toList();
+    all = slices;
     try {
       for (List<Slice> together :
           quorum.inLine() ? slices.stream().map(List::of).toList() : List.of(slices)) {
@@ -238,6 +262,7 @@ public final class InsertCommit {
 
   private Void attempt(Tenure tenure, List<Slice> slices, boolean atomic) throws IOException {
     replica.requireNotRestoredSince(schemaVersion);
+    Optional<Op> gate = checkTypes(tenure, slices);
     Optional<ProducerZnodes.Step> step =
         marking.map(one -> one.znodes().step(tenure, one.change()));
     Map<Slice, ReservedNumbers.Commit> commits = new LinkedHashMap<>();
@@ -264,7 +289,7 @@ public final class InsertCommit {
             one -> numbered.put(slice, new Numbered(one.number(), lock, commits.get(slice))));
       }
       if (atomic ? numbered.size() == slices.size() : !numbered.isEmpty()) {
-        publish(tenure, numbered, locks, step, atomic);
+        publish(tenure, numbered, locks, step, gate, atomic);
       }
     } finally {
       commits.values().forEach(ReservedNumbers.Commit::close);
@@ -274,11 +299,29 @@ public final class InsertCommit {
     return null;
   }
 
+  /** Returns the operation that keeps the result of the check true. */
+  private Optional<Op> checkTypes(Tenure tenure, List<Slice> slices) throws IOException {
+    if (typeCheck.isEmpty()) {
+      return Optional.empty();
+    }
+    Op gate = heldBack ? tenure.conversions().await(tenures) : tenure.conversions().unchanged();
+    heldBack = false;
+    try {
+      for (Slice slice : slices) {
+        typeCheck.get().run(slice.part);
+      }
+    } catch (EngineException e) {
+      throw all.stream().allMatch(Slice::open) ? new Unfit(e) : e;
+    }
+    return Optional.of(gate);
+  }
+
   private void publish(
       Tenure tenure,
       Map<Slice, Numbered> numbered,
       BlockLocks locks,
       Optional<ProducerZnodes.Step> step,
+      Optional<Op> gate,
       boolean atomic)
       throws IOException {
     List<Slice> slices = List.copyOf(numbered.keySet());
@@ -305,6 +348,7 @@ public final class InsertCommit {
           return;
         }
         transactions.get(i).addAll(placed.get(i).publication());
+        gate.ifPresent(transactions.get(i)::add);
         slice.placed = Optional.of(placed.get(i));
       }
       roundTrips++;
@@ -324,7 +368,12 @@ public final class InsertCommit {
       replica.registry().accept(committed, Optional.empty());
       for (int i = 0; i < slices.size(); i++) {
         if (Znodes.answered(results.get(i)) instanceof Refused refused && refused.index() >= 0) {
-          explain(slices.get(i).part, numbered.get(slices.get(i)), transactions.get(i), refused);
+          explain(
+              tenure,
+              slices.get(i).part,
+              numbered.get(slices.get(i)),
+              transactions.get(i),
+              refused);
         }
       }
       if (committed.size() < slices.size()) {
@@ -415,7 +464,8 @@ public final class InsertCommit {
   }
 
   /** Throws unless a refusal is one that another attempt gets over. */
-  private void explain(NewPart part, Numbered number, List<Op> ops, Refused refused) {
+  private void explain(
+      Tenure tenure, NewPart part, Numbered number, List<Op> ops, Refused refused) {
     Op op = ops.get(refused.index());
     if (refused.index() < part.allIds().size() && refused.reason() == Reason.NODE_EXISTS) {
       replica.hit(Probe.INSERT_RACE_LOST);
@@ -425,6 +475,8 @@ public final class InsertCommit {
           ErrorCode.NO_SUCH_DATA_PART,
           "detached part %s was attached or dropped on another replica meanwhile",
           part.sources().get(0).part());
+    } else if (tenure.conversions().isCheck(op)) {
+      heldBack = true;
     } else if (number.reserving().isRefused(op)) {
       replica.hit(Probe.RESERVED_NUMBER_OVERTAKEN);
       number.reserving().overtaken();

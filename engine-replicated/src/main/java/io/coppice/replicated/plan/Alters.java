@@ -69,6 +69,11 @@ public final class Alters {
   public interface Plan {
     /** Called anew when another statement came between, with the mutations that are not done. */
     Change of(Map<String, MutationEntry> unfinished) throws IOException;
+
+    /** What the last result of {@link #of} needs checked while no replica commits a new part. */
+    default Optional<Tenure.Work> lastCheck() {
+      return Optional.empty();
+    }
   }
 
   /** What was committed, and so can be waited for. */
@@ -260,7 +265,14 @@ public final class Alters {
                   new Action.AlterMetadata(
                       alterVersion, !mutation.isEmpty(), after.columns(), after.metadata()))));
     }
+    Optional<Tenure.Work> lastCheck = plan.lastCheck();
+    Optional<Op> opening = lastCheck.map(any -> tenure.conversions().close());
     try (BlockLocks locks = new BlockLocks(tenure)) {
+      if (lastCheck.isPresent()) {
+        lastCheck.get().run();
+        ops.add(opening.orElseThrow());
+      }
+      int firstOfMutation = ops.size();
       if (!mutation.isEmpty()
           && !addMutation(tenure, locks, mutation, change.partitions(), alterVersion, ops)) {
         return Optional.empty();
@@ -268,7 +280,8 @@ public final class Alters {
       if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
         return Optional.empty();
       }
-      if (ops.stream().anyMatch(op -> op.kind() == Op.Kind.DELETE)) {
+      opening = Optional.empty();
+      if (ops.stream().skip(firstOfMutation).anyMatch(op -> op.kind() == Op.Kind.DELETE)) {
         locks.usedAll();
       }
       OptionalLong zxid =
@@ -286,6 +299,11 @@ public final class Alters {
               mutation.isEmpty()
                   ? Optional.empty()
                   : Optional.of(TablePaths.name(committed.paths().get(ops.size() - 1)))));
+    } finally {
+      if (opening.isPresent() && !tenure.session().ended()) {
+        // Without an answer the session is over, and the znode goes with it.
+        tenure.session().pipeline(List.of(List.of(opening.get())));
+      }
     }
   }
 

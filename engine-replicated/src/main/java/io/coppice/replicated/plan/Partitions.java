@@ -253,7 +253,7 @@ public final class Partitions {
             tenure -> {
               List<NewPart> parts = new ArrayList<>();
               Set<String> ids = new HashSet<>();
-              tenure.session().sync();
+              List<Op> ops = new ArrayList<>(List.of(tenure.conversions().await(tenures)));
               for (NewPart part :
                   copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
                 String id =
@@ -271,7 +271,6 @@ public final class Partitions {
                               false));
                 }
               }
-              List<Op> ops = new ArrayList<>();
               return receive(tenure, partition, from, parts, replace, ops)
                   .map(committed -> Waiting.Logged.last(ops, committed));
             })
@@ -305,6 +304,7 @@ public final class Partitions {
                 awaitWhole(tenure, range, awaited.limit());
                 ops.add(tenure.fence());
                 ops.addAll(locks.release());
+                ops.add(to.tenures.during(other -> other.conversions().await(to.tenures)));
                 int dropIndex = ops.size();
                 ops.add(replica.append(replica.entry(new Action.DropRange(range, false))));
                 List<NewPart> parts = copying.of(range);

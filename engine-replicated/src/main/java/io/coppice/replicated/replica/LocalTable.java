@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 
@@ -173,7 +174,13 @@ public interface LocalTable {
   Optional<String> damage(String directory, PartName part, Runnable progress);
 
   /** Commands of a mutation whose dictionaries give all its parts the same rows. */
-  default List<Command> withOwnLookups(MutationEntry mutation, List<Command> commands) {
+  default List<Command> withOwnLookups(
+      Optional<Tenure> tenure, MutationEntry mutation, List<Command> commands) {
     return commands;
+  }
+
+  /** Begins to write the asynchronous inserts that lead to the table. It does not wait. */
+  default CompletableFuture<?> flushQueuedRows() {
+    return CompletableFuture.allOf();
   }
 }

@@ -10,10 +10,10 @@ import java.util.function.UnaryOperator;
 
 /**
  * The znode {@code coppice_unfinished_restores} of a table, whose text the engine defines. It is
- * never deleted, so its version orders the answers of concurrent reads. Thread-safe.
+ * deleted only with the table, so its version orders the answers of concurrent reads. Thread-safe.
  */
 public final class RestoresZnode {
-  private static final String NAME = "coppice_unfinished_restores";
+  private static final String NAME = TablePaths.RESTORES;
 
   private volatile Optional<Seen> seen = Optional.empty();
 

@@ -26,6 +26,7 @@ public final class Shard {
   private final EntryTimes times = new EntryTimes(this);
 
   private final ViewsMark views = new ViewsMark();
+  private final QueuedRows queuedRows = new QueuedRows();
   private final LostPartCount lostParts = new LostPartCount();
   private final RestoresZnode restores = new RestoresZnode();
 
@@ -46,6 +47,7 @@ public final class Shard {
   public void follow(Tenure tenure) {
     new Following(tenure).read();
     views.follow(tenure);
+    queuedRows.follow(tenure);
   }
 
   private final class Following {
@@ -107,6 +109,11 @@ public final class Shard {
   /** What this replica tells the others of its materialized views. */
   public ViewsMark views() {
     return views;
+  }
+
+  /** What this replica tells the others of its asynchronous inserts. */
+  public QueuedRows queuedRows() {
+    return queuedRows;
   }
 
   /** The parts that no replica had. */

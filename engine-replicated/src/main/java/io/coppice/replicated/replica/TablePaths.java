@@ -14,6 +14,12 @@ public record TablePaths(String root) {
   /** Where loaders keep their ids; ClickHouse has no such node. */
   public static final String LOADS = "coppice_loads";
 
+  /** The parts that unfinished RESTORE statements have added. */
+  public static final String RESTORED_PARTS = "coppice_restores_v1";
+
+  /** The list of those statements. */
+  public static final String RESTORES = "coppice_unfinished_restores";
+
   /** The child of {@link #leaderElection} by which newer versions keep older ones from leading. */
   public static final String EVERYBODY_LEADS = "leader_election-0";
 

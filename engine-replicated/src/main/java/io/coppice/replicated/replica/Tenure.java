@@ -55,6 +55,7 @@ public final class Tenure {
   private final Counters counters;
   private final ForgottenNumbers forgotten = new ForgottenNumbers(this);
   private final ReservedNumbers reserved = new ReservedNumbers(this);
+  private final ConversionGate conversions = new ConversionGate(this);
   private final String partPrefix;
   private final AtomicLong partChanges = new AtomicLong();
   private volatile long partChangeMillis;
@@ -113,6 +114,10 @@ public final class Tenure {
 
   public ForgottenNumbers forgotten() {
     return forgotten;
+  }
+
+  public ConversionGate conversions() {
+    return conversions;
   }
 
   public ReservedNumbers reserved() {

@@ -17,6 +17,9 @@ public interface Tenures {
   /** Whose they are. */
   Replica replica();
 
+  /** Brings the local definition up to date. The caller is in a tenure. */
+  default void followSchema() {}
+
   /**
    * Works in the tenure of now; if there is none, after one attempt to begin one.
    *

@@ -88,9 +88,11 @@ public final class UnfinishedMutations {
    * The commands that a part goes through for some mutations, besides those of its {@link
    * SchemaHistory}.
    *
+   * @param tenure empty while the replica is being restored
    * @throws EngineException NOT_IMPLEMENTED
    */
-  public static List<Alter.Command> commands(Replica replica, Collection<MutationEntry> mutations) {
+  public static List<Alter.Command> commands(
+      Replica replica, Optional<Tenure> tenure, Collection<MutationEntry> mutations) {
     List<Alter.Command> commands = new ArrayList<>();
     for (MutationEntry mutation : mutations) {
       List<Alter.Command> own =
@@ -106,7 +108,7 @@ public final class UnfinishedMutations {
               .stream()
               .filter(command -> mutation.alterVersion() < 0 || !SchemaHistory.keeps(command))
               .toList();
-      commands.addAll(replica.local().withOwnLookups(mutation, own));
+      commands.addAll(replica.local().withOwnLookups(tenure, mutation, own));
     }
     return commands;
   }

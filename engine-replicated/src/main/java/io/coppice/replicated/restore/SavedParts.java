@@ -80,7 +80,8 @@ final class SavedParts {
           UnfinishedMutations.read(disk).stream()
               .filter(mutation -> MutationList.awaits(mutation, part))
               .toList();
-      List<Alter.Command> commands = UnfinishedMutations.commands(replica, pending);
+      List<Alter.Command> commands =
+          UnfinishedMutations.commands(replica, Optional.empty(), pending);
       if (!commands.isEmpty()) {
         saveRewritten(part, commands, pending.get(pending.size() - 1).createTimeSeconds(), between);
       }

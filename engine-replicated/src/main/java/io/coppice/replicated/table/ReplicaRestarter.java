@@ -95,6 +95,11 @@ final class ReplicaRestarter implements Tenures {
     return replica;
   }
 
+  @Override
+  public void followSchema() {
+    wired.orElseThrow().schema().follow();
+  }
+
   PartChecks checks() {
     return checks;
   }

@@ -339,4 +339,16 @@ class UnfinishedRestoreTest {
         .contains("SYSTEM ABANDON RESTORE");
     assertThat(first.sql(COUNTS)).containsExactly("6\t6\t6");
   }
+
+  /** Regression: the record outlived the table, and closed the next table at its path. */
+  @Test
+  void theRecordEndsWithTheTable() {
+    interrupt();
+    first.sql("DROP TABLE d.b SYNC");
+    last.sql(
+        "CREATE TABLE other (k Int64) ENGINE = ReplicatedMergeTree('/b', '{replica}') ORDER BY k");
+    last.sql("INSERT INTO other VALUES (1)");
+    last.sql("DROP TABLE other SYNC");
+    assertThat(cluster.world.keeper().get("/b")).isEmpty();
+  }
 }

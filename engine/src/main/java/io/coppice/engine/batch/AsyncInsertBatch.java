@@ -11,6 +11,7 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.WaitingInserts;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.view.RunningInserts;
+import io.coppice.replicated.insert.InsertCommit;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -140,13 +141,7 @@ public final class AsyncInsertBatch {
           && !route.feedsViews()) {
         for (List<Entry> together :
             converted ? entries.stream().map(List::of).toList() : List.of(entries)) {
-          Deque<Entry> waiting = new ArrayDeque<>(together);
-          while (!waiting.isEmpty()) {
-            writeWithOwnIds(replica.get(), waiting);
-            if (!waiting.isEmpty()) {
-              write(List.of(waiting.remove()));
-            }
-          }
+          writeDeduplicated(replica.get(), together);
         }
       } else if (key.deduplicate() || converted) {
         entries.forEach(entry -> write(List.of(entry)));
@@ -164,6 +159,16 @@ public final class AsyncInsertBatch {
               key.table().name().text());
       entries.forEach(entry -> entry.result().completeExceptionally(lost)); // if nothing else did
       written.complete(null);
+    }
+  }
+
+  private void writeDeduplicated(ReplicatedStorage replica, List<Entry> together) {
+    Deque<Entry> waiting = new ArrayDeque<>(together);
+    while (!waiting.isEmpty()) {
+      writeWithOwnIds(replica, waiting);
+      if (!waiting.isEmpty()) {
+        write(List.of(waiting.remove()));
+      }
     }
   }
 
@@ -197,7 +202,11 @@ public final class AsyncInsertBatch {
     } catch (IOException | RuntimeException e) {
       left.addAll(waiting);
       waiting.clear();
-      fail(left, e, true);
+      if (e instanceof InsertCommit.Unfit && left.size() > 1) {
+        left.forEach(entry -> writeDeduplicated(replica, List.of(entry)));
+      } else {
+        fail(left, e, true);
+      }
     }
   }
 
@@ -216,7 +225,8 @@ public final class AsyncInsertBatch {
           left.forEach(entry -> outcomes.add(() -> entry.result().complete(own(entry, result))));
         }
       } catch (IOException | RuntimeException e) {
-        fail(left, e, committing);
+        boolean untouched = e instanceof InsertCommit.Unfit && !route.feedsViews();
+        fail(left, e, committing && !untouched);
         return;
       }
     }

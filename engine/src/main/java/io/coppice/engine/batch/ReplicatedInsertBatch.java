@@ -214,8 +214,7 @@ final class ReplicatedInsertBatch {
                               member.ids.getOrDefault(part.name().partition(), DedupIds.Ids.NONE))
                       .reduce(DedupIds.Ids.NONE, DedupIds.Ids::and)));
     }
-    InsertCommit.Result result =
-        new InsertCommit(replica.protocol().tenures(), key.settings().replicated()).run(fresh);
+    InsertCommit.Result result = replica.commitOf(begun, key.settings().replicated()).run(fresh);
     roundTrips += result.roundTrips();
     for (int i = 0; i < written.size(); i++) {
       InsertCommit.Outcome outcome = result.outcomes().get(i);

@@ -16,6 +16,7 @@ import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.ReplicaSchema;
+import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.MutationLookups;
 import io.coppice.engine.table.SharedTables;
@@ -53,13 +54,17 @@ import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.Placement;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.exchange.PartStream;
+import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.LocalTable;
+import io.coppice.replicated.replica.LookupDigests;
 import io.coppice.replicated.replica.PartForms;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.shared.SharedUploads;
 import java.io.IOException;
 import java.time.ZoneOffset;
@@ -71,6 +76,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -83,6 +90,7 @@ final class ReplicaStore implements LocalTable {
   private final EngineResources engine;
   private final Random chance;
   private final MutationLookups lookups;
+  private final LookupDigests digests;
   private final Map<PartName, Supplier<MergeInfo>> running = new ConcurrentSkipListMap<>();
 
   private volatile Map.Entry<CreateTable, ReplicaSettings> settings;
@@ -93,6 +101,7 @@ final class ReplicaStore implements LocalTable {
     this.engine = table.resources();
     this.chance = new Random(seed);
     this.lookups = new MutationLookups(table);
+    this.digests = new LookupDigests(table.directory());
     this.settings = parsed(table.entry().create());
   }
 
@@ -368,8 +377,13 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public List<Command> withOwnLookups(MutationEntry mutation, List<Command> commands) {
-    return lookups.bound(mutation, part -> MutationList.awaits(mutation, part), commands);
+  public List<Command> withOwnLookups(
+      Optional<Tenure> tenure, MutationEntry mutation, List<Command> commands) {
+    return lookups.bound(
+        mutation.createTimeSeconds() + " " + new TreeMap<>(mutation.blockNumbers()),
+        part -> MutationList.awaits(mutation, part),
+        tenure.map(one -> digests.shared(one, mutation)).orElse(digests::first),
+        commands);
   }
 
   @Override
@@ -484,6 +498,19 @@ final class ReplicaStore implements LocalTable {
     }
   }
 
+  /** The commit of parts that were written under a definition. */
+  InsertCommit commitOf(TableState.Present begun, ReplicatedInsert asked) {
+    return new InsertCommit(storage.protocol().tenures(), asked)
+        .checking(
+            part -> {
+              if (history().version() != begun.history().orElseThrow().version()
+                  || !table.definition().columns().equals(begun.definition().columns())) {
+                new AlterPreflight(table)
+                    .checkInserted(directory().within(part.directory()), part.like());
+              }
+            });
+  }
+
   /** Merges and mutations that are going on. */
   List<MergeInfo> running() {
     return running.values().stream().map(Supplier::get).toList();
@@ -595,5 +622,10 @@ final class ReplicaStore implements LocalTable {
         .filter(fault -> fault.code().kind() != ErrorCode.Kind.WEATHER)
         .findFirst()
         .map(fault -> fault.text());
+  }
+
+  @Override
+  public CompletableFuture<?> flushQueuedRows() {
+    return engine.asyncInserts().beginFlush(route -> route.touches(table.name()::equals));
   }
 }

@@ -23,7 +23,6 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.set.PartSnapshot;
-import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.MutationEntry;
@@ -208,12 +207,14 @@ public final class ReplicatedPartitions {
   void adopt(PartName old, String directory, String id, int schemaVersion) throws IOException {
     PartName like =
         new PartName(old.partition(), 0, 0, PartitionCommands.attachedLevel(table, old));
+    TableState.Present begun = table.present();
     NewPart part = taken(directory, like, false);
     if (store.history().version() != schemaVersion) {
       throw replica.error(
           ErrorCode.CANNOT_RESTORE_TABLE, "it was altered during its RESTORE, which is unfinished");
     }
-    new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT)
+    store
+        .commitOf(begun, ReplicatedInsert.DEFAULT)
         .run(
             List.of(
                 new NewPart(directory, like, part.compact(), part.header(), List.of(id), false)));
@@ -243,6 +244,7 @@ public final class ReplicatedPartitions {
             damage.get());
       }
     }
+    TableState.Present begun = table.present();
     // All copies first, so that an error of the disk mostly comes before any commit.
     List<String> copies = new ArrayList<>();
     try {
@@ -251,7 +253,7 @@ public final class ReplicatedPartitions {
         parts.add(copyOfDetached(detached, sharedEntry(detached), copies, settings));
       }
       for (int i = 0; i < parts.size(); i++) {
-        new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT).run(List.of(parts.get(i)));
+        store.commitOf(begun, ReplicatedInsert.DEFAULT).run(List.of(parts.get(i)));
         dropAttached(directories.get(i));
       }
     } finally {

@@ -58,6 +58,7 @@ import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Optimizing;
 import io.coppice.replicated.producer.PositionKey;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.QueuedRows;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
@@ -90,9 +91,6 @@ import java.util.function.UnaryOperator;
  * ZooKeeper. No lock is held during that wait. Thread-safe.
  */
 public final class ReplicatedStorage extends AbstractMergeTreeStorage implements ReplicaHooks {
-  /** An ALTER checks the parts that came during its last check so often at most. */
-  private static final int MAX_CHECK_ROUNDS = 8;
-
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(10);
 
   private final Replication replication;
@@ -304,6 +302,24 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     return !ReplicaWaits.during(protocol, Tenure::others).isEmpty();
   }
 
+  /** Tells the other replicas that acknowledged rows may wait here. */
+  public void announceQueuedRows() {
+    protocol
+        .tenures()
+        .during(
+            tenure -> {
+              replica.shard().queuedRows().announce(tenure);
+              return tenure;
+            });
+  }
+
+  /** Waits for the asynchronous inserts that other replicas have acknowledged. */
+  private void flushOtherReplicas(Map<String, Literal> settings) {
+    if (!ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings)) {
+      QueuedRows.flushOthers(protocol.tenures(), Awaited.DEFAULT.limit());
+    }
+  }
+
   /** Whether ZooKeeper lists parts for another replica. */
   public boolean othersHaveParts() {
     return ReplicaWaits.during(
@@ -385,9 +401,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
           throws IOException {
         return offering(
-            begun,
-            blocks,
-            () -> insert(temporary + "_", written, blocks, begun.history().orElseThrow(), asked));
+            begun, blocks, () -> insert(temporary + "_", written, blocks, begun, asked));
       }
 
       @Override
@@ -457,32 +471,29 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   /** The part has one block number and the ids of all inserts, like that of async inserts. */
   private TableInsert.Committed commitGroup(
       String temporary, WrittenPart written, InsertGroups.Group group) throws IOException {
-    NewPart part;
+    NewPart part =
+        written(temporary, written, group.begun().history().orElseThrow(), header -> group.ids());
+    InsertCommit.Result result;
     try {
-      part =
-          written(temporary, written, group.begun().history().orElseThrow(), header -> group.ids());
-    } catch (EngineException unfit) {
+      result = commitOf(group.begun(), ReplicatedInsert.DEFAULT).run(List.of(part));
+    } catch (InsertCommit.Unfit unfit) {
       return new TableInsert.Committed(Collections.singletonList(null), List.of(), 0);
     }
-    InsertCommit.Result result =
-        new InsertCommit(protocol.tenures(), ReplicatedInsert.DEFAULT).run(List.of(part));
     InsertCommit.Outcome outcome = result.outcomes().get(0);
     group.known().addAll(outcome.known().keySet());
     return new TableInsert.Committed(
         Collections.singletonList(outcome.part().orElse(null)), List.of(), result.roundTrips());
   }
 
-  /**
-   * Commits the parts of an insert, whose paths begin with {@code temporary} and which are of a
-   * history's version.
-   */
+  /** Commits the parts of an insert, whose paths begin with {@code temporary}. */
   private TableInsert.Committed insert(
       String temporary,
       List<WrittenPart> written,
       TableInsert.Blocks blocks,
-      SchemaHistory history,
+      TableState.Present begun,
       ReplicatedInsert asked)
       throws IOException {
+    SchemaHistory history = begun.history().orElseThrow();
     List<NewPart> parts = new ArrayList<>();
     List<PartIds> ids = blocks.of(written);
     ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
@@ -505,8 +516,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       blocks.position().ifPresent(positions::change);
     }
     InsertCommit commit =
-        new InsertCommit(protocol.tenures(), asked)
-            .joining(replica.loader() ? List.of() : znodes.groups(ids));
+        commitOf(begun, asked).joining(replica.loader() ? List.of() : znodes.groups(ids));
     InsertCommit.Result result =
         blocks
             .position()
@@ -548,6 +558,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         List.of());
   }
 
+  /** The commit of parts that were written under a definition. */
+  public InsertCommit commitOf(TableState.Present begun, ReplicatedInsert asked) {
+    return store.commitOf(begun, asked);
+  }
+
   /** A part that an insert has written, ready to be committed. */
   public NewPart written(
       String temporary,
@@ -561,9 +576,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     if (history.version() > 0) {
       history.stamp(files);
     }
-    if (table.present().history().orElseThrow().version() != history.version()) {
-      new AlterPreflight(table).checkInserted(files, part.name());
-    }
+
     PartHeader header = PartHeader.of(files);
     DedupIds.Ids own = ids.apply(header);
     return new NewPart(
@@ -601,6 +614,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     if (shared.isEmpty()) {
       return;
     }
+    flushOtherReplicas(settings);
+
     if (shared.stream()
             .allMatch(
                 command ->
@@ -635,41 +650,63 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     protocol
         .alters()
         .run(
-            unfinished -> {
-              Alteration alteration =
-                  Alteration.of(table.create(), shared, store.profile(), settings);
-              unfinished.forEach(
-                  (id, mutation) ->
-                      mutating.refuseAffected(
-                          atOnce, id, mutation.parsedCommands().orElse(List.of())));
-              requireConvertible(alteration, settings, awaited.limit());
-              requireColumnsLeft(alteration);
-              PartFileRules.check(
-                  table.definition(alteration.create()), table.directory().nameRules());
-              return new Alters.Change(alteration.create(), alteration.mutation());
+            new Alters.Plan() {
+              private Optional<Tenure.Work> lastCheck = Optional.empty();
+
+              @Override
+              public Optional<Tenure.Work> lastCheck() {
+                return lastCheck;
+              }
+
+              @Override
+              public Alters.Change of(Map<String, MutationEntry> unfinished) throws IOException {
+                Alteration alteration =
+                    Alteration.of(table.create(), shared, store.profile(), settings);
+                unfinished.forEach(
+                    (id, mutation) ->
+                        mutating.refuseAffected(
+                            atOnce, id, mutation.parsedCommands().orElse(List.of())));
+                lastCheck = requireConvertible(alteration, settings, awaited.limit());
+                requireColumnsLeft(alteration);
+                PartFileRules.check(
+                    table.definition(alteration.create()), table.directory().nameRules());
+                return new Alters.Change(alteration.create(), alteration.mutation());
+              }
             },
             awaited);
   }
 
-  /** Checks the parts of all replicas if values can be lost, and else those of this one. */
-  private void requireConvertible(
+  /**
+   * Checks the parts of all replicas if values can be lost, and else those of this one.
+   *
+   * @return the check of the parts that come later, if values can be lost
+   */
+  private Optional<Tenure.Work> requireConvertible(
       Alteration alteration, Map<String, Literal> settings, Duration limit) throws IOException {
     AlterPreflight preflight = new AlterPreflight(table);
     preflight.checkAlter(alteration, settings);
-    boolean more =
-        preflight.narrows(alteration) && !ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings);
-    for (int round = 0; more && round < MAX_CHECK_ROUNDS; round++) {
-      try {
-        protocol.sync(SyncMode.LIGHTWEIGHT, Collections.min(List.of(limit, FETCH_TIMEOUT)));
-      } catch (EngineException e) {
-        throw e.code() == ErrorCode.TIMEOUT_EXCEEDED
-            ? e.within(
-                "can't check the values of parts that this replica lacks; run SYSTEM SYNC REPLICA first, or set "
-                    + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS
-                    + " = 1")
-            : e;
-      }
-      more = preflight.checkAlter(alteration, settings);
+    if (!preflight.narrows(alteration) || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
+      return Optional.empty();
+    }
+    Tenure.Work check =
+        () -> {
+          fetchForCheck(limit);
+          preflight.checkAlter(alteration, settings);
+        };
+    check.run(); // leaves little to do while inserts wait
+    return Optional.of(check);
+  }
+
+  private void fetchForCheck(Duration limit) {
+    try {
+      protocol.sync(SyncMode.LIGHTWEIGHT, Collections.min(List.of(limit, FETCH_TIMEOUT)));
+    } catch (EngineException e) {
+      throw e.code() == ErrorCode.TIMEOUT_EXCEEDED
+          ? e.within(
+              "can't check the values of parts that this replica lacks; run SYSTEM SYNC REPLICA first, or set "
+                  + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS
+                  + " = 1")
+          : e;
     }
   }
 
@@ -688,6 +725,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           name().text());
     }
     Awaited awaited = awaited(settings, sync);
+    flushOtherReplicas(settings);
+
     protocol
         .alters()
         .run(
@@ -800,6 +839,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   private void changeParts(Command command, Map<String, Literal> settings, Awaited awaited)
       throws IOException {
 
+    if (!(command instanceof Alter.FetchPartition || command instanceof Alter.ForgetPartition)) {
+      flushOtherReplicas(settings);
+    }
     if (command instanceof Alter.DropPartition drop) {
       partitions.drop(drop.partition(), false, awaited);
     } else if (command instanceof Alter.DetachPartition detach) {
@@ -849,6 +891,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   @Override
   public void awaitFetched(PartitionId partition, Map<String, Literal> settings) {
+    flushOtherReplicas(settings);
+
     if (!ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings)) {
       protocol
           .partitions()

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 public record RestoreIds(
     TableState table, ReplicatedTable protocol, ReplicatedPartitions partitions, String key)
     implements RestoredParts {
-  private static final String ALL = "coppice_restores_v1";
+  private static final String ALL = TablePaths.RESTORED_PARTS;
 
   private static String directory(TablePaths paths, String key) {
     return paths.of(key.isEmpty() ? ALL : ALL + "/" + key);

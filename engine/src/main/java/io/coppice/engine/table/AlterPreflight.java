@@ -111,13 +111,11 @@ public final class AlterPreflight {
    * Refuses an ALTER that a part could not follow, or whose conversions would change a value. It
    * reads the columns that change. A further call for the same ALTER checks only the parts that
    * have come since.
-   *
-   * @return whether there was a part to check
    */
-  public boolean checkAlter(Alteration alteration, Map<String, Literal> settings)
-      throws IOException {
+  public void checkAlter(Alteration alteration, Map<String, Literal> settings) throws IOException {
     if (!before.equals(table.definition())) {
-      return new AlterPreflight(table).checkAlter(alteration, settings);
+      new AlterPreflight(table).checkAlter(alteration, settings);
+      return;
     }
     TableDefinition after = table.definition(alteration.create());
     try (PartSnapshot snapshot = table.partSet().snapshot()) {
@@ -132,7 +130,6 @@ public final class AlterPreflight {
         }
         checked.add(part.name());
       }
-      return !parts.isEmpty();
     }
   }
 

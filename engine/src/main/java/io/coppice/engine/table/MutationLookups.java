@@ -1,29 +1,39 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
+import io.coppice.base.hash.SipHash;
 import io.coppice.engine.EngineObjects;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.StatementRewriter;
+import io.coppice.language.setting.MergeKeys;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.LookupRows;
 import io.coppice.parts.expression.LookupShape;
 import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.replicated.replica.LookupDigests;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 /**
  * Lets all parts of a mutation see the same rows of a dictionary or a Join table: those that its
- * first part has read. They are held in memory while a part waits for the mutation. Thread-safe.
+ * first part has read. They are held in memory while a part waits for the mutation. Rows that are
+ * loaded again, after a restart or on another replica, must have the recorded digest. Thread-safe.
  */
 public final class MutationLookups {
   private final TableState table;
-  private final Map<Object, Scope> scopes = new ConcurrentHashMap<>();
+  private final Map<String, Held> scopes = new ConcurrentHashMap<>();
 
   public MutationLookups(TableState table) {
     this.table = table;
@@ -32,11 +42,15 @@ public final class MutationLookups {
   /**
    * The commands of a mutation, with their lookups bound to its own rows.
    *
-   * @param mutation tells it from the table's other mutations
+   * @param mutation tells it from the table's other mutations, also after a restart and on other
+   *     replicas
    * @param awaited whether a part has yet to go through it
    */
   public List<Alter.Command> bound(
-      Object mutation, Predicate<PartName> awaited, List<Alter.Command> commands) {
+      String mutation,
+      Predicate<PartName> awaited,
+      LookupDigests.Arbiter arbiter,
+      List<Alter.Command> commands) {
     StatementRewriter binder =
         new StatementRewriter() {
           @Override
@@ -49,7 +63,11 @@ public final class MutationLookups {
                             EngineObjects.inScope(
                                 call,
                                 name,
-                                scopes.computeIfAbsent(mutation, any -> new Scope(awaited))))
+                                new Scope(
+                                    table,
+                                    mutation,
+                                    scopes.computeIfAbsent(mutation, any -> new Held(awaited)),
+                                    arbiter)))
                     .orElse(call)
                 : inner;
           }
@@ -79,23 +97,55 @@ public final class MutationLookups {
                             !part.patch() && !part.equals(rewritten) && scope.awaited.test(part)));
   }
 
-  private record Loaded(LookupShape shape, LookupRows rows) implements StoredObjects.Lookup {}
+  private record Loaded(LookupShape shape, LookupRows rows, AtomicBoolean checked)
+      implements StoredObjects.Lookup {}
 
-  private final class Scope implements StoredObjects {
+  private static final class Held {
     final Predicate<PartName> awaited;
-    private final Map<String, Lookup> loaded = new ConcurrentHashMap<>();
+    final Map<String, Loaded> loaded = new ConcurrentHashMap<>();
 
-    Scope(Predicate<PartName> awaited) {
+    Held(Predicate<PartName> awaited) {
       this.awaited = awaited;
     }
+  }
 
+  private record Scope(TableState table, String mutation, Held held, LookupDigests.Arbiter arbiter)
+      implements StoredObjects {
     @Override
     public Lookup lookup(String name, boolean join) {
-      if (!loaded.containsKey(name)) {
+      Loaded rows = held.loaded.get(name);
+      if (rows == null) {
         Lookup live = table.objects().lookup(name, join);
-        loaded.putIfAbsent(name, new Loaded(live.shape(), live.rows()));
+        Loaded fresh = new Loaded(live.shape(), live.rows(), new AtomicBoolean());
+        rows = held.loaded.computeIfAbsent(name, any -> fresh);
       }
-      return loaded.get(name);
+      if (!rows.checked().get()) {
+        check(name, rows);
+      }
+      return rows;
+    }
+
+    private void check(String name, Loaded rows) {
+      if (!isFirst(name, rows.rows())
+          && !MergeKeys.MUTATIONS_ALLOW_CHANGED_DICTIONARIES.in(table.create().settings())) {
+        held.loaded.remove(name, rows);
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s has other rows than the mutation has first read; load those again, or go on with these by the table setting %s = 1",
+            name,
+            MergeKeys.MUTATIONS_ALLOW_CHANGED_DICTIONARIES);
+      }
+      rows.checked().set(true);
+    }
+
+    private boolean isFirst(String name, LookupRows rows) {
+      long key = new SipHash().update(ByteText.bytes(mutation + "\n" + name)).hash64();
+      String digest = Long.toHexString(rows.digest());
+      try {
+        return arbiter.first(Long.toHexString(key), digest).equals(digest);
+      } catch (IOException e) {
+        throw IoFailures.ofWrite("record the rows of " + name, e);
+      }
     }
 
     @Override

@@ -30,6 +30,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.replicated.replica.LookupDigests;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
@@ -79,6 +80,7 @@ public final class TableMutations {
 
   private final PartBackoff backoffs;
   private final MutationLookups lookups;
+  private final LookupDigests digests;
 
   /** The highest mutation that a part has gone through since the table was opened. */
   private final AtomicLong lastApplied = new AtomicLong();
@@ -95,6 +97,7 @@ public final class TableMutations {
     this.time = table.resources().config().time();
     this.backoffs = new PartBackoff(time);
     this.lookups = new MutationLookups(table);
+    this.digests = new LookupDigests(table.directory());
   }
 
   // Choosing
@@ -306,10 +309,11 @@ public final class TableMutations {
             mutation ->
                 lookups
                     .bound(
-                        mutation.number(),
+                        mutation.number() + " " + mutation.created().getEpochSecond(),
                         one ->
                             one.dataVersion() < mutation.number()
                                 && mutations.has(List.of(mutation.number())),
+                        digests::first,
                         mutation.commands().orElseThrow())
                     .stream())
         .filter(command -> table.concerns(command, part, present.definition()))
