@@ -64,15 +64,20 @@ class ConversionStoriesTest {
       Supplier<Boolean> altering = () -> succeeds(a, NARROW + " SETTINGS alter_sync = 0");
       Supplier<Boolean> writing = () -> succeeds(writer, write);
       boolean writerFirst = path.isEmpty();
-      (writerFirst ? writer : a)
-          .ensemble()
-          .beforeNext(
-              SimEnsemble.touching(writerFirst ? "/t/log/log-" : path),
-              () -> {
-                tasks.add(world.begin(writerFirst ? altering : writing));
-                tasks.add(world.begin(() -> succeeds(writer, "INSERT INTO t VALUES (2, 7)")));
-                world.run(Duration.ofSeconds(1));
-              });
+      Runnable second =
+          () -> {
+            if (tasks.isEmpty()) {
+              tasks.add(world.begin(writerFirst ? altering : writing));
+              tasks.add(world.begin(() -> succeeds(writer, "INSERT INTO t VALUES (2, 7)")));
+              world.run(Duration.ofSeconds(1));
+            }
+          };
+      // Either replica may take the parts of another shard.
+      for (SimReplica replica : List.of(a, b)) {
+        replica
+            .ensemble()
+            .beforeNext(SimEnsemble.touching(writerFirst ? "/t/log/log-" : path), second);
+      }
       boolean first = (writerFirst ? writing : altering).get();
       assertThat(tasks.get(0).join()).as("only one succeeds, at '%s'", path).isNotEqualTo(first);
       assertThat(tasks.get(1).join()).isTrue();
@@ -88,7 +93,8 @@ class ConversionStoriesTest {
         INSERT,
         "ALTER TABLE t ATTACH PARTITION 1",
         "ALTER TABLE t REPLACE PARTITION 1 FROM u",
-        "ALTER TABLE u MOVE PARTITION 1 TO TABLE t"
+        "ALTER TABLE u MOVE PARTITION 1 TO TABLE t",
+        "ALTER TABLE u MOVE PARTITION 1 TO SHARD '/t'"
       })
   void noValueChanges(String write) {
     for (String path : List.of("", "coppice_v1_converting", "/t/columns")) {
