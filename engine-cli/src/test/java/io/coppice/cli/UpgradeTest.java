@@ -62,7 +62,8 @@ class UpgradeTest {
           "log (k) SETTINGS async_insert = 1, async_insert_deduplicate = 1 VALUES (%d), (%d), (%d)",
           "entry (k) VALUES (%d), (%d), (%d)",
           "logs (k) VALUES (%d), (%d), (%d)",
-          "logs SETTINGS distributed_foreground_insert = 1 VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')");
+          "logs SETTINGS distributed_foreground_insert = 1 VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')",
+          "logs SETTINGS distributed_foreground_insert = 1 FORMAT JSONEachRow {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1}");
 
   @TempDir Path directory;
   private final List<String> logs = new ArrayList<>();

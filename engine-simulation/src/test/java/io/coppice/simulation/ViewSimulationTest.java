@@ -11,6 +11,8 @@ import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.fixtures.Sweep;
+import io.coppice.replicated.insert.BlockNote;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -45,6 +47,9 @@ class ViewSimulationTest {
           "CREATE MATERIALIZED VIEW spreader TO spread AS SELECT arrayJoin([id, id + 100]) AS id FROM source",
           "CREATE MATERIALIZED VIEW entry TO source AS SELECT id FROM front",
           "CREATE MATERIALIZED VIEW copier TO copy AS SELECT id FROM source",
+          "CREATE MATERIALIZED VIEW whole"
+              + REPLICATED.formatted("", "whole")
+              + "ORDER BY id AS SELECT id FROM source LIMIT 9",
           // Every block gives the same row, so only its token tells it from the others.
           "CREATE MATERIALIZED VIEW total"
               + REPLICATED.formatted("Summing", "total")
@@ -88,6 +93,12 @@ class ViewSimulationTest {
         .hasMessageContaining("rows without a fixed partition");
   }
 
+  @Test
+  void aSourceThatWritesNoNotesIsCaught() {
+    assertThatThrownBy(() -> LongStream.range(0, 20).forEach(seed -> run(seed, WithoutNotes::new)))
+        .hasStackTraceContaining("from a different insert");
+  }
+
   /** Returns how many attempts failed. */
   private static int run(long seed, UnaryOperator<Coordinator> sessions) {
     try (SimWorld world = new SimWorld(seed)) {
@@ -123,6 +134,9 @@ class ViewSimulationTest {
         assertThat(machine.sql("SELECT toInt64(count()), toInt64(uniqExact(id)) FROM spread"))
             .as("rows without a fixed partition, seed %d", seed)
             .containsExactly("%d\t%<d".formatted(2 * ids.size()));
+        assertThat(machine.sql("SELECT id FROM whole ORDER BY id"))
+            .as("rows of whole blocks, seed %d", seed)
+            .isEqualTo(ids);
         assertThat(machine.sql("SELECT sum(n) FROM total"))
             .as("rows of the last view, seed %d", seed)
             .containsExactly(Integer.toString(ids.size()));
@@ -176,6 +190,25 @@ class ViewSimulationTest {
 
     private Op withoutId(Op op) {
       return op.path().matches(paths) ? Op.check("/", Op.ANY) : op;
+    }
+  }
+
+  /** The planted fault: an id does not say which block has brought its rows. */
+  private static final class WithoutNotes extends ForwardingCoordinator {
+    WithoutNotes(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return session.pipeline(
+          transactions.stream().map(ops -> ops.stream().map(WithoutNotes::bare).toList()).toList());
+    }
+
+    private static Op bare(Op op) {
+      return op.kind() == Op.Kind.CREATE && op.path().startsWith("/source/deduplication_hashes/")
+          ? Op.create(op.path(), BlockNote.partIn(new String(op.data(), StandardCharsets.UTF_8)))
+          : op;
     }
   }
 }

@@ -37,6 +37,7 @@ public abstract class FeedingInsert implements StorageInsert {
   private final Set<String> varying = new TreeSet<>();
   private List<String> sourceKeys = List.of();
   private boolean ofSomeRows;
+  private Optional<String> identity = Optional.empty();
 
   /** What becomes of a block that is inserted again. */
   public enum Repeat {
@@ -70,6 +71,18 @@ public abstract class FeedingInsert implements StorageInsert {
    * retry from equal rows that come after the table has forgotten the first. After the commit.
    */
   public abstract Map<String, String> holders(long block);
+
+  /**
+   * Gives the token that shards are to prefer, if {@link #token} lacks the types of the rows.
+   * Before the first batch.
+   */
+  public void withIdentity(String token) {
+    identity = Optional.of(token);
+  }
+
+  public final Optional<String> identity() {
+    return identity;
+  }
 
   /** Adds columns to which a retry may give other values. Before the first batch. */
   public void vary(Set<String> columns) {
@@ -112,6 +125,12 @@ public abstract class FeedingInsert implements StorageInsert {
     return (sourceKeys.isEmpty() ? List.of(name) : sourceKeys)
         .stream().map(key -> key + ":block-" + block).toList();
   }
+
+  /** Decides on the token, before the views get the first block. */
+  public void settleToken(GatheredBlock first) throws IOException {}
+
+  /** Notes that the targets of a view know a block of several partitions only as a whole. */
+  public void noteWhole(long block) {}
 
   /** The ids of the last parts that were written. */
   public List<PartIds> lastIds(int partCount) {

@@ -4,6 +4,8 @@ import io.coppice.base.check.Check;
 import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
 import io.coppice.engine.catalog.CatalogLock;
@@ -17,11 +19,14 @@ import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,9 +54,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   private final EngineStatistics statistics;
   private boolean deduplicated;
   private Optional<String> token = Optional.empty();
+  private Optional<String> alias = Optional.empty();
   private Map<String, String> sourceHolders = Map.of();
   private Committed committed = new Committed(List.of(), List.of(), 0);
   private Optional<PositionChange> position = Optional.empty();
+  private final Set<Long> wholeBlocks = new HashSet<>();
   private boolean built;
 
   /** Whether the rows went to a group, and so must not be written from here. */
@@ -289,6 +296,30 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     position = Optional.of(change);
   }
 
+  /** Names another token that an earlier attempt may have had. Before the first batch. */
+  @Internal
+  public void orToken(String text) {
+    alias = Optional.of(text);
+  }
+
+  /** Goes on with the alias if the table knows it, so that views get their earlier tokens too. */
+  @Internal
+  @Override
+  public void settleToken(GatheredBlock first) throws IOException {
+    if (alias.isPresent()) {
+      settleToken(first.origin().orElseThrow().parts());
+    }
+  }
+
+  private void settleToken(List<PartIdentity> parts) {
+    InsertIds ids = commit.ids();
+    if (commit.earlier(parts.stream().map(part -> ids.next(part, alias)).toList()).hasRows()) {
+      Optional<String> other = token;
+      token = alias;
+      alias = other;
+    }
+  }
+
   /** Adds the rows of another insert of its group. */
   @Internal
   public void addPending(PartBuilder other) throws IOException {
@@ -366,6 +397,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
 
   @Internal
   @Override
+  public void noteWhole(long block) {
+    wholeBlocks.add(block);
+  }
+
+  @Internal
+  @Override
   public List<PartIds> lastIds(int partCount) {
     List<PartIds> all = ids(builder.identities());
     return all.subList(all.size() - partCount, all.size());
@@ -420,7 +457,14 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public InsertResult commitOwn() throws IOException {
     List<WrittenPart> written = builder.written();
+    if (alias.isPresent() && views().isEmpty()) {
+      settleToken(builder.identities());
+    }
     List<PartIds> ids = deduplicated ? ids(builder.identities()) : List.of();
+    // A single part is stored or dropped whole, so it needs no question beforehand.
+    if (ids.size() > 1) {
+      requireNoConflict(ids, false);
+    }
     committed =
         commit.run(
             written,
@@ -431,12 +475,30 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                 !builder.reuses(),
                 position,
                 ids));
-    return committed.counted(written, statistics);
+    InsertResult result = committed.counted(written, statistics);
+    if (result.duplicateRows() > 0) {
+      requireNoConflict(ids, result.rows() > 0);
+    }
+    return result;
+  }
+
+  private void requireNoConflict(List<PartIds> ids, boolean stored) {
+    if (views().isPresent() && token.isEmpty() && commit.earlier(ids).conflicts()) {
+      throw EngineException.of(
+          ErrorCode.DUPLICATE_DATA_PART,
+          "the table has some of the rows from a different insert, and a materialized view that needs whole blocks would count them again; %s",
+          stored
+              ? "the table has stored the other rows, but its views lack them"
+              : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set insert_deduplicate = 0 to store all rows again");
+    }
   }
 
   private List<PartIds> ids(List<PartIdentity> parts) {
     InsertIds ids = commit.ids();
     List<PartIds> all = new ArrayList<>();
+    Optional<InsertIds> aliasIds = alias.map(any -> commit.ids());
+    Map<Long, Integer> partsOfBlocks = new HashMap<>();
+    parts.forEach(part -> partsOfBlocks.merge(part.block().number(), 1, Integer::sum));
     for (PartIdentity part : parts) {
       Optional<String> former = token.map(text -> text + origin(part.partition()));
       // The former token depends on the partition, which a retry may change.
@@ -452,6 +514,14 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                   isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
                   former.orElseThrow(),
                   keys);
+      if (aliasIds.isPresent()) {
+        own = own.orKnownAs(aliasIds.get().next(part, alias));
+      }
+      long block = part.block().number();
+      boolean whole = wholeBlocks.contains(block);
+      if (part.sorted().isPresent() && (whole || partsOfBlocks.get(block) > 1)) {
+        own = own.withNote(new BlockNote(part.block().whole().values().low() + block, whole));
+      }
       all.add(
           sourceHolders.isEmpty()
               ? own

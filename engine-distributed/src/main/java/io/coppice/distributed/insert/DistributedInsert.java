@@ -23,6 +23,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.sent.ColumnHashes;
+import io.coppice.parts.sent.InsertIdentity;
 import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.sent.Variation;
@@ -96,6 +97,7 @@ public final class DistributedInsert implements AutoCloseable {
   private final Set<String> varying = new TreeSet<>();
 
   private boolean keepsDefaults;
+  private List<ColumnDefinition> ownDefaults = List.of();
   private long blockNumber;
   private long blockRows;
   private long blockBytes;
@@ -209,6 +211,14 @@ public final class DistributedInsert implements AutoCloseable {
     listed = !names.isEmpty();
   }
 
+  /**
+   * Names the columns to which another table over the same shards gives other defaults. Equal input
+   * for both tables is no retry if it omits one of these.
+   */
+  public void distinguishBy(List<ColumnDefinition> columns) {
+    ownDefaults = columns;
+  }
+
   /** Sends the defaults that the batches have, even if the sharding key needs others. */
   public void keepDefaults() {
     keepsDefaults = true;
@@ -268,22 +278,32 @@ public final class DistributedInsert implements AutoCloseable {
     Map<Integer, EncodedBlock> byShard = new TreeMap<>();
     try {
       SipHash whole = new SipHash();
+      SipHash identity = new SipHash();
       for (int index = 0; index < cluster.shards().size(); index++) {
         int revision = headers.revision(blockNumber);
-        Optional<Hash128> ofGiven = hashOfGiven(index, revision);
+        Hashes hashes = hashes(index, revision);
         Optional<EncodedBlock> encoded = blocks.take(index, revision);
         if (encoded.isPresent()) {
           byShard.put(index + 1, encoded.get());
-          whole.updateU32(index).update(ofGiven.orElseGet(encoded.get()::hash).toBytes());
+          Hash128 former = hashes.former().orElseGet(encoded.get()::hash);
+          whole.updateU32(index).update(former.toBytes());
+          identity.updateU32(index).update(hashes.identity().orElse(former).toBytes());
         }
       }
       Hash128 blockHash = whole.hash128();
+      Hash128 identityHash = identity.hash128();
       for (Map.Entry<Integer, EncodedBlock> piece : byShard.entrySet()) {
         writeFile(
             piece.getKey(),
             piece.getValue(),
             headers.of(
-                piece.getValue(), piece.getKey(), blockNumber, blockHash, placement, varying));
+                piece.getValue(),
+                piece.getKey(),
+                blockNumber,
+                blockHash,
+                identityHash,
+                placement,
+                varying));
       }
     } finally {
       Closing.all(List.copyOf(byShard.values()));
@@ -296,13 +316,17 @@ public final class DistributedInsert implements AutoCloseable {
   }
 
   /**
-   * The hash of the names, types and values that the client has sent for a shard; empty if that is
-   * the hash of the encoded block. Omitted fields count with their defaults where a retry has the
-   * same, because earlier releases give the block that id.
+   * The hashes of the names, types and values that the client has sent for a shard.
+   *
+   * @param former counts omitted fields with their defaults where a retry has the same, as earlier
+   *     releases do; empty if it is the hash of the encoded block
+   * @param identity counts no default; empty if it is the former hash
    */
-  private Optional<Hash128> hashOfGiven(int shard, int revision) throws IOException {
+  private record Hashes(Optional<Hash128> former, Optional<Hash128> identity) {}
+
+  private Hashes hashes(int shard, int revision) throws IOException {
     if (!options.deduplicates() || options.token().isPresent() || !blocks.hasRows(shard)) {
-      return Optional.empty();
+      return new Hashes(Optional.empty(), Optional.empty());
     }
     List<String> names = sent.stream().map(ColumnDefinition::name).toList();
     // The values of an EPHEMERAL column show only in the others.
@@ -310,20 +334,38 @@ public final class DistributedInsert implements AutoCloseable {
         new HashSet<>(!given.isEmpty() && names.containsAll(given) ? given : names);
     SentBatch own = blocks.rows(shard);
     SentValues values = SentBatch.sentOf(own).orElseThrow();
+    Optional<Hash128> identity = Optional.empty();
+    if (!hashed.stream().allMatch(values::hasAll)) {
+      Set<String> some = new HashSet<>(hashed);
+      some.removeIf(name -> !values.hasAny(name));
+      identity =
+          some.isEmpty() || values.hasEphemeral() || !some.stream().allMatch(values::hasAll)
+              ? Optional.of(
+                  new ColumnHashes(sent, own.getFieldVectors(), values, allocator)
+                      .identity(names)
+                      .hash())
+              : blocks.hash(shard, some, revision);
+    }
+    Optional<Hash128> former = identity;
     if (sent.stream()
-        .anyMatch(
+        .noneMatch(
             column ->
                 hashed.contains(column.name())
                     && !Variation.of(table, values::hasAll, column).isNone())) {
-      hashed.removeIf(name -> !values.hasAny(name));
-      if (hashed.isEmpty() || values.hasEphemeral() || !hashed.stream().allMatch(values::hasAll)) {
-        return Optional.of(
-            new ColumnHashes(sent, own.getFieldVectors(), values, allocator)
-                .identity(names)
-                .hash());
+      former =
+          hashed.size() < names.size() ? blocks.hash(shard, hashed, revision) : Optional.empty();
+    }
+    identity = identity.isPresent() ? identity : former;
+    for (ColumnDefinition column : ownDefaults) {
+      if (!values.hasAll(column.name())) {
+        identity =
+            identity.map(
+                hash ->
+                    InsertIdentity.salted(
+                        hash, column.name() + " " + column.expression().orElseThrow().text()));
       }
     }
-    return hashed.size() < names.size() ? blocks.hash(shard, hashed, revision) : Optional.empty();
+    return new Hashes(former, identity);
   }
 
   private void writeFile(int shard, EncodedBlock block, SpoolHeader header) throws IOException {

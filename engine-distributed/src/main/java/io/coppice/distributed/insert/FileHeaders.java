@@ -29,6 +29,9 @@ import java.util.stream.Collectors;
  *   <li>An insert that is not deduplicated gets a random id, so that only a resent file is dropped.
  * </ul>
  *
+ * <p>That id is the one that earlier releases give. Where it counts defaults or lacks types, the
+ * header also has the block's identity, which a shard prefers.
+ *
  * <p>ClickHouse reads only {@code insert_deduplication_token}, and cannot batch files that have
  * one. It is set only where a hash of the file's rows would drop rows of the same insert.
  */
@@ -75,6 +78,7 @@ final class FileHeaders {
    * @param shard from 1
    * @param blockNumber from 0
    * @param blockHash of the rows for all shards
+   * @param identity the same without any default
    * @param placement is added to a token
    * @param varying the columns that may have other values in a retry
    */
@@ -83,6 +87,7 @@ final class FileHeaders {
       int shard,
       long blockNumber,
       Hash128 blockHash,
+      Hash128 identity,
       String placement,
       Set<String> varying) {
     if (bare(blockNumber)) {
@@ -98,12 +103,16 @@ final class FileHeaders {
       all.put(RemoteSettings.TOKEN, insertId + place);
       all.put(BlockIds.SETTING, new BlockIds(List.of(insertId + place)).text());
     } else if (options.token().isPresent()) {
-      all.put(
-          RemoteSettings.TOKEN,
-          options.token().get() + placement + (blockNumber == 0 ? "" : ":block-" + blockNumber));
+      String suffix = placement + (blockNumber == 0 ? "" : ":block-" + blockNumber);
+      // No earlier release has a placement.
+      String token =
+          options.identity().filter(any -> !placement.isEmpty()).orElse(options.token().get());
+      all.put(RemoteSettings.TOKEN, token + suffix);
+      putIdentity(all, token + suffix, options.identity().orElse(token) + suffix);
     } else {
       String id = blockHash.numberHex() + place;
       all.put(BlockIds.SETTING, new BlockIds(List.of(id)).text());
+      putIdentity(all, id, identity.numberHex() + place);
       if (blockNumber > 0) {
         all.put(RemoteSettings.TOKEN, id);
       }
@@ -120,5 +129,12 @@ final class FileHeaders {
         Optional.of(
             new SpoolHeader.Origin(
                 shard, target.cluster().name(), target.name().text(), target.remote().text())));
+  }
+
+  private static void putIdentity(Map<String, String> settings, String id, String identity) {
+    if (!identity.equals(id)) {
+      settings.put(
+          InsertKeys.COPPICE_BLOCK_IDENTITIES.name(), new BlockIds(List.of(identity)).text());
+    }
   }
 }

@@ -108,6 +108,25 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
         new Literal.StringLiteral(new BlockIds(List.copyOf(columns)).text()));
   }
 
+  /** For each block, the token that its identity gives, where earlier releases have another. */
+  public Optional<BlockIds> identities() {
+    return Optional.of(InsertKeys.COPPICE_BLOCK_IDENTITIES.in(settings))
+        .filter(text -> !text.isEmpty())
+        .map(BlockIds::parse);
+  }
+
+  /** The token that shards are to prefer to {@link #token}. */
+  Optional<String> identity() {
+    return token().flatMap(any -> identities()).flatMap(all -> all.token(0));
+  }
+
+  /** These with another {@link #identity}; the empty text is none. */
+  public InsertOptions withIdentity(String token) {
+    return with(
+        InsertKeys.COPPICE_BLOCK_IDENTITIES.name(),
+        new Literal.StringLiteral(new BlockIds(List.of(token)).text()));
+  }
+
   /** Whether the token is the client's, and not made by a view or another Distributed table. */
   boolean hasTokenOfClient() {
     return token().isPresent()
@@ -122,6 +141,7 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
     remote.remove(RemoteSettings.TOKEN);
     remote.remove(RemoteSettings.DEDUPLICATE);
     remote.remove(BlockIds.SETTING);
+    remote.remove(InsertKeys.COPPICE_BLOCK_IDENTITIES.name());
     remote.remove(InsertKeys.COPPICE_VARYING_COLUMNS.name());
     return remote;
   }

@@ -1,6 +1,7 @@
 package io.coppice.distributed.insert;
 
 import io.coppice.base.hash.SipHash;
+import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.ShardSelector;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.CreateTable;
@@ -114,8 +115,15 @@ final class RepeatableSplit implements AutoCloseable {
     int[] shards =
         new SeededShards(target, rows, repeatable && readsRandom, surroundings, allocator)
             .choose(seed, order);
-    String placement =
-        repeatable || options.token().isEmpty() ? "" : placement(rows, steady, shards);
+    String placement = "";
+    if (options.token().isPresent() && !repeatable) {
+      placement = placement(rows, steady, shards);
+    } else if (options.token().isPresent() && variation.isRandom()) {
+      // Other weights choose other shards, and so does a server that has no seed.
+      placement =
+          ":seeded-"
+              + target.cluster().shards().stream().map(Cluster.Shard::weight).toList().hashCode();
+    }
     to.add(rows, shards);
     gathered.clear(0);
     return placement;
@@ -140,7 +148,7 @@ final class RepeatableSplit implements AutoCloseable {
     List<ColumnDefinition> columns = table.storedColumns();
     String id =
         options.token().isPresent()
-            ? options.token().get()
+            ? options.identity().orElse(options.token().get())
             : new ColumnHashes(
                     columns,
                     rows.getFieldVectors(),

@@ -111,6 +111,9 @@ final class Batch {
       settings.put(
           BlockIds.SETTING,
           new BlockIds(files.stream().map(file -> id(file.header())).toList()).text());
+      settings.put(
+          InsertKeys.COPPICE_BLOCK_IDENTITIES.name(),
+          new BlockIds(files.stream().map(file -> identity(file.header())).toList()).text());
     } else if (!coppice && key.hasToken()) {
       settings.put(RemoteSettings.TOKEN, token(first));
     }
@@ -135,5 +138,10 @@ final class Batch {
   private static String id(SpoolHeader header) {
     String own = header.settings().get(BlockIds.SETTING);
     return own == null ? token(header) : BlockIds.parse(own).token(0).orElse("");
+  }
+
+  private static String identity(SpoolHeader header) {
+    String own = header.settings().get(InsertKeys.COPPICE_BLOCK_IDENTITIES.name());
+    return own == null ? "" : BlockIds.parse(own).token(0).orElse("");
   }
 }

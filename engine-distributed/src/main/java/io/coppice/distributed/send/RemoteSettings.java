@@ -1,6 +1,7 @@
 package io.coppice.distributed.send;
 
 import io.coppice.distributed.link.BlockIds;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.setting.SettingKey.Trait;
 import io.coppice.language.setting.SettingType;
 import io.coppice.parts.table.RegisteredSetting;
@@ -52,7 +53,10 @@ public final class RemoteSettings {
     Map<String, String> shared = new TreeMap<>();
     stored.forEach(
         (name, value) -> {
-          if (travels(name) && !name.equals(TOKEN) && !name.equals(BlockIds.SETTING)) {
+          if (travels(name)
+              && !name.equals(TOKEN)
+              && !name.equals(BlockIds.SETTING)
+              && !name.equals(InsertKeys.COPPICE_BLOCK_IDENTITIES.name())) {
             shared.put(name, value);
           }
         });

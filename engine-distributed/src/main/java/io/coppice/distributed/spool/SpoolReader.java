@@ -9,6 +9,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128Slot;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
+import io.coppice.language.setting.InsertKeys;
 import io.coppice.parts.compress.DirectBytes;
 import io.coppice.parts.compress.FrameHeader;
 import io.coppice.parts.stream.DirectMemory;
@@ -84,6 +85,8 @@ public final class SpoolReader implements AutoCloseable {
     try (Input in = new Input(disk, path, content, 0)) {
       SpoolHeader header = SpoolHeader.read(in, in.name, in.sizeBytes);
       Optional.ofNullable(header.settings().get(BlockIds.SETTING)).ifPresent(BlockIds::parse);
+      Optional.ofNullable(header.settings().get(InsertKeys.COPPICE_BLOCK_IDENTITIES.name()))
+          .ifPresent(BlockIds::parse);
       long dataOffset = in.offset();
       long uncompressedBytes = 0;
       do {

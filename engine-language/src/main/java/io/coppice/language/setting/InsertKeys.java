@@ -180,6 +180,12 @@ public final class InsertKeys {
               "",
               "The ids of the blocks that a spool sends. Only servers set it.")
           .with(SENT_WITH_ROWS, OWN);
+  public static final SettingKey<String> COPPICE_BLOCK_IDENTITIES =
+      KEYS.text(
+              "coppice_block_identities",
+              "",
+              "The ids that a shard prefers to those of coppice_block_ids. Only servers set it.")
+          .with(SENT_WITH_ROWS, OWN);
   public static final SettingKey<String> COPPICE_VARYING_COLUMNS =
       KEYS.text(
               "coppice_varying_columns",

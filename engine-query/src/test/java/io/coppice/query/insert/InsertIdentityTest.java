@@ -48,6 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -551,5 +552,86 @@ class InsertIdentityTest {
     insertTwice("", token + "VALUES (1, 5)");
     run("INSERT INTO every (k) SETTINGS insert_deduplicate = 0" + token + "VALUES (2)");
     expect(2, "forced");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Route.class)
+  void aRetryWithConstantDefaultsIsKnownAfterAddColumn(Route chosen) throws IOException {
+    views = chosen != Route.SPOOLED;
+    create(chosen, "k UInt32, a UInt32 DEFAULT 7", "k % 3", "k");
+    // A varying default makes a replica know whole blocks in place of the rows of partitions.
+    boolean byRows =
+        List.of(Route.REPLICATED, Route.ASYNCHRONOUS, Route.VIEW_TO_SHARDS).contains(chosen);
+    for (String column :
+        List.of("b UInt8 FIRST", "d UInt64 DEFAULT " + (byRows ? "5" : "rand64()"), "c UInt8")) {
+      insertTwice("", "FORMAT JSONEachRow {\"k\":1,\"a\":1}");
+      insertTwice("", "FORMAT JSONEachRow {\"k\":2} {\"k\":3}");
+      insertTwice("", "FORMAT JSONEachRow {\"k\":4} {\"k\":6,\"a\":1}");
+      expect(5, "before " + column);
+      for (String table : tables()) {
+        run("ALTER TABLE " + table + " ADD COLUMN " + column);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FOREGROUND, k, front", "PLAIN_SPOOLED, k, first", "SPOOLED, rand(), first"})
+  void behindANullTableEqualBytesOfAnotherTypeAreOtherRows(Route chosen, String key, String entry)
+      throws IOException {
+    views = chosen != Route.SPOOLED;
+    create(chosen, "k UInt8, v Int64", "tuple()", key);
+    String insert = "INSERT INTO " + entry + " VALUES ";
+    run(
+        "CREATE TABLE front (k UInt8, v Int16) ENGINE = Null",
+        "CREATE TABLE first AS front",
+        "CREATE MATERIALIZED VIEW one TO front AS SELECT k, toInt16(v % 1000) AS v FROM first",
+        "CREATE MATERIALIZED VIEW two TO every AS SELECT k, toInt64(v) AS v FROM front",
+        insert + "(1, -1)",
+        insert + "(1, -1)",
+        "ALTER TABLE " + entry + " MODIFY COLUMN v UInt16",
+        insert + "(1, 65535)",
+        insert + "(1, 65535)");
+    expect(2, "a new type");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PLAIN, true", "PLAIN, false", "REPLICATED, true", "REPLICATED, false"})
+  void aShardKnowsTheBlocksOfSendersWithAndWithoutIdentities(Route chosen, boolean withViews)
+      throws IOException {
+    views = withViews;
+    create(chosen, "k UInt8", "k", "k");
+    String earlier = ", coppice_block_ids = '1:id%d' VALUES (%<d), (1%<d)";
+    String present = ", coppice_block_identities = '1:identity%1$d'" + earlier;
+    insertTwice("", present.formatted(1));
+    insertTwice("", earlier.formatted(2));
+    insertTwice("", present.formatted(1));
+    insertTwice("", present.formatted(3));
+    insertTwice("", earlier.formatted(3));
+    expect(6, "beside an earlier release");
+    run("DETACH TABLE s1.t", "ATTACH TABLE s1.t");
+    for (int block = 1; block <= 3; block++) {
+      insertTwice("", present.formatted(block));
+    }
+    expect(6, "after it");
+  }
+
+  @Test
+  void noRowIsLostIfAnEarlierAttemptHasChosenOtherShards() throws IOException {
+    create(Route.FOREGROUND, "k UInt8", "tuple()", "rand()");
+    String rows = " SETTINGS insert_deduplication_token = 'a' SELECT number FROM numbers(100)";
+    run("INSERT INTO s1.t" + rows + " WHERE number < 50", "INSERT INTO every" + rows);
+    assertThat(value("SELECT uniqExact(k) FROM every")).isEqualTo("100");
+  }
+
+  @Test
+  void equalInputForTablesWithOtherDefaultsIsNoRetry() throws IOException {
+    create(Route.FOREGROUND, "k UInt8, tenant UInt8 DEFAULT 1", "tuple()", "k");
+    run("CREATE TABLE other (k UInt8, tenant UInt8 DEFAULT 2) ENGINE = Distributed(c, '', t, k)");
+    for (String table : List.of("every", "other", "every", "other")) {
+      run(
+          "INSERT INTO " + table + " (k) VALUES (1)",
+          "INSERT INTO " + table + " FORMAT JSONEachRow {\"k\":2}");
+    }
+    expect(4, "two tenants");
   }
 }

@@ -1,6 +1,7 @@
 package io.coppice.query.insert;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimKeeper;
@@ -181,5 +182,70 @@ class ViewsOfPartitionsTest {
       insert("t", rows, 4);
     }
     assertThat(value("SELECT sum(v) FROM u")).isEqualTo("4");
+  }
+
+  private void insertRows(String rows) throws IOException {
+    run("INSERT INTO t (p) " + rows);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "* FROM t LIMIT 100",
+        "p FROM t GROUP BY p HAVING count() > 0",
+        "p, count() AS v FROM t GROUP BY p"
+      })
+  void aViewOfWholeBlocksNeverGetsTheRowsOfAnotherInsert(String query) throws IOException {
+    createSource();
+    run(
+        "CREATE TABLE u" + COLUMNS + "MergeTree PARTITION BY k ORDER BY k",
+        "CREATE MATERIALIZED VIEW whole TO u AS SELECT " + query);
+    String block = "VALUES (1), (2), (3), (4), (5)";
+    String counts = "SELECT (SELECT count() FROM t), count() FROM u";
+    insertRows(block);
+    insertRows("VALUES (6)");
+    for (String rows :
+        List.of(
+            block + ", (7)",
+            "VALUES (1)",
+            "VALUES (1), (7)",
+            "VALUES (5), (4), (3), (2), (1)",
+            "VALUES (6), (7), (8), (9), (10)")) {
+      assertThatThrownBy(() -> insertRows(rows))
+          .as(rows)
+          .hasMessageContaining("insert_deduplicate = 0");
+    }
+    insertRows(block);
+    insertRows("VALUES (6)");
+    assertThat(value(counts)).isEqualTo("6\t6");
+
+    String missed = "VALUES (11), (12), (13), (14), (15)";
+    run("DETACH TABLE whole");
+    insertRows(missed);
+    run("ATTACH TABLE whole");
+    insertRows(missed);
+    insertRows(missed);
+    insertRows("SETTINGS insert_deduplicate = 0 VALUES (1), (7)");
+    assertThat(value(counts)).isEqualTo("13\t13");
+
+    run("TRUNCATE TABLE t", "TRUNCATE TABLE u");
+    insertRows(block + ", (7)");
+    assertThat(value(counts)).isEqualTo("6\t6");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ReplicatedMergeTree('/t', 'r')", "MergeTree"})
+  void aViewOfWholeBlocksKnowsARetryAfterAddColumn(String source) throws IOException {
+    String insert = "INSERT INTO t FORMAT JSONEachRow {\"p\":1} {\"p\":2}";
+    run(
+        "CREATE TABLE t"
+            + COLUMNS
+            + source
+            + " PARTITION BY p ORDER BY v SETTINGS non_replicated_deduplication_window = 10",
+        "CREATE MATERIALIZED VIEW u ENGINE = MergeTree ORDER BY p AS SELECT p FROM t LIMIT 9",
+        insert,
+        "ALTER TABLE t ADD COLUMN more UInt8",
+        insert);
+    assertThat(value("SELECT (SELECT count() FROM t), count() FROM u")).isEqualTo("2\t2");
   }
 }

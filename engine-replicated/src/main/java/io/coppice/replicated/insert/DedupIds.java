@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * The ids by which rows are deduplicated. Each is a znode, named here by its path below the
- * table's, that holds the name of the part that the rows went into. Only the coordinator says
- * whether one is there: there is no cache to be wrong. Stateless.
+ * table's, that holds the name of the part that the rows went into, and maybe a {@link BlockNote}.
+ * Only the coordinator says whether one is there: there is no cache to be wrong. Stateless.
  */
 public final class DedupIds {
   /** The values of {@code insert_deduplication_version}. */
@@ -292,7 +292,7 @@ public final class DedupIds {
   }
 
   private static boolean names(Znode id, List<MovedParts.Origin> parts) {
-    return PartName.tryParse(id.text())
+    return PartName.tryParse(BlockNote.partIn(id.text()))
         .filter(
             part ->
                 parts.stream()

@@ -142,7 +142,7 @@ public final class InsertCommit {
   public InsertCommit joining(Collection<List<Integer>> places) {
     groups = places;
     if (!places.isEmpty()) {
-      quorum.neverAbandon();
+      quorum.ofGroups();
     }
     return this;
   }
@@ -507,7 +507,9 @@ public final class InsertCommit {
       slice
           .part
           .allIds()
-          .forEach(id -> ids.next().ifPresent(node -> slice.known.put(id, node.text())));
+          .forEach(
+              id ->
+                  ids.next().ifPresent(node -> slice.known.put(id, BlockNote.partIn(node.text()))));
       // A server that gives a part up deletes only the id that its entry names.
       List<PartName> givenUp =
           Replica.partNames(

@@ -10,6 +10,7 @@ import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.znode.PartHeader;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A part that was written and is to become one of a replicated table.
@@ -20,6 +21,7 @@ import java.util.List;
  * @param attached whether it comes from {@code detached/}, where other replicas may have it too
  * @param sources the detached part of a shared table that it replaces, if any
  * @param formerIds are looked for like {@code ids}, and not written
+ * @param note is written into each id
  */
 public record NewPart(
     String directory,
@@ -29,11 +31,25 @@ public record NewPart(
     List<String> ids,
     boolean attached,
     List<ListedPart> sources,
-    List<String> formerIds) {
+    List<String> formerIds,
+    Optional<BlockNote> note) {
   public NewPart {
     ids = List.copyOf(ids);
     sources = List.copyOf(sources);
     formerIds = List.copyOf(formerIds);
+  }
+
+  /** A part without a note. */
+  public NewPart(
+      String directory,
+      PartName like,
+      boolean compact,
+      PartHeader header,
+      List<String> ids,
+      boolean attached,
+      List<ListedPart> sources,
+      List<String> formerIds) {
+    this(directory, like, compact, header, ids, attached, sources, formerIds, Optional.empty());
   }
 
   /** A part without former ids. */
@@ -61,7 +77,11 @@ public record NewPart(
 
   /** This part in place of detached parts of a shared table. */
   public NewPart replacing(List<ListedPart> detached) {
-    return new NewPart(directory, like, compact, header, ids, attached, detached, formerIds);
+    return new NewPart(directory, like, compact, header, ids, attached, detached, formerIds, note);
+  }
+
+  public NewPart withNote(Optional<BlockNote> other) {
+    return new NewPart(directory, like, compact, header, ids, attached, sources, formerIds, other);
   }
 
   /** The ids that must not be there. */
@@ -83,7 +103,8 @@ public record NewPart(
   /** What makes its ids, which come first, and its znodes. */
   public List<Op> creation(Replica replica, PartName name) {
     List<Op> ops = new ArrayList<>();
-    ids.forEach(id -> ops.add(Op.create(replica.paths().of(id), name.text())));
+    String text = name.text() + note.map(BlockNote::text).orElse("");
+    ids.forEach(id -> ops.add(Op.create(replica.paths().of(id), text)));
     formerIds.forEach(id -> ops.add(Op.checkAbsent(replica.paths().of(id))));
     ops.addAll(PartRegistry.creation(replica, name, header));
     return ops;

@@ -39,6 +39,7 @@ final class QuorumWait {
   private final Map<String, String> idsOfParts = new TreeMap<>();
   private int required;
   private boolean abandonable = true;
+  private boolean grouped;
 
   QuorumWait(Tenures tenures, ReplicatedInsert asked) {
     this.tenures = tenures;
@@ -50,6 +51,16 @@ final class QuorumWait {
   /** Makes it only wait: no znode says that a part lacks its quorum, so nobody gives it up. */
   void neverAbandon() {
     abandonable = false;
+  }
+
+  /** As {@link #neverAbandon}, but the commit still waits for the insert that is first in line. */
+  void ofGroups() {
+    neverAbandon();
+    grouped = true;
+  }
+
+  private boolean waitsItsTurn() {
+    return inLine() || (grouped && wanted() && !asked.parallel());
   }
 
   private boolean wanted() {
@@ -96,7 +107,7 @@ final class QuorumWait {
           peers.size(),
           required);
     }
-    if (inLine() && !tenures.await(replica.news(), left(), this::first)) {
+    if (waitsItsTurn() && !tenures.await(replica.news(), left(), this::first)) {
       throw replica.error(
           ErrorCode.UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE,
           "an earlier insert has not reached its quorum within %d ms; see system.replication_queue of the other replicas",
@@ -112,10 +123,14 @@ final class QuorumWait {
     return first;
   }
 
-  /** What says that a part waits for its quorum. */
+  /** What says that a part waits for its quorum, or that no other does. */
   Optional<Op> opening(PartName part) {
-    if (required == 0 || !abandonable) {
+    if (required == 0) {
       return Optional.empty();
+    }
+    if (!abandonable) {
+      return Optional.of(Op.checkAbsent(replica.paths().quorumStatus()))
+          .filter(any -> waitsItsTurn());
     }
     String path =
         inLine()
@@ -143,7 +158,7 @@ final class QuorumWait {
     return !tenure.queue().awaits(part)
         && Optional.ofNullable(idsOfParts.get(part.text()))
             .flatMap(id -> tenure.session().get(replica.paths().of(id)))
-            .filter(id -> id.text().equals(part.text()))
+            .filter(id -> BlockNote.partIn(id.text()).equals(part.text()))
             .isPresent();
   }
 

@@ -321,4 +321,19 @@ class DedupStoriesTest extends TwoReplicas {
             machine -> world.keeper().children("/t/replicas/" + machine + "/parts").size() == 2)
         .hasSize(3);
   }
+
+  @Test
+  void partsThatAreCommittedTogetherWaitInLineToo() {
+    world.everywhere(table("t").replace("p UInt8", "p UInt8 DEFAULT (rand() % 2) * 2 + x % 2"));
+    b.sql("SYSTEM STOP FETCHES t");
+    String inLine = "insert_quorum = 2, insert_quorum_parallel = 0, insert_quorum_timeout = 5000";
+    String group = "INSERT INTO t (x) SETTINGS " + inLine + " VALUES (2), (3)";
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> insert(a, 1, inLine));
+    refused(ErrorCode.UNSATISFIED_QUORUM_FOR_PREVIOUS_WRITE, () -> a.insert(group));
+    assertThat(rows(a)).containsExactly(1);
+    b.sql("SYSTEM START FETCHES t");
+    seconds(60);
+    a.insert(group);
+    endsWith(1, 2, 3);
+  }
 }

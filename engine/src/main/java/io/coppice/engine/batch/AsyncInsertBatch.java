@@ -40,12 +40,26 @@ public final class AsyncInsertBatch {
       InsertSettings settings,
       boolean deduplicate) {}
 
-  /** One insert, whose batches are owned. */
+  /**
+   * One insert, whose batches are owned.
+   *
+   * @param alias another token that an earlier attempt may have had
+   */
   public record Entry(
       List<VectorSchemaRoot> batches,
       long sizeBytes,
       Optional<String> token,
-      CompletableFuture<InsertResult> result) {
+      CompletableFuture<InsertResult> result,
+      Optional<String> alias) {
+    /** An insert without an alias. */
+    public Entry(
+        List<VectorSchemaRoot> batches,
+        long sizeBytes,
+        Optional<String> token,
+        CompletableFuture<InsertResult> result) {
+      this(batches, sizeBytes, token, result, Optional.empty());
+    }
+
     long rows() {
       return batches.stream().mapToLong(VectorSchemaRoot::getRowCount).sum();
     }
@@ -250,6 +264,7 @@ public final class AsyncInsertBatch {
     } else {
       into.vary(varying);
       first.token().ifPresent(into::withToken);
+      first.alias().ifPresent(into::orToken);
     }
     return into;
   }

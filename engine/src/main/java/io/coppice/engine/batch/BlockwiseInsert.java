@@ -16,7 +16,9 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.Storage;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
+import io.coppice.engine.TableInsert;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.language.expression.Literal;
@@ -25,6 +27,7 @@ import io.coppice.parts.table.SettingValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.arrow.memory.BufferAllocator;
@@ -33,7 +36,10 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 /**
  * An insert from another server's spool, in which each block is deduplicated by itself. Blocks
  * still share parts in a replicated table. If it fails, some blocks may have been committed; they
- * are dropped when they come again. Confined to one thread.
+ * are dropped when they come again.
+ *
+ * <p>A block may have an identity beside its id. A table looks for both. It writes the identity,
+ * unless a retry may pass an earlier release. Confined to one thread.
  */
 public final class BlockwiseInsert implements StorageInsert {
   /** Bounds the ids in one transaction of the coordinator. */
@@ -49,6 +55,8 @@ public final class BlockwiseInsert implements StorageInsert {
   private final InsertSettings settings;
   private final InsertOptions options;
   private final BlockIds ids;
+  private final Optional<BlockIds> identities;
+  private final boolean prefersIdentities;
   private final TimeSource time;
   private final BufferAllocator allocator;
   private final List<VectorSchemaRoot> block = new ArrayList<>();
@@ -71,6 +79,13 @@ public final class BlockwiseInsert implements StorageInsert {
     this.settings = settings;
     this.options = options;
     this.ids = ids;
+    this.identities = options.identities();
+    this.prefersIdentities =
+        table instanceof AbstractMergeTreeStorage parts
+            && parts.inserts().allSendIdentities(identities.isPresent())
+            && ReplicatedStorage.from(parts)
+                .map(one -> one.protocol().tenures().replica().shard().allKnowIdentities())
+                .orElse(true);
     this.time = time;
     this.allocator = allocator;
   }
@@ -138,9 +153,18 @@ public final class BlockwiseInsert implements StorageInsert {
 
   private void endBlock() {
     if (!block.isEmpty()) {
+      Optional<String> id = ids.token(blockCount);
+      Optional<String> identity =
+          id.flatMap(any -> identities).flatMap(all -> all.token(blockCount));
+      boolean preferred = prefersIdentities && identity.isPresent();
       blocks.add(
           new AsyncInsertBatch.Entry(
-              List.copyOf(block), 0, ids.token(blockCount++), new CompletableFuture<>()));
+              List.copyOf(block),
+              0,
+              preferred ? identity : id,
+              new CompletableFuture<>(),
+              preferred ? id : identity));
+      blockCount++;
       block.clear();
     }
   }
@@ -169,6 +193,10 @@ public final class BlockwiseInsert implements StorageInsert {
         insert.withOptions(options).ofColumns(columns);
         insert.vary(options.varying());
         entry.token().ifPresent(insert::withToken);
+        if (insert instanceof TableInsert parts
+            && insert.repeat() == FeedingInsert.Repeat.DROPPED) {
+          entry.alias().ifPresent(parts::orToken);
+        }
         for (VectorSchemaRoot batch : entry.batches()) {
           insert.add(batch, false);
         }
@@ -220,6 +248,7 @@ public final class BlockwiseInsert implements StorageInsert {
       for (AsyncInsertBatch.Entry entry : blocks) {
         InsertOptions own =
             options
+                .withIdentity(entry.alias().orElse(""))
                 .with(RemoteSettings.DEDUPLICATE, Literal.IntegerLiteral.of(1))
                 .with(RemoteSettings.DEDUPLICATE_MODE, new Literal.StringLiteral("enable"))
                 .with(RemoteSettings.TOKEN, new Literal.StringLiteral(entry.token().orElse("")));

@@ -117,6 +117,7 @@ final class ReplicatedInsertBatch {
     }
     Member member = new Member(entry);
     InsertIds insertIds = new InsertIds(table, begun);
+    Optional<InsertIds> aliasIds = entry.alias().map(any -> new InsertIds(table, begun));
     ReplicaIds znodes =
         new ReplicaIds(
             replica.protocol().tenures().replica(), key.settings().replicated().version(), true);
@@ -127,6 +128,9 @@ final class ReplicatedInsertBatch {
       }
       member.rows.put(part.partition(), part.rows());
       PartIds own = insertIds.next(part, entry.token());
+      if (aliasIds.isPresent()) {
+        own = own.orKnownAs(aliasIds.get().next(part, entry.alias()));
+      }
       member.ids.put(part.partition(), znodes.of(own, Optional.empty()));
       member.ofBlock.addAll(znodes.ofWholeBlock(own));
     }
@@ -137,7 +141,8 @@ final class ReplicatedInsertBatch {
     member.ids.forEach(
         (partition, own) -> {
           open.computeIfAbsent(partition, any -> new HashSet<>());
-          if (!ids.addAll(own.written())) {
+          if ((entry.alias().isPresent() && own.former().stream().anyMatch(ids::contains))
+              || !ids.addAll(own.written())) {
             leaveOut(member, partition);
           }
         });

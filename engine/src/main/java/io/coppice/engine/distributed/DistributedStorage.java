@@ -39,6 +39,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
@@ -274,13 +275,47 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
             now.remote(),
             now.shardingKey(),
             config.profile() == Profile.CLASSIC);
+    List<ColumnDefinition> ownDefaults = ownDefaults();
     return new SpooledInsert(
         name(),
         () -> retirement.map(Retirement::why),
         options,
-        last ->
-            new DistributedInsert(
-                spools.get(disks.choose()), target, last, surroundings, allocator));
+        last -> {
+          DistributedInsert insert =
+              new DistributedInsert(
+                  spools.get(disks.choose()), target, last, surroundings, allocator);
+          insert.distinguishBy(ownDefaults);
+          return insert;
+        });
+  }
+
+  /** The columns whose defaults differ in another Distributed table with the same remote table. */
+  private List<ColumnDefinition> ownDefaults() {
+    List<ColumnDefinition> own =
+        definition().columns().stream()
+            .filter(
+                column ->
+                    column.defaultKind() == DefaultKind.DEFAULT && column.expression().isPresent())
+            .toList();
+    if (own.isEmpty()) {
+      return own;
+    }
+    List<TableDefinition> others =
+        context.tables().open().stream()
+            .filter(
+                one ->
+                    !one.equals(this)
+                        && one instanceof DistributedStorage other
+                        && other.remoteTable().equals(remoteTable()))
+            .map(ManagedStorage::definition)
+            .toList();
+    return own.stream()
+        .filter(
+            column ->
+                others.stream()
+                    .flatMap(other -> other.column(column.name()).stream())
+                    .anyMatch(its -> !its.expression().equals(column.expression())))
+        .toList();
   }
 
   private void requireWritable(String what) {

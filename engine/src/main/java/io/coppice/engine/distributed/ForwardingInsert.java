@@ -59,6 +59,12 @@ final class ForwardingInsert extends PartlessInsert {
   }
 
   @Override
+  public void withIdentity(String token) {
+    super.withIdentity(token);
+    spooled.withIdentity(token);
+  }
+
+  @Override
   public StorageInsert ofColumns(List<String> given) {
     spooled.ofColumns(given);
     return this;

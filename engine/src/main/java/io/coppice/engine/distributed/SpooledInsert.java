@@ -59,6 +59,10 @@ final class SpooledInsert implements StorageInsert {
     options = options.withVarying(names);
   }
 
+  void withIdentity(String token) {
+    options = options.withIdentity(token);
+  }
+
   /** Sends the defaults that the batches have, because views have seen them. */
   void keepDefaults() {
     keepsDefaults = true;

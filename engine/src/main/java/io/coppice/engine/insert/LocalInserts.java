@@ -183,7 +183,8 @@ public final class LocalInserts {
       return new EarlierAttempts(
           ids.stream().flatMap(this::holders).findAny().isPresent(),
           ids.stream().anyMatch(part -> find(part.former()).isPresent()),
-          true);
+          true,
+          false);
     }
   }
 

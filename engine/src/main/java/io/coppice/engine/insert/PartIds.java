@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128;
 import io.coppice.engine.TableInsert;
 import io.coppice.parts.write.PartBuilder;
+import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.znode.PartHeader;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -26,9 +27,27 @@ import java.util.stream.Stream;
  * @param moving the same without the partition, if a retry may put the rows into another
  * @param others that an earlier attempt may have written
  * @param group parts with the same number are committed together, and known together
+ * @param note of a part that is known by its rows, if its block has other partitions too
  */
 public record PartIds(
-    Kind kind, Id former, List<Id> current, List<Id> moving, List<Id> others, OptionalLong group) {
+    Kind kind,
+    Id former,
+    List<Id> current,
+    List<Id> moving,
+    List<Id> others,
+    OptionalLong group,
+    Optional<BlockNote> note) {
+  /** Those of a part without a note. */
+  public PartIds(
+      Kind kind,
+      Id former,
+      List<Id> current,
+      List<Id> moving,
+      List<Id> others,
+      OptionalLong group) {
+    this(kind, former, current, moving, others, group, Optional.empty());
+  }
+
   /** Where the rows come from. */
   public enum Kind {
     CLIENT,
@@ -72,7 +91,24 @@ public record PartIds(
         current,
         moving,
         others,
-        group);
+        group,
+        note);
+  }
+
+  public PartIds withNote(BlockNote other) {
+    return new PartIds(kind, former, current, moving, others, group, Optional.of(other));
+  }
+
+  /** These, looking also for the ids that the part has under another token. */
+  public PartIds orKnownAs(PartIds alias) {
+    return new PartIds(
+        kind,
+        former,
+        current,
+        moving,
+        Stream.concat(others.stream(), alias.all().stream()).toList(),
+        group,
+        note);
   }
 
   /** The ids that a table writes unless it has replicas that would not know them. */

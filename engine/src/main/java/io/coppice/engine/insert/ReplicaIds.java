@@ -1,5 +1,6 @@
 package io.coppice.engine.insert;
 
+import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
@@ -113,6 +114,23 @@ public final class ReplicaIds {
     // The ids that come from files were not asked for.
     boolean certain = byIdentity && !replica.shard().hasOldIds();
     return new EarlierAttempts(
-        !known.isEmpty() || !certain, former || (known.isEmpty() && !byIdentity), certain);
+        !known.isEmpty(),
+        former || (known.isEmpty() && !byIdentity),
+        certain,
+        parts.stream().anyMatch(part -> conflicts(part, known)));
+  }
+
+  /** A former id has no note, so it may be of the same block. */
+  private static boolean conflicts(PartIds part, Map<String, String> known) {
+    return part.all().stream()
+        .filter(id -> !id.equals(part.former()))
+        .flatMap(id -> id.byRows().stream())
+        .map(id -> known.get(DedupIds.unified(id)))
+        .anyMatch(text -> text != null && BlockNote.conflict(part.note(), BlockNote.in(text)));
+  }
+
+  /** What the znodes of a part say about its block. */
+  public Optional<BlockNote> note(PartIds part) {
+    return part.note().filter(any -> byIdentity);
   }
 }

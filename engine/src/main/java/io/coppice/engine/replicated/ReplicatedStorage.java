@@ -502,15 +502,16 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       String partition = part.name().partition();
       parts.add(
           written(
-              temporary,
-              part,
-              history,
-              header ->
-                  ids.isEmpty()
-                      ? DedupIds.Ids.NONE
-                      : replica.loader()
-                          ? idsOfLoad(blocks, index, partition)
-                          : znodes.of(ids.get(index), Optional.of(header.blockId(partition)))));
+                  temporary,
+                  part,
+                  history,
+                  header ->
+                      ids.isEmpty()
+                          ? DedupIds.Ids.NONE
+                          : replica.loader()
+                              ? idsOfLoad(blocks, index, partition)
+                              : znodes.of(ids.get(index), Optional.of(header.blockId(partition))))
+              .withNote(ids.isEmpty() ? Optional.empty() : znodes.note(ids.get(index))));
     }
     if (parts.isEmpty()) {
       blocks.position().ifPresent(positions::change);

@@ -351,6 +351,9 @@ public final class ViewFeed implements GatheredBlock.Observer {
     blockValues = Math.max(blockValues, (long) rows.getRowCount() * rows.getFieldVectors().size());
     blockBytes = Math.max(blockBytes, BatchCopy.sizeBytes(rows));
     try (Cancellation.Binding bound = cancellation.bind()) {
+      if (gathered.number() == 0) {
+        source.settleToken(gathered);
+      }
       for (Branch branch : branches) {
         inputs.put(branch, divided.of(branch.view));
       }
@@ -472,6 +475,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
       return;
     }
     insert.vary(VaryingResults.of(branch.links().query(), input.varying()));
+    input.identity().ifPresent(identity -> insert.withIdentity(token(branch, identity)));
     if (follows) {
       insert.identify(token(branch, input.token()));
     } else {

@@ -29,8 +29,8 @@ import java.util.Set;
  * <p>A view runs once for a block that is new to its source, and each part of a target gets an id
  * for each partition. A retry runs it for each partition. Where the targets cannot take so many
  * ids, the {@link Division} decides: all attempts are divided if that stores the same rows, and
- * otherwise the targets know only the whole block. Confined to one thread, and valid while the
- * block is observed.
+ * otherwise the targets know only the whole block. The source then refuses a different block that
+ * shares a partition's rows with it. Confined to one thread, and valid while the block is observed.
  */
 final class ViewInputs {
   /** Bounds the ids in one transaction of the coordinator. */
@@ -45,7 +45,8 @@ final class ViewInputs {
   private static final List<Optional<String>> WHOLE = List.of(Optional.empty());
 
   /** A whole block that no target is to know again. */
-  static final Input UNKNOWN = new Input(Optional.empty(), List.of(), "", "", Set.of());
+  static final Input UNKNOWN =
+      new Input(Optional.empty(), List.of(), "", Optional.empty(), "", Set.of());
 
   private final FeedingInsert source;
   private final TableDefinition table;
@@ -82,6 +83,7 @@ final class ViewInputs {
    * @param rows empty for the whole block
    * @param partitions whose {@link FeedingInsert#keys} identify them; none if only the token does
    * @param token what earlier releases and the shards of a Distributed target know them by
+   * @param identity what the shards prefer, if the token lacks the types of the rows
    * @param name the block's token or identity
    * @param varying the source's columns that may have other values in a retry
    */
@@ -89,11 +91,12 @@ final class ViewInputs {
       Optional<int[]> rows,
       List<Optional<String>> partitions,
       String token,
+      Optional<String> identity,
       String name,
       Set<String> varying) {
     /** The same without its rows, which would take memory until the commit. */
     Input done() {
-      return new Input(rows.map(any -> new int[0]), partitions, token, name, varying);
+      return new Input(rows.map(any -> new int[0]), partitions, token, identity, name, varying);
     }
   }
 
@@ -134,27 +137,34 @@ final class ViewInputs {
     if (partitions.size() <= 1 || origin().parts().stream().anyMatch(InsertIds::isRedivided)) {
       return List.of(input(Optional.empty(), WHOLE, token));
     }
-    List<Input> whole = List.of(input(Optional.empty(), List.of(), token));
+
     List<Input> joined =
         List.of(
             input(
                 Optional.empty(), partitions.keySet().stream().map(Optional::of).toList(), token));
     if (leaves) {
-      return whole;
+      return whole(token);
     }
     if (feeding == Feeding.JOINED) {
       return joined;
     }
     if (feeding != Feeding.DIVIDED) {
       if (source.besideEarlierRelease()) {
-        return whole;
+        return whole(token);
       }
       if (mayJoin(division, view.routes(), reached)) {
-        if (!earlier().mayHaveRows()) {
+        if (!earlier().hasRows()) {
           return joined;
         }
       } else if (!mayAlwaysDivide(division, reached)) {
-        return whole;
+        // The holders tell equal values apart. The former hash changes with ADD COLUMN.
+        return whole(
+            source.token().isPresent() || keepsFormerToken()
+                ? token
+                : "values-"
+                    + origin().identity().whole().values().numberHex()
+                    + ":block-"
+                    + block.number());
       }
     }
     List<Input> inputs = new ArrayList<>();
@@ -164,6 +174,11 @@ final class ViewInputs {
               Optional.of(partition.getValue()), List.of(Optional.of(partition.getKey())), token));
     }
     return inputs;
+  }
+
+  private List<Input> whole(String token) throws IOException {
+    source.noteWhole(block.number());
+    return List.of(input(Optional.empty(), List.of(), token));
   }
 
   /** An input for each partition, with the id that the source has for it as the token. */
@@ -284,10 +299,15 @@ final class ViewInputs {
 
   private Input input(Optional<int[]> rows, List<Optional<String>> partitions, String token)
       throws IOException {
+    Optional<String> identity =
+        source.token().isEmpty() && source.repeat() == FeedingInsert.Repeat.UNKNOWN
+            ? Optional.of(name())
+            : source.identity().map("token-"::concat);
     return new Input(
         rows,
         partitions,
         token,
+        identity.map(text -> text + ":block-" + block.number()),
         name(),
         Variation.varyingColumns(table, origin().sent(), source.varying()));
   }
