@@ -8,15 +8,12 @@ import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
-import io.coppice.base.hash.SipHash;
 import io.coppice.coordination.Coordinator;
-import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,6 +38,7 @@ final class DatabaseWorker {
   private final DdlContext context;
   private final DatabaseNodes nodes;
   private final String own;
+  private final DatabaseRegistration registration;
   private final Duty working;
   private final Duty checkingSession;
   private final Runnable watch;
@@ -50,7 +48,6 @@ final class DatabaseWorker {
 
   // Used by one pass at a time.
   private long pointer;
-  private int pointerVersion;
   private long seen;
   private int failures;
   private long refusedEntry;
@@ -120,6 +117,7 @@ final class DatabaseWorker {
     this.context = parts.context();
     this.nodes = parts.nodes();
     this.own = nodes.replica(context.self().id());
+    this.registration = new DatabaseRegistration(parts, this::gone);
     this.working = new Duty(context.scheduler(), context.time(), Scheduler.Lane.FETCH, this::pass);
     this.checkingSession =
         new Duty(
@@ -315,11 +313,21 @@ final class DatabaseWorker {
         read.get(0)
             .filter(node -> !node.text().equals(DatabaseNodes.DROPPED))
             .orElseThrow(this::gone);
-    activate(session, replica, read.get(1));
-    if (read.get(3).isEmpty()) {
-      takeOver(session);
+    if (registration.isForeign(replica, read.get(1))) {
+      reached = 0;
+      throw EngineException.of(
+          ErrorCode.REPLICA_ALREADY_EXISTS,
+          "the replica %s belongs to another server, %s; give each server its own replica name",
+          own,
+          replica.text());
     }
-    readPointer(session);
+    mustAnnounce |= registration.hasMoved(replica);
+    registration.activate(session, replica, read.get(1));
+    active = Optional.of(session);
+    if (read.get(3).isEmpty()) {
+      registration.takeOver(session);
+    }
+    pointer = registration.readPointer(session);
     Optional<DatabasePosition> position = DatabasePosition.read(parts.directory());
     if (position.filter(last -> pointer < last.from()).isPresent()) {
       reached = 0;
@@ -341,7 +349,7 @@ final class DatabaseWorker {
                 && Stream.of(read.get(2), read.get(3))
                     .flatMap(Optional::stream)
                     .map(Znode::text)
-                    .noneMatch(namesDigest()::equals));
+                    .noneMatch(registration.namesDigest()::equals));
     boolean lost = pointer == 0 || pointer < parts.log().trimmed(session, members);
     if (lost || differs) {
       reached = 0;
@@ -388,95 +396,11 @@ final class DatabaseWorker {
     return DdlContext.entries(List.of(entry)).isEmpty() ? 0 : DatabaseLog.number(entry);
   }
 
-  private void readPointer(Coordinator session) {
-    Optional<Znode> node = session.get(own + "/" + DatabaseNodes.POINTER);
-    pointerVersion = node.orElseThrow(this::gone).version();
-    pointer = DatabaseNodes.number(node);
-  }
-
-  private void activate(Coordinator session, Znode replica, Optional<Znode> active) {
-    String id = parts.server().id() + ":" + parts.uuid();
-    String server = context.serverId().toString();
-    if (!replica.text().endsWith(":" + parts.uuid())
-        || active.filter(node -> !node.text().equals(server)).isPresent()) {
-      reached = 0;
-      throw EngineException.of(
-          ErrorCode.REPLICA_ALREADY_EXISTS,
-          "the replica %s belongs to another server, %s; give each server its own replica name",
-          own,
-          replica.text());
-    }
-    List<Op> ops = new ArrayList<>();
-    if (!replica.text().equals(id)) {
-      ops.add(Op.set(own, id, replica.version())); // the host has another name or port now
-      mustAnnounce = true;
-    }
-    if (active.filter(node -> node.ephemeralOwner() == session.sessionId()).isEmpty()) {
-      ops.add(0, Op.check(own, replica.version()));
-      active.ifPresent(stale -> ops.add(Op.delete(own + "/active")));
-      ops.add(Op.create(Op.Kind.CREATE_EPHEMERAL, own + "/active", server));
-      // A request of an earlier session that arrives late must not move the pointer.
-      Znode last = session.get(own + "/" + DatabaseNodes.POINTER).orElseThrow(this::gone);
-      ops.add(Op.set(own + "/" + DatabaseNodes.POINTER, last.text(), last.version()));
-    }
-    commit(session, "activate " + own, ops);
-    this.active = Optional.of(session);
-  }
-
-  /** Adds Coppice's znodes to a replica or a database that ClickHouse has created. */
-  private void takeOver(Coordinator session) {
-    long trimmed = Math.max(0, parts.log().trimmed(session, nodes.members(session)));
-    Op record = Op.set(nodes.of(DatabaseNodes.TRIMMED), Long.toString(trimmed));
-    DdlContext.createEach(
-        session, List.of(nodes.of(DatabaseNodes.VIEWS), nodes.of(DatabaseNodes.TRIMMED)));
-    commit(session, "mark " + own, List.of(record, Op.create(own + "/" + DatabaseNodes.OWN, "")));
-  }
-
-  private static void commit(Coordinator session, String what, List<Op> ops) {
-    Optional<MultiResult.Refused> refused =
-        ops.isEmpty() ? Optional.empty() : DdlContext.refusal(session, ops);
-    if (refused.isPresent()) {
-      throw DdlContext.unexpected(what, refused.get());
-    }
-  }
-
-  /**
-   * Only this replica reads it, to notice tables that came or went behind the log's back. The
-   * definitions do not count, because a replicated table can follow an ALTER ahead of the log.
-   * Release ba281d02 keeps it in the znode {@code digest}.
-   */
-  private String namesDigest() {
-    long sum = 0;
-    for (String name : parts.host().names()) {
-      sum += new SipHash().update(ByteText.bytes(name)).hash64();
-    }
-    return Long.toUnsignedString(sum);
-  }
-
-  private List<Op> advance(long entry) {
-    return List.of(
-        Op.set(own + "/" + DatabaseNodes.POINTER, Long.toString(entry), pointerVersion),
-        Op.set(own + "/digest", Long.toUnsignedString(parts.host().digest())),
-        Op.set(own + "/" + DatabaseNodes.OWN, namesDigest()));
-  }
-
   private void advanced(long entry) {
     pointer = entry;
-    pointerVersion++;
+    registration.advanced();
     seen = Math.max(seen, entry);
     parts.receipts().delete(receipt -> entryOf(receipt) <= seen);
-  }
-
-  private List<Op> status(String name, HostStatus status) {
-    String self = context.self().id();
-    return List.of(
-        Op.create(context.entry(name) + "/finished/" + self, status.bytes()),
-        Op.create(context.entry(name) + "/synced/" + self, ""));
-  }
-
-  private List<Op> report(String name, HostStatus status) {
-    return Stream.concat(advance(DatabaseLog.number(name)).stream(), status(name, status).stream())
-        .toList();
   }
 
   /**
@@ -513,12 +437,15 @@ final class DatabaseWorker {
     List<List<Op>> statuses =
         parts.log().after(session, from).stream()
             .filter(name -> DatabaseLog.number(name) <= snapshot.entry())
-            .map(name -> status(name, DatabaseLog.number(name) == entry ? status : HostStatus.OK))
+            .map(
+                name ->
+                    registration.status(
+                        name, DatabaseLog.number(name) == entry ? status : HostStatus.OK))
             .toList();
     if (!statuses.isEmpty()) {
       session.pipeline(statuses).forEach(DdlContext::answered);
     }
-    commit(session, "advance " + own, advance(snapshot.entry()));
+    registration.advance(session, snapshot.entry());
     advanced(snapshot.entry());
     new DatabasePosition(pointer, pointer, false).write(parts.directory());
   }
@@ -645,7 +572,7 @@ final class DatabaseWorker {
       DatabaseTask.giveUp(session, context.entry(name), children, e);
       return false;
     }
-    if (!begin(name, task).decide(session, status -> report(name, status))) {
+    if (!begin(name, task).decide(session, status -> registration.report(name, status))) {
       return false;
     }
     advanced(DatabaseLog.number(name));
@@ -715,8 +642,8 @@ final class DatabaseWorker {
                     parts.database(),
                     e.getMessage()));
     // After a restored pointer or an interrupted recovery, the status may be there already.
-    if (DdlContext.refusal(session, report(name, outcome.status())).isPresent()) {
-      commit(session, "advance " + own, advance(number));
+    if (DdlContext.refusal(session, registration.report(name, outcome.status())).isPresent()) {
+      registration.advance(session, number);
     }
     advanced(number);
   }
