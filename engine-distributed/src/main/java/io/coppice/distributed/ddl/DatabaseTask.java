@@ -129,16 +129,22 @@ final class DatabaseTask {
     if (outcome.tookEffect() && statement instanceof Alter alter) {
       follow(alter.table().table());
     }
-    if (outcome.tookEffect() && changedPlainTable().isPresent()) {
+    if (outcome.tookEffect() && changedPlainTable(true).isPresent()) {
       new RowChanges(parts.nodes()).noteRun(session, parts.directory(), DatabaseLog.number(name));
     }
     return outcome;
   }
 
-  private Optional<UUID> changedPlainTable() {
+  /**
+   * @param redefined whether the statement may have changed the definition
+   */
+  private Optional<UUID> changedPlainTable(boolean redefined) {
     return tables().stream()
         .findFirst()
-        .filter(any -> DdlStatements.losesValues(statement))
+        .filter(
+            any ->
+                DdlStatements.losesValues(statement)
+                    || (redefined && DdlStatements.redefinesValues(statement)))
         .flatMap(parts.host()::plainTable);
   }
 
@@ -263,7 +269,7 @@ final class DatabaseTask {
       }
     }
     RowChanges changes = new RowChanges(parts.nodes());
-    changedPlainTable()
+    changedPlainTable(!replaced.isEmpty())
         .ifPresent(table -> ops.add(changes.adding(session, table, DatabaseLog.number(name))));
     if (DdlStatements.endsTable(statement)) {
       replaced

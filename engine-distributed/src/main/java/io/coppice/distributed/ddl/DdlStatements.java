@@ -127,11 +127,25 @@ public final class DdlStatements {
                 command ->
                     removesRows(command)
                         || command instanceof Alter.Update
+                        || command instanceof Alter.MaterializeTtl
+                        || (command instanceof Alter.MaterializeElement fill
+                            && fill.element() == Alter.Element.COLUMN)
                         || (command instanceof Alter.DropElement drop
                             && drop.element() == Alter.Element.COLUMN)
                         || (command instanceof Alter.ClearElement clear
                             && clear.element() == Alter.Element.COLUMN))
         : changesInPlace(statement);
+  }
+
+  /** Whether a change of the definition can leave other values behind when it is taken back. */
+  static boolean redefinesValues(Statement statement) {
+    return statement instanceof Alter alter
+        && alter.commands().stream()
+            .anyMatch(
+                command ->
+                    command instanceof Alter.ModifyTtl
+                        || command instanceof Alter.ModifyColumn
+                        || command instanceof Alter.RenameColumn);
   }
 
   /** Whether a statement drops or replaces a table. */

@@ -33,6 +33,9 @@ final class DdlWorker {
   private static final Duration STOP_LIMIT = Duration.ofMinutes(10);
   private static final Duration RECHECK = Duration.ofSeconds(1);
 
+  /** How long an insert into plain tables waits for ZooKeeper, before it goes on without. */
+  private static final Duration RENEWAL_LIMIT = Duration.ofSeconds(1);
+
   private final DdlContext context;
   private final DdlHost host;
   private final Receipts receipts;
@@ -41,6 +44,7 @@ final class DdlWorker {
   private final EntrySummaries summaries;
   private final Duty scanning;
   private final Duty rechecking;
+  private final Duty renewing;
   private final Runnable watch;
   private final Signal idle;
 
@@ -104,6 +108,8 @@ final class DdlWorker {
         new Duty(context.scheduler(), context.time(), Scheduler.Lane.COORDINATION, this::scan);
     this.rechecking =
         new Duty(context.scheduler(), context.time(), Scheduler.Lane.COORDINATION, this::startDue);
+    this.renewing =
+        new Duty(context.scheduler(), context.time(), Scheduler.Lane.COORDINATION, this::renew);
     this.watch = scanning::wake;
     this.idle = context.scheduler().signal();
   }
@@ -289,7 +295,7 @@ final class DdlWorker {
         earlier.exclusive().addAll(one.scope.exclusive());
       }
       missed = pending.values().stream().filter(one -> one.missed).toList();
-      if (isLive() && !offline.tables().isEmpty()) {
+      if (hasLease() && !offline.tables().isEmpty()) {
         try {
           offline.removeIf(table -> missed.stream().noneMatch(one -> one.harms(List.of(table))));
         } catch (EngineException e) {
@@ -309,6 +315,27 @@ final class DdlWorker {
     return scanned.filter(lease -> !lease.ended()).isPresent();
   }
 
+  private boolean hasLease() {
+    return scanned.filter(SessionLease::valid).isPresent();
+  }
+
+  private void renew() {
+    if (scansNoMore()) {
+      return;
+    }
+    try {
+      scanned.ifPresent(SessionLease::renew);
+    } catch (EngineException e) {
+      DdlContext.LOG.log(System.Logger.Level.DEBUG, "the session cannot be confirmed", e);
+    }
+    startDue();
+    if (!isLive()) {
+      scanning.wake();
+    } else if (!hasLease() && !offline.tables().isEmpty()) {
+      renewing.wakeIn(RECHECK);
+    }
+  }
+
   private Optional<String> obstacle(Pending entry) {
     return offline.tables().stream()
         .filter(table -> entry.missed && entry.harms(List.of(table)))
@@ -322,12 +349,23 @@ final class DdlWorker {
 
   /** See {@link DdlNode#admitRows}. */
   void admitRows(Supplier<List<TableName>> plain, Duration limit) {
-    if (isLive() && missed.isEmpty()) {
+    if (hasLease() && missed.isEmpty()) {
       return;
     }
     List<TableName> tables = plain.get();
+    if (tables.isEmpty()) {
+      return;
+    }
+    if (isLive() && !hasLease()) {
+      renewing.wake();
+      Cancellation.current()
+          .await(
+              idle,
+              RENEWAL_LIMIT,
+              () -> hasLease() || !isLive() || offline.tables().containsAll(tables));
+    }
     synchronized (this) {
-      if (!isLive()) {
+      if (!hasLease()) {
         List<Pending> known =
             pending.values().stream()
                 .filter(one -> one.harms(tables) && one.task.holdsInserts())

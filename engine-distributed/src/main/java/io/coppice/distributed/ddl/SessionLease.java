@@ -34,6 +34,11 @@ final class SessionLease {
     return session.sessionId() == other.sessionId();
   }
 
+  /** Whether the session is sure to be alive. It makes no request. */
+  boolean valid() {
+    return time.monotonicNanos() - confirmedNanos <= LENGTH.toNanos() && !ended();
+  }
+
   /** Whether the session is alive. It makes one request if the lease has run out. */
   boolean renew() {
     long now = time.monotonicNanos();

@@ -46,7 +46,11 @@ final class DdlWorld implements AutoCloseable {
     /** An entry does not record the definitions that it replaces. */
     NO_HISTORY,
     /** A replica of a database takes inserts before it has run its log. */
-    NO_CATCH_UP
+    NO_CATCH_UP,
+    /** An entry does not record the plain table whose rows it changes. */
+    NO_ROW_CHANGES,
+    /** A machine trusts its session without a round trip. */
+    NO_RENEWAL
   }
 
   final SimWorld world;
@@ -138,6 +142,17 @@ final class DdlWorld implements AutoCloseable {
                                   op.path().endsWith("_before")
                                       ? new Op(op.kind(), op.path(), new byte[0], op.version())
                                       : op));
+                  case NO_ROW_CHANGES ->
+                      new Altered(
+                          session,
+                          op ->
+                              Optional.of(
+                                  op.path().contains("_trimmed/") ? Op.check("/db", Op.ANY) : op));
+                  case NO_RENEWAL ->
+                      new ForwardingCoordinator(session) {
+                        @Override
+                        public void sync() {}
+                      };
                   case NO_CATCH_UP -> new NoCatchUp(session);
                   default -> session;
                 });

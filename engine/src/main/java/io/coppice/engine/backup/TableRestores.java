@@ -522,6 +522,7 @@ record TableRestores(
 
   @Override
   public void fill(Wanted wanted, List<StagedPart> parts, Scratch scratch) throws IOException {
+    engine.ddl().gate().admitParts(wanted.create().name());
     AbstractMergeTreeStorage storage =
         AbstractMergeTreeStorage.of(registry.storage(wanted.create().name()));
     registry.running().changing(storage, () -> fill(storage, wanted, parts, scratch));

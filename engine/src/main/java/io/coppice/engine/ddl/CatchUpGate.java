@@ -74,7 +74,7 @@ public final class CatchUpGate {
   }
 
   boolean holdsBack(InsertRoute route) {
-    return holdsBack(names(route.routes().reached(route.version())));
+    return holdsBack(namesOfRoute(route.routes().reached(route.version())));
   }
 
   private Optional<String> lagOf(String database) {
@@ -121,7 +121,7 @@ public final class CatchUpGate {
     Routes routes = registry.get().routes();
     while (table.database().isPresent() && !idle()) {
       List<TableVersion> reached = routes.find(table).map(routes::reached).orElse(List.of());
-      await(reached.isEmpty() ? List.of(table) : names(reached), reached);
+      await(reached.isEmpty() ? List.of(table) : namesOfRoute(reached), reached);
       if (registry.get().isCurrent(routes)) {
         awaitAlters(reached);
         ddl.node().ifPresent(node -> node.admitRows(() -> plain(reached), TIMEOUT));
@@ -152,6 +152,33 @@ public final class CatchUpGate {
     }
   }
 
+  /** Keeps missed statements away from the parts that a plain table is about to get. */
+  public void admitParts(TableName table) {
+    admitMove(table, table);
+  }
+
+  /** As {@link #admitParts}, before a table gets another name. */
+  void admitMove(TableName from, TableName to) {
+    // A name that is missing may be the intermediate one of a RENAME.
+    if (!idle()
+        && registry
+            .get()
+            .routes()
+            .find(from)
+            .map(table -> !plain(List.of(table)).isEmpty())
+            .orElse(!from.equals(to))) {
+      admitName(to);
+    }
+  }
+
+  /** As {@link #admitParts}, before a plain table with rows appears under a name. */
+  void admitName(TableName name) {
+    if (!idle() && name.database().filter(replicatedDatabases()::contains).isEmpty()) {
+      await(List.of(name), List.of());
+      ddl.node().ifPresent(node -> node.admitRows(() -> List.of(name), TIMEOUT));
+    }
+  }
+
   /** The tables whose rows only this server has, and whose statements come through the queue. */
   private List<TableName> plain(List<TableVersion> tables) {
     return tables.stream()
@@ -174,8 +201,21 @@ public final class CatchUpGate {
     return ddl.node().filter(node -> node.giveUpOfflineRows(table)).isPresent();
   }
 
-  private static List<TableName> names(List<TableVersion> tables) {
-    return tables.stream().map(TableVersion::name).toList();
+  /**
+   * A view follows a table that a recovery sets aside, until the successor is there. So such a
+   * target counts as a table of its former database too.
+   */
+  private List<TableName> namesOfRoute(List<TableVersion> reached) {
+    List<TableName> names = new ArrayList<>();
+    for (TableVersion table : reached) {
+      String own = table.name().database().orElse("");
+      int end = own.lastIndexOf("_broken_");
+      if (!names.isEmpty() && end > 0 && replicatedDatabases().contains(own.substring(0, end))) {
+        names.add(TableName.of(own.substring(0, end), table.name().table()));
+      }
+      names.add(table.name());
+    }
+    return names;
   }
 
   private void await(Collection<TableName> tables, List<TableVersion> open) {

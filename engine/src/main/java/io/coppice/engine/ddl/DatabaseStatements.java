@@ -61,6 +61,10 @@ public record DatabaseStatements(
 
   public void rename(String from, String to) {
     resources.refuseIfReadOnly("rename database " + from);
+    registry.storages().stream()
+        .map(table -> table.name())
+        .filter(Tables.in(from))
+        .forEach(name -> registry.ddl().gate().admitMove(name, TableName.of(to, name.table())));
     waiting.rename(
         Tables.in(from).or(Tables.in(to)),
         () -> {

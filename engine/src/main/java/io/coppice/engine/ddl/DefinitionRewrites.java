@@ -142,11 +142,11 @@ public final class DefinitionRewrites {
   }
 
   /** The changes of the definitions that return to a name, because a table has it again. */
-  List<Change> nameTaken(TableName name) throws IOException {
+  List<Change> namesTaken(Set<TableName> names) throws IOException {
     List<Change> changes = new ArrayList<>();
     for (TableEntry entry : followers()) {
-      if (!entry.name().equals(name) && ofAny(entry).includes(name::equals)) {
-        follow(entry, Map.of(), name::equals, UnaryOperator.identity()).ifPresent(changes::add);
+      if (!names.contains(entry.name()) && ofAny(entry).includes(names::contains)) {
+        follow(entry, Map.of(), names::contains, UnaryOperator.identity()).ifPresent(changes::add);
       }
     }
     return changes;
@@ -154,7 +154,7 @@ public final class DefinitionRewrites {
 
   /** The changes for a new table or view, which may replace one. */
   List<Change> created(TableEntry made) throws IOException {
-    List<Change> changes = nameTaken(made.name());
+    List<Change> changes = namesTaken(Set.of(made.name()));
     Set<String> labels = new HashSet<>();
     String label = made.name().text();
     for (TableEntry view : materialized()) {

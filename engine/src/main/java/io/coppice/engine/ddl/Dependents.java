@@ -101,16 +101,16 @@ public record Dependents(
     return result;
   }
 
-  /** Stores a new or undropped table with all that returns to its name. Under the lock. */
-  void created(TableName name, List<DefinitionRewrites.Change> changes, Store store)
+  /** Stores new or undropped tables with all that returns to their names. Under the lock. */
+  void created(Set<TableName> names, List<DefinitionRewrites.Change> changes, Store store)
       throws IOException {
     commit(
         changes,
-        functions().follow(Map.of(), name::equals),
+        functions().follow(Map.of(), names::contains),
         AccessControl.Followed.NONE,
         followers -> {
           store.run(followers);
-          return name;
+          return names;
         });
   }
 

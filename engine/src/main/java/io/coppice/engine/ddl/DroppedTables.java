@@ -14,6 +14,7 @@ import io.coppice.language.statement.TableName;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
@@ -139,8 +140,8 @@ final class DroppedTables {
               registry
                   .dependents()
                   .created(
-                      name,
-                      following.nameTaken(name),
+                      Set.of(name),
+                      following.namesTaken(Set.of(name)),
                       followers -> catalog.undrop(found.entries(), followers));
               open.adoptEntries();
               kept.remove(found);

@@ -23,7 +23,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -109,7 +111,14 @@ public record NewTables(
               made.add(table);
               registry.handOver().recreated(table);
             }
-            catalog.change(List.of(), entries);
+            Set<TableName> names =
+                entries.stream().map(TableEntry::name).collect(Collectors.toSet());
+            registry
+                .dependents()
+                .created(
+                    names,
+                    following.namesTaken(names),
+                    followers -> catalog.change(List.of(), entries, followers));
           } catch (Throwable e) {
             made.forEach(table -> open.detach(table, "could not be created"));
             throw e;
@@ -118,6 +127,7 @@ public record NewTables(
             table.become(catalog.table(table.name()).orElseThrow());
             open.serveStarting(table.name(), table);
           }
+          open.adoptEntries();
           return made;
         });
   }
@@ -283,7 +293,7 @@ public record NewTables(
     registry
         .dependents()
         .created(
-            name,
+            Set.of(name),
             following.created(entries.get(entries.size() - 1)),
             followers -> catalog.change(old, entries, followers));
     return old;

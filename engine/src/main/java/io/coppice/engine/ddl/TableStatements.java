@@ -56,6 +56,9 @@ public record TableStatements(
     if (registry.ranThroughLog(create, allowing)) {
       return registry.storage(create.name());
     }
+    if (create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows()) {
+      registry.ddl().gate().admitName(Tables.inDefault(create.name()));
+    }
     try (LeavingReplicas.Guard guard = guardReplaced(create, allowing)) {
       return new TableCreation(registry, waiting).create(create, allowing);
     }
@@ -64,6 +67,7 @@ public record TableStatements(
   public Optional<InsertResult> create(
       CreateTable create, Map<String, Literal> allowing, FirstRows rows) throws IOException {
     resources.refuseIfReadOnly("create table " + Tables.inDefault(create.name()).text());
+    registry.ddl().gate().admitName(Tables.inDefault(create.name()));
     try (LeavingReplicas.Guard guard = guardReplaced(create, allowing)) {
       return new TableCreation(registry, waiting).create(create, allowing, rows);
     }
@@ -93,6 +97,7 @@ public record TableStatements(
   public void undrop(TableName name, Optional<String> uuid) {
     resources.refuseIfReadOnly("undrop table " + Tables.inDefault(name).text());
     if (!registry.ranThroughLog(new UndropTable(name, uuid), Map.of())) {
+      registry.ddl().gate().admitName(Tables.inDefault(name));
       registry.dropped().undrop(Tables.inDefault(name), uuid);
     }
   }
@@ -174,6 +179,7 @@ public record TableStatements(
                         pair.ifExists()))
             .toList();
     if (!full.isEmpty() && !registry.ranThroughLog(new Rename(false, full), Map.of())) {
+      full.forEach(pair -> registry.ddl().gate().admitMove(pair.from(), pair.to()));
       waiting.rename(
           name ->
               full.stream().anyMatch(pair -> pair.from().equals(name) || pair.to().equals(name)),
@@ -186,6 +192,8 @@ public record TableStatements(
     TableName b = Tables.inDefault(second);
     resources.refuseIfReadOnly("rename tables");
     if (!registry.ranThroughLog(new ExchangeTables(a, b), Map.of())) {
+      registry.ddl().gate().admitMove(a, b);
+      registry.ddl().gate().admitMove(b, a);
       waiting.rename(List.of(a, b)::contains, () -> registry.renames().exchange(a, b));
     }
   }

@@ -85,6 +85,14 @@ public record WriteStatements(
   public void alter(Alter alter, ChangedRows changed) {
     if (!registry.ranThroughLog(alter, Map.of())) {
       awaitCatchUp(DdlStatements.tables(alter));
+      for (Alter.Command command : alter.commands()) {
+        if (command instanceof Alter.MovePartitionToTable move) {
+          registry.ddl().gate().admitParts(Tables.inDefault(move.to()));
+        } else if (command instanceof Alter.AttachPartition
+            || command instanceof Alter.ReplacePartition) {
+          registry.ddl().gate().admitParts(Tables.inDefault(alter.table()));
+        }
+      }
       write("alter table", alter.table(), table -> waiting.alter(table, alter, changed));
     }
   }
