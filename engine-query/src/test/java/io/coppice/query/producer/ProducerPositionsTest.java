@@ -10,6 +10,10 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ProducerMark;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.mergetree.PositionCopies;
+import io.coppice.engine.mergetree.TablePositions;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.TestReplica;
 import io.coppice.replicated.exchange.InProcessTransport;
@@ -17,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -443,6 +448,31 @@ class ProducerPositionsTest {
     a.run(send("t", 12, 25), "TRUNCATE TABLE fresh", COPY, "EXCHANGE TABLES t AND fresh");
     a.run(send("t", 12, 30));
     hasOnce("t", 30);
+  }
+
+  /** Regression: the other table kept the position, and dropped the rows that it was sent. */
+  @Test
+  void aCrashBeforeTheRenameLeavesNoPositionThatDropsRows() throws IOException {
+    tables("t", "fresh");
+    a.run(send("t", 0, 12), send("fresh", 0, 12, 100).replace("'p'", "'own'"));
+    TableName name = a.engine.table("t").name();
+    AbstractMergeTreeStorage fresh = a.engine.table("fresh").storage();
+    TablePositions held = TablePositions.caughtUp(a.engine.table("t").storage(), false);
+    PositionCopies.giveWithNames(Map.of(fresh, held), Map.of(fresh.name(), name), a::close);
+    start();
+    if (replicated) {
+      a.refuses(ErrorCode.ARGUMENT_OUT_OF_BOUND, send("fresh", 0, 14));
+      a.run("EXCHANGE TABLES t AND fresh", send("t", 0, 14));
+      hasOnce("t", 14);
+    } else {
+      a.run(
+          "RENAME TABLE fresh TO other",
+          "SYSTEM DROP PRODUCER 'p' FROM TABLE t",
+          "EXCHANGE TABLES t AND other");
+      restart();
+      a.run(send("t", 0, 14));
+      hasOnce("t", 26);
+    }
   }
 
   @Test

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -365,6 +366,26 @@ class StatementFaultsTest {
     assertThat(trial.refused()).isFalse();
     for (long operation = 0; operation < trial.operations(); operation++) {
       trial.run(Fault.FULL_DISK, operation, operation);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anExchangeGivesPositionsOnlyWithTheNameToATableThatHasItsOwn(Fault fault)
+      throws IOException {
+    FaultTrial trial =
+        trial(
+            tables,
+            "INSERT INTO u (k) SETTINGS coppice_producer = 'own', coppice_producer_sequence = 0 SELECT number FROM numbers(4); INSERT INTO t (k)"
+                + PRODUCING
+                + " SELECT 9; EXCHANGE TABLES t AND u",
+            false);
+    assertThat(trial.refused()).isFalse();
+    int stride = Integer.getInteger("coppice.stride", Sweep.size(8, 1));
+    for (long operation = Math.floorMod(FIRST_SEED, stride);
+        operation < trial.operations();
+        operation += stride) {
+      trial.run(fault, operation, operation);
     }
   }
 

@@ -38,9 +38,23 @@ public record PositionCopy(
             Position mine = own.getOrDefault(key, Position.NONE);
             own.put(key, received(key, given).withEpochOf(mine));
             PositionHistory.recordCopy(own, key, rowCount.orElse(0L));
+          } else if (rows == Rows.ALL && awaitsConfirmation(own, key, given)) {
+            Position mine = own.get(key);
+            own.put(key, new Position(mine.epoch(), given.first(), mine.next()));
           }
         });
     PositionHistory.addFormerId(own, sourceId);
+  }
+
+  /** Whether the receiver has got a position as {@link Rows#NONE} although it had rows. */
+  private static boolean awaitsConfirmation(
+      SortedMap<String, Position> own, String key, Position given) {
+    Position copy = own.getOrDefault(PositionHistory.copyOf(key), Position.NONE);
+    return given.isKnown()
+        && given.next() > 0
+        && copy.first() > 0
+        && copy.next() == given.next()
+        && own.getOrDefault(key, Position.NONE).first() == given.next();
   }
 
   /** Whether {@link #applyTo} may change the entry with a key. */

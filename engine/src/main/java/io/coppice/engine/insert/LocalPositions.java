@@ -6,12 +6,14 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.table.TableState;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.LoadReport;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionChange;
+import io.coppice.replicated.producer.PositionCopy;
 import io.coppice.replicated.producer.PositionList;
 import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
@@ -50,6 +52,12 @@ public final class LocalPositions implements PositionStore {
   @GuardedBy("this")
   private final List<String> unsaved = new ArrayList<>();
 
+  @GuardedBy("this")
+  private Optional<PendingPositions> pending = Optional.empty();
+
+  /** Whether the file may have the pending positions of a rename that has ended. */
+  private volatile boolean unsettled;
+
   public LocalPositions(TableState table, JointCommits jointCommits) {
     this.table = table;
     this.jointCommits = jointCommits;
@@ -70,7 +78,10 @@ public final class LocalPositions implements PositionStore {
     synchronized (visible) {
       if (positions.isEmpty()) {
         try {
-          publish(PositionList.read(table.disks().home(), FILE));
+          SortedMap<String, Position> stored = PositionList.read(table.disks().home(), FILE);
+          SortedMap<String, Position> resolved = PendingPositions.resolve(stored, table.name());
+          unsettled = !resolved.equals(stored);
+          publish(resolved);
         } catch (IOException e) {
           throw new EngineException(
               ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
@@ -163,7 +174,7 @@ public final class LocalPositions implements PositionStore {
     if (!table.definition().settings().fsyncPartDirectory()) {
       table.directory().syncDirectory(""); // a start notices a broken part, but no missing one
     }
-    PositionList.write(table.disks().home(), FILE, now);
+    PositionList.write(table.disks().home(), FILE, stored(now));
     while (!unsaved.isEmpty()) {
       jointCommits.delete(unsaved.get(0));
       unsaved.remove(0);
@@ -184,6 +195,41 @@ public final class LocalPositions implements PositionStore {
       change.accept(after); // without the lock, because it may ask ZooKeeper about another table
       if (after.equals(before) || exchange(before, after)) {
         return after;
+      }
+    }
+  }
+
+  @GuardedBy("this")
+  private SortedMap<String, Position> stored(SortedMap<String, Position> now) {
+    return pending.map(one -> one.stored(now)).orElse(now);
+  }
+
+  /** Takes positions that last only if the table gets a name. {@link #endRename} must follow. */
+  public synchronized void beginRename(TableName name, PositionCopy copy) throws IOException {
+    SortedMap<String, Position> after = new TreeMap<>(all());
+    copy.applyTo(after);
+    if (!after.equals(all())) {
+      pending = Optional.of(new PendingPositions(name, all(), after));
+      replace(after);
+    }
+  }
+
+  /** Keeps or forgets those positions by the table's name, even if the disk fails. */
+  public synchronized void endRename() throws IOException {
+    if (pending.isPresent()) {
+      publish(PendingPositions.resolve(stored(all()), table.name()));
+      pending = Optional.empty();
+      unsettled = true;
+      settle();
+    }
+  }
+
+  /** Makes a file that has been read independent of the table's name, before that changes. */
+  public void settle() throws IOException {
+    if (unsettled) {
+      synchronized (this) {
+        replace(all());
+        unsettled = false;
       }
     }
   }
@@ -220,7 +266,7 @@ public final class LocalPositions implements PositionStore {
           table.disks().home().deleteRecursively(FILE);
           table.disks().home().syncDirectory("");
         } else {
-          PositionList.write(table.disks().home(), FILE, now);
+          PositionList.write(table.disks().home(), FILE, stored(now));
         }
       } catch (IOException e) {
         takeBack(before, e);

@@ -1,8 +1,11 @@
 package io.coppice.engine.mergetree;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.insert.LocalPositions;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.TableName;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionCopy;
 import io.coppice.replicated.producer.ProducerZnodes;
@@ -28,6 +31,29 @@ public final class PositionCopies {
   public static void give(
       Map<AbstractMergeTreeStorage, TablePositions> taking, boolean copied, IoAction statement)
       throws IOException {
+    give(taking, Map.of(), copied, statement);
+  }
+
+  /**
+   * The same for a statement that renames the tables. A plain table's positions commit with its
+   * name. A replicated table refuses repeated rows until it has the name, so it drops none if a
+   * crash prevents that.
+   */
+  public static void giveWithNames(
+      Map<AbstractMergeTreeStorage, TablePositions> taking,
+      Map<TableName, TableName> moves,
+      IoAction statement)
+      throws IOException {
+    give(taking, moves, false, statement);
+  }
+
+  private static void give(
+      Map<AbstractMergeTreeStorage, TablePositions> taking,
+      Map<TableName, TableName> moves,
+      boolean copied,
+      IoAction statement)
+      throws IOException {
+    List<IoAction> confirming = new ArrayList<>();
     List<IoAction> undoing = new ArrayList<>();
     try {
       for (Map.Entry<AbstractMergeTreeStorage, TablePositions> one : taking.entrySet()) {
@@ -39,13 +65,39 @@ public final class PositionCopies {
               copied || (rowCount == held.rowCount() && rowCount > 0 && !held.combinesRows())
                   ? PositionCopy.Rows.ALL
                   : rowCount == 0 ? PositionCopy.Rows.NONE : PositionCopy.Rows.UNKNOWN;
-          undoing.add(apply(one.getKey(), held.copy(rows, Optional.of(rowCount))));
+          AbstractMergeTreeStorage table = one.getKey();
+          PositionCopy copy = held.copy(rows, Optional.of(rowCount));
+          TableName name = moves.get(table.name());
+          if (name != null && table.positions() instanceof LocalPositions local) {
+            undoing.add(local::endRename);
+            confirming.add(local::endRename);
+            local.beginRename(name, copy);
+          } else if (name != null && rows == PositionCopy.Rows.ALL) {
+            undoing.add(apply(table, held.copy(PositionCopy.Rows.NONE, Optional.of(rowCount))));
+            confirming.add(() -> table.positions().edit(any -> true, copy::applyTo));
+          } else {
+            undoing.add(apply(table, copy));
+          }
         }
       }
       statement.run();
       undoing.clear();
+      confirming.forEach(step -> afterStatement("confirm the positions of producers", step));
     } finally {
-      undoing.forEach(step -> Cleanup.run("take back the marks of producers", step));
+      undoing.forEach(step -> afterStatement("take back the marks of producers", step));
+    }
+  }
+
+  /**
+   * Runs a step whose failure must not change the statement's result: a repeated EXCHANGE would
+   * swap back.
+   */
+  public static void afterStatement(String what, IoAction step) {
+    try {
+      Cleanup.run(what, step);
+    } catch (EngineException e) {
+      System.getLogger(PositionCopies.class.getName())
+          .log(System.Logger.Level.WARNING, "could not {0}: {1}", what, e.getMessage());
     }
   }
 
@@ -106,7 +158,7 @@ public final class PositionCopies {
       statement.run();
     } catch (IOException | RuntimeException e) {
       if (table.reader().visibleRowCount() == 0) {
-        Cleanup.run("take back the marks of producers", undo);
+        afterStatement("take back the marks of producers", undo);
       }
       throw e;
     }
@@ -116,7 +168,7 @@ public final class PositionCopies {
             before.sourceId(),
             PositionCopy.Rows.ALL,
             Optional.of(table.reader().visibleRowCount()));
-    Cleanup.run(
+    afterStatement(
         "copy the marks of producers", () -> table.positions().edit(any -> true, copy::applyTo));
   }
 }

@@ -6,12 +6,12 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.coordination.Coordinator;
 import io.coppice.engine.Replication;
 import io.coppice.engine.Table;
+import io.coppice.engine.insert.LocalPositions;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.mergetree.PositionCopies;
 import io.coppice.engine.mergetree.TablePositions;
 import io.coppice.engine.replicated.ReplicatedStorage;
-import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.NullStorage;
 import io.coppice.engine.view.Tables;
@@ -98,6 +98,10 @@ public final class PositionHandOver {
     for (Map.Entry<TableName, TableName> move : moves.entrySet()) {
       Optional<AbstractMergeTreeStorage> table = mergeTree(move.getKey()).filter(receivers);
       if (table.isPresent()) {
+        if (table.get().positions() instanceof LocalPositions local) {
+          var unused = seenIn(table.get()); // reads the file under the old name
+          local.settle();
+        }
         predecessor(move.getValue())
             .filter(held -> !held.positions().isEmpty() && !held.table().equals(table.get().uuid()))
             .ifPresent(held -> taking.put(table.get(), held));
@@ -105,7 +109,7 @@ public final class PositionHandOver {
     }
     List<TableName> freed = new ArrayList<>(moves.keySet());
     freed.removeAll(moves.values());
-    PositionCopies.give(taking, false, () -> free(freed, false, statement));
+    PositionCopies.giveWithNames(taking, moves, () -> free(freed, false, statement));
     taking.forEach(this::recordGiven);
   }
 
@@ -232,7 +236,7 @@ public final class PositionHandOver {
         .flatMap(table -> mergeTree(table).stream())
         .forEach(
             table ->
-                Cleanup.run(
+                PositionCopies.afterStatement(
                     "record that marks of producers were copied",
                     () -> table.positions().edit(any -> true, change)));
   }
