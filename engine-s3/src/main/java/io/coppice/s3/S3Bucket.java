@@ -157,6 +157,13 @@ final class S3Bucket {
     String token = null;
     while (true) {
       ListObjectsV2Response page = page(prefix, token);
+      if (page.isTruncated() == null
+          && page.name() == null
+          && page.keyCount() == null
+          && page.contents().isEmpty()) {
+        throw EngineException.of(
+            ErrorCode.S3_ERROR, "can't list %s: the store's reply is not a listing", prefix.url());
+      }
       if (!more.test(
           page.contents().stream().filter(one -> one.key().startsWith(prefix.key())).toList())) {
         return false;

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.CopyPartResult;
@@ -319,17 +320,24 @@ final class S3Upload implements FileStore.Output {
     if (mode == Mode.EXCLUSIVE && isStored()) {
       return;
     }
-    object
-        .bucket()
-        .send(
-            s3 ->
-                s3.completeMultipartUpload(
-                    request ->
-                        request
-                            .bucket(bucket())
-                            .key(object.key())
-                            .uploadId(id)
-                            .multipartUpload(upload -> upload.parts(all))));
+    String tag =
+        object
+            .bucket()
+            .send(
+                s3 ->
+                    s3.completeMultipartUpload(
+                        request ->
+                            request
+                                .bucket(bucket())
+                                .key(object.key())
+                                .uploadId(id)
+                                .multipartUpload(upload -> upload.parts(all))))
+            .eTag();
+    // The status 200 is sent before the parts are joined, so only the body tells the outcome.
+    if (tag == null && !isStored()) {
+      throw SdkClientException.create(
+          "the store has not confirmed the upload, and lacks the object");
+    }
   }
 
   /** Aborts an unfinished upload, whose parts would be billed until then. */

@@ -167,7 +167,7 @@ final class FaultyS3 implements AutoCloseable {
       uploads.remove(query.get("uploadId")).values().forEach(whole::writeBytes);
       return request.method().equals("DELETE")
           ? request.reply(204, "")
-          : create(request, whole.toByteArray(), "<CompleteMultipartUploadResult/>");
+          : create(request, whole.toByteArray(), "<R><ETag>tag</ETag></R>");
     }
     byte[] object = objects.get(request.key());
     switch (request.method()) {
@@ -217,7 +217,7 @@ final class FaultyS3 implements AutoCloseable {
             .stream()
             .filter(key -> key.startsWith(request.query().get("prefix")))
             .toList();
-    StringBuilder page = new StringBuilder("<ListBucketResult>");
+    StringBuilder page = new StringBuilder("<ListBucketResult><Name>bucket</Name>");
     keys.stream()
         .limit(PAGE)
         .forEach(

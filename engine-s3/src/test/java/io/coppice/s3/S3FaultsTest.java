@@ -102,7 +102,8 @@ class S3FaultsTest {
               };
           return request.query().containsKey("list-type")
               && !request.query().containsKey("continuation-token")
-              && request.reply(200, "<ListBucketResult>" + end + "</ListBucketResult>");
+              && request.reply(
+                  200, "<ListBucketResult><Name>bucket</Name>" + end + "</ListBucketResult>");
         };
     assertThatThrownBy(() -> backUp("mon", "")).isInstanceOf(EngineException.class);
     store.fault = request -> false;
