@@ -22,9 +22,11 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -321,16 +323,54 @@ class StoreDialectsTest {
     assertThat(S3Address.of("https://" + url).serverIn("eu-north-1")).hasHost(host);
   }
 
+  /** S3 sends the status 200 before it joins the parts, and the outcome only in the body. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "<html/>"})
+  void anUploadInPartsFailsIfItsLastReplyHasNoOutcome(String body) {
+    store.fault =
+        request ->
+            request.method().equals("POST")
+                && request.query().containsKey("uploadId")
+                && request.reply(200, body);
+    assertThatThrownBy(() -> objects.write("disk/large", bytes(S3Upload.PART_BYTES + 1)))
+        .hasMessageContaining("can't write");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "<html/>"})
+  void aReplyWithoutAListingIsNoEmptyListing(String body) throws IOException {
+    objects.write("disk/one", bytes(1));
+    store.fault = request -> request.query().containsKey("list-type") && request.reply(200, body);
+    assertThatThrownBy(() -> objects.list("disk/", any -> {})).hasMessageContaining("can't list");
+  }
+
   private EngineConfig at(Path data) {
     return EngineConfig.at(data)
         .withStorage(StorageConfig.NONE.withDisk(DiskConfig.s3("s3", endpoint("disk/"))));
   }
 
+  /** Runs statements on a directory, and returns the findings about copies. */
+  private List<String> runAt(Path data, String... statements) throws IOException {
+    try (Engine engine = Engine.open(at(data))) {
+      Session session = new Session(engine);
+      for (String statement : statements) {
+        session.execute(statement).close();
+      }
+      return session.query(
+          String.class,
+          "SELECT fields['next_step'] FROM system.coppice_status WHERE fields['problem'] LIKE '%was copied or moved%'");
+    }
+  }
+
   @Test
-  void aCopyOfADisksDirectoryIsRefusedButNotARenamedOne() throws IOException {
+  void aCopyOfADisksDirectoryOpensAndDeletesOnlyWhatItHasWritten() throws IOException {
     Path first = directory.resolve("first");
     Path copy = directory.resolve("copy");
-    Engine.open(at(first)).close();
+    runAt(
+        first,
+        "CREATE TABLE t (k UInt64) ENGINE = MergeTree ORDER BY k SETTINGS disk = 's3'",
+        "INSERT INTO t VALUES (1)");
+    Set<String> inherited = Set.copyOf(store.objects.keySet());
     try (Stream<Path> files = Files.walk(first)) {
       for (Path file : files.toList()) {
         Files.copy(file, copy.resolve(first.relativize(file)), LinkOption.NOFOLLOW_LINKS);
@@ -343,11 +383,23 @@ class StoreDialectsTest {
             .equals(Files.getAttribute(copy.resolve(id), "unix:ctime"))) {
       Files.setLastModifiedTime(copy.resolve(id), Files.getLastModifiedTime(first.resolve(id)));
     }
-    assertThatThrownBy(() -> Engine.open(at(copy)).close())
-        .hasMessageContainingAll("is a copy", "coppice_disk_place.txt");
-    Engine.open(at(Files.move(first, directory.resolve("renamed")))).close();
+    assertThat(runAt(copy, "INSERT INTO t VALUES (2)", "OPTIMIZE TABLE t FINAL"))
+        .singleElement()
+        .asString()
+        .contains("coppice_disk_place.txt");
+    runAt(copy, "DROP TABLE t SYNC");
+    try (Engine engine = Engine.open(at(copy))) {
+      assertThat(engine.objectStorage().removeOrphans("s3", Duration.ZERO, false)).isEmpty();
+      assertThatThrownBy(() -> engine.objectStorage().removeOrphans("s3", Duration.ZERO, true))
+          .hasMessageContaining("may be a copy");
+    }
+    assertThat(store.objects.keySet()).isNotEmpty().isEqualTo(inherited);
+    assertThat(runAt(Files.move(first, directory.resolve("renamed")))).isEmpty();
     Files.delete(copy.resolve("disks/s3/coppice_disk_place.txt"));
-    Engine.open(at(copy)).close();
+    try (Engine engine = Engine.open(at(copy))) {
+      engine.objectStorage().removeOrphans("s3", Duration.ZERO, false);
+    }
+    assertThat(store.objects).isEmpty();
   }
 
   @Test

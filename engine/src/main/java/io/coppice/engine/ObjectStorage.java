@@ -13,6 +13,7 @@ import io.coppice.base.object.ObjectFile;
 import io.coppice.base.object.Orphans;
 import io.coppice.base.object.ParallelRequests;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.disks.CopiedMetadata;
 import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.StorageDisk;
 import io.coppice.engine.scan.SharedRead;
@@ -116,6 +117,16 @@ public final class ObjectStorage {
     return SharedRead.ofLocation(location, which, name, objects(disk).store());
   }
 
+  /** The S3 disks whose directories may be copies, each with the file that shows it. */
+  @Internal
+  public Map<String, String> copies() {
+    Map<String, String> files = new TreeMap<>();
+    disks().stream()
+        .filter(disk -> objects(disk).isCopy())
+        .forEach(disk -> files.put(disk, objects(disk).describe(CopiedMetadata.FILE)));
+    return files;
+  }
+
   /** What the keys of a disk begin with. */
   public String keyPrefix(String disk) {
     return objects(disk).keyPrefix();
@@ -215,6 +226,13 @@ public final class ObjectStorage {
 
   private void requireOwnPrefix(StorageDisk disk) {
     ObjectDisk own = objects(disk.name());
+    if (own.isCopy()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "can't remove foreign objects of disk %s: its directory may be a copy. If no server will use the original again, delete %s and restart",
+          disk.name(),
+          own.describe(CopiedMetadata.FILE));
+    }
     for (String name : disks()) {
       ObjectDisk other = objects(name);
       if (!name.equals(disk.base())

@@ -1,5 +1,6 @@
 package io.coppice.base.object;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
@@ -66,6 +67,7 @@ public final class ObjectDisk implements Disk {
   private record Shared(
       Disk root,
       Keys keys,
+      boolean copy,
       Watches watches,
       MetadataFiles metadataFiles,
       Uploads uploads,
@@ -95,10 +97,26 @@ public final class ObjectDisk implements Disk {
    */
   public ObjectDisk(
       Disk metadata, ObjectStore store, String keyPrefix, RandomGenerator keys, String id) {
+    this(metadata, store, keyPrefix, keys, id, false);
+  }
+
+  /**
+   * @param copy whether the directory may be a copy; it then deletes only objects written under
+   *     this id
+   */
+  @Internal
+  public ObjectDisk(
+      Disk metadata,
+      ObjectStore store,
+      String keyPrefix,
+      RandomGenerator keys,
+      String id,
+      boolean copy) {
     this(
         new Shared(
             metadata,
             new Keys(keyPrefix, keys, id),
+            copy,
             new Watches(),
             new MetadataFiles(metadata, keyPrefix),
             new Uploads(store),
@@ -399,8 +417,18 @@ public final class ObjectDisk implements Disk {
     if (owner.isPresent()) {
       owner.get().released(keys);
     } else {
-      shared.deletions().delete(store, keys.stream().filter(key -> !isShared(key)).toList(), await);
+      shared.deletions().delete(store, keys.stream().filter(this::mayDelete).toList(), await);
     }
+  }
+
+  private boolean mayDelete(String key) {
+    return !isShared(key) && (!isCopy() || (keys().hasShape(key) && keys().isOwn(key)));
+  }
+
+  /** Whether another directory may name the objects that this one came with. */
+  @Internal
+  public boolean isCopy() {
+    return shared.copy();
   }
 
   /** A shared table lies below the prefix of its first replica, which may be another disk's. */

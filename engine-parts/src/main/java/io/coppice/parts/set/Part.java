@@ -27,6 +27,9 @@ public final class Part {
   long outdatedNanos;
   boolean waitsForLifetime = true;
 
+  /** Whether a part that covers this one has matched its checksums. */
+  volatile boolean replacementChecked;
+
   private volatile boolean ofDrop;
 
   /** Milliseconds since 1970; negative while nobody has asked about a part that was loaded. */

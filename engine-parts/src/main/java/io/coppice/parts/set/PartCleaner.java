@@ -1,6 +1,7 @@
 package io.coppice.parts.set;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,6 +17,9 @@ import java.util.function.BooleanSupplier;
  * are deleted, so that no crash leaves half a part under a part's name. One thread at a time.
  */
 public final class PartCleaner {
+  /** What one call reads at most of the parts that replace others. */
+  private static final long CHECK_BYTES = 256 << 20;
+
   private final PartSet set;
   private final int mostParts;
 
@@ -49,8 +53,20 @@ public final class PartCleaner {
 
   /** The same while {@code wanted} holds. What is left goes by a later call, or after a restart. */
   public Cleaned run(BooleanSupplier wanted) {
+    return delete(wanted, set.replacements().run(CHECK_BYTES, wanted));
+  }
+
+  /**
+   * The same for a caller that waits. It leaves the parts whose replacements are not checked yet.
+   */
+  @Internal
+  public Cleaned runWithoutReading(BooleanSupplier wanted) {
+    return delete(wanted, new ArrayList<>());
+  }
+
+  private Cleaned delete(BooleanSupplier wanted, List<IOException> failures) {
     List<Part> due = set.takeForDeletion(mostParts);
-    List<IOException> failures = new ArrayList<>();
+
     List<Part> renamed = new ArrayList<>();
     List<Part> left = new ArrayList<>(due);
     int deleted = 0;

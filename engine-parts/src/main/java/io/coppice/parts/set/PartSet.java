@@ -18,12 +18,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
@@ -71,6 +73,9 @@ public final class PartSet {
   /** What the new files of a part are called while they take the place of the old ones. */
   static final String REWRITTEN_PREFIX = "rewritten_";
 
+  /** What {@link #expired} reads at most. It leaves larger parts to the cleaner. */
+  private static final long QUICK_CHECK_BYTES = 4 << 20;
+
   private static final System.Logger LOG = System.getLogger(PartSet.class.getName());
 
   private final Disk disk;
@@ -80,6 +85,7 @@ public final class PartSet {
   private final TimeSource time;
   private final LoadReport loadReport;
   private final ReentrantLock lock = new ReentrantLock();
+  private final ReplacementChecks replacements = new ReplacementChecks(this);
   private volatile Listener listener = Listener.NONE;
   private volatile Duration oldPartsLifetime;
   private volatile boolean withdrawalFailed;
@@ -418,14 +424,15 @@ public final class PartSet {
     kept = which;
   }
 
-  /** Outdated parts that have had their lifetime. */
+  /** Outdated parts that have had their lifetime, and whose replacements are checked. */
   public List<PartName> expired() {
+    replacements.run(QUICK_CHECK_BYTES, () -> true);
     lock.lock();
     try {
       long now = time.monotonicNanos();
       List<PartName> expired = new ArrayList<>();
       for (Part part : parts.values()) {
-        if (part.state() == PartState.OUTDATED && nanosToWait(part, now) == 0) {
+        if (part.state() == PartState.OUTDATED && isDue(part, now)) {
           expired.add(part.name());
         }
       }
@@ -1011,6 +1018,7 @@ public final class PartSet {
     arriving.remove(part);
     part.outdatedNanos = time.monotonicNanos();
     part.waitsForLifetime = waitsForLifetime;
+    part.replacementChecked = false;
     coverMayBeLost |= !waitsForLifetime;
   }
 
@@ -1032,6 +1040,48 @@ public final class PartSet {
         : 0;
   }
 
+  @GuardedBy("lock")
+  private boolean isDue(Part part, long now) {
+    return nanosToWait(part, now) == 0 && uncheckedReplacement(part).isEmpty();
+  }
+
+  @GuardedBy("lock")
+  private Optional<Part> uncheckedReplacement(Part part) {
+    return part.waitsForLifetime && !part.replacementChecked
+        ? covering(part.name())
+            .filter(result -> ReplacementChecks.appliesTo(result.loaded().orElseThrow()))
+        : Optional.empty();
+  }
+
+  /** The outdated parts that wait only for a check, by the active parts that cover them. */
+  Map<Part, List<Part>> uncheckedSources() {
+    Map<Part, List<Part>> sources = new LinkedHashMap<>();
+    lock.lock();
+    try {
+      long now = time.monotonicNanos();
+      for (Part part : parts.values()) {
+        if (part.state() == PartState.OUTDATED && nanosToWait(part, now) == 0) {
+          uncheckedReplacement(part)
+              .ifPresent(
+                  result -> sources.computeIfAbsent(result, any -> new ArrayList<>()).add(part));
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+    return sources;
+  }
+
+  ReplacementChecks replacements() {
+    return replacements;
+  }
+
+  /** The active parts whose sources are kept because they failed their check, with the reasons. */
+  @Internal
+  public SortedMap<PartName, String> damagedReplacements() {
+    return replacements.failures();
+  }
+
   /** Moves parts that may be deleted now to DELETING; the caller deletes them. */
   List<Part> takeForDeletion(int most) {
     List<Part> taken = new ArrayList<>();
@@ -1041,7 +1091,7 @@ public final class PartSet {
       for (Iterator<Part> all = parts.values().iterator(); all.hasNext() && taken.size() < most; ) {
         Part part = all.next();
         boolean free = part.state() == PartState.OUTDATED && part.leases == 0;
-        if (free && nanosToWait(part, now) == 0 && !kept.test(part.name())) {
+        if (free && isDue(part, now) && !kept.test(part.name())) {
           part.move(PartState.DELETING);
           taken.add(part);
         }

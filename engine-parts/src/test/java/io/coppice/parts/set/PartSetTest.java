@@ -327,6 +327,18 @@ class PartSetTest {
   }
 
   @Test
+  void theCheckOfAReplacementGoesOnWhereItStopped() throws IOException {
+    put(disk, "all_1_1_0", 1, allocator);
+    put(disk, "all_1_1_1", 2, allocator);
+    PartSet set = load(disk, SETTINGS.oldPartsLifetime(Duration.ZERO));
+    int calls = 0;
+    for (; calls < 100 && set.takeForDeletion(1).isEmpty(); calls++) {
+      set.replacements().run(1, () -> true);
+    }
+    assertThat(calls).isBetween(2, 99);
+  }
+
+  @Test
   void theCleanerSaysWhenItWantsToRunAgain() throws IOException {
     put(disk, "all_1_1_0", 1, allocator);
     put(disk, "all_1_1_1", 2, allocator);

@@ -310,6 +310,12 @@ final class Findings {
           figures.mostParts() >= delayed ? Fact.error(problem, next) : Fact.warning(problem, next));
     }
     ofProducers(table);
+    table
+        .storage()
+        .state()
+        .partSet()
+        .damagedReplacements()
+        .forEach((part, why) -> ofDamagedPart(table, part.text(), why));
     table.mutations().stream()
         .filter(mutation -> !mutation.toDo().isEmpty() && mutation.failure().isPresent())
         .findFirst()
@@ -321,6 +327,27 @@ final class Findings {
                         "Mutation %s of table %s fails: %s."
                             .formatted(mutation.id(), name, mutation.failure().get().reason()),
                         "Remove the cause, or end it with KILL MUTATION.")));
+  }
+
+  private void ofDamagedPart(Table table, String part, String why) {
+    add(
+        FindingKind.DISKS,
+        Fact.error(
+            "Part %s of table %s failed its check, so the parts that it replaces are kept: %s."
+                .formatted(part, table.name().text(), why),
+            table.replica().isPresent()
+                ? "Check the disk. CHECK TABLE makes the replica replace a damaged part."
+                : "Check the disk. To go back to those parts, detach the table, move this part's directory away, and attach the table."));
+  }
+
+  void ofCopiedDisk(String disk, String file) {
+    add(
+        FindingKind.DISKS,
+        Fact.warning(
+            "The directory of disk %s was copied or moved, so the objects that it came with are never deleted."
+                .formatted(disk),
+            "A server on the original can still delete them. If none will run again, delete %s and restart. SYSTEM DROP ORPHANED OBJECTS then frees the space."
+                .formatted(file)));
   }
 
   private void ofProducers(Table table) {

@@ -102,6 +102,7 @@ public final class ServerStatus {
     engine.ddl().databases().setAsideTables().forEach(findings::ofSetAside);
     engine.disks().stream().skip(1).forEach(findings::ofOtherDisk);
     engine.objectStorage().failures().forEach(findings::ofStore);
+    engine.objectStorage().copies().forEach(findings::ofCopiedDisk);
     TableFigures.forEach(
         engine.tables(),
         table -> findings.ofLostObjects(table, engine.objectStorage().lostObjects(table)));

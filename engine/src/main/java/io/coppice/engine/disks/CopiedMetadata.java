@@ -3,33 +3,30 @@ package io.coppice.engine.disks;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.runtime.Cleanup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
- * Refuses a copy of an S3 disk's metadata directory. Two servers on copies would delete each
- * other's objects. Stateless.
+ * Recognizes a copy of an S3 disk's metadata directory, whose objects the original may still need.
+ * A move to another volume looks the same. Stateless.
  *
  * <p>The file {@code coppice_disk_place.txt} has the line {@code format version: 1}, and one with
  * the inode numbers of the directory and of the disk's id. A rename keeps those, and a copy does
  * not. A third line has the time of the id's last status change, which no copy keeps either. It
  * identifies the directory where each mount gives new numbers.
  */
-final class CopiedMetadata {
-  private static final String FILE = "coppice_disk_place.txt";
+public final class CopiedMetadata {
+  public static final String FILE = "coppice_disk_place.txt";
   private static final String HEAD = "format version: 1\n";
 
   private CopiedMetadata() {}
 
-  /**
-   * @throws EngineException INVALID_CONFIG_PARAMETER
-   */
-  static void refuse(String disk, Path directory, String idFile) throws IOException {
+  /** A text that tells a copy from all others; empty for the original. */
+  static Optional<String> placeOfCopy(Path directory, String idFile) throws IOException {
     Disk files = new LocalDisk(directory);
     Path id = directory.resolve(idFile);
     String inodes = HEAD + attribute(directory, "ino") + " " + attribute(id, "ino") + "\n";
@@ -38,19 +35,15 @@ final class CopiedMetadata {
     String stored =
         files.exists(FILE) ? new String(files.readAll(FILE, 1024), StandardCharsets.UTF_8) : inodes;
     if (stored.isBlank() || stored.equals(place)) {
-      return;
+      return Optional.empty();
     }
     if (!stored.startsWith(inodes) && !stored.endsWith("\n" + changed)) {
-      throw EngineException.of(
-          ErrorCode.INVALID_CONFIG_PARAMETER,
-          "disk %s: %s is a copy, and would delete objects that the original needs. If no server will use the original again, as after a move to another volume, delete %s",
-          disk,
-          directory,
-          files.describe(FILE));
+      return Optional.of(place);
     }
     Cleanup.run(
         "write " + FILE,
         () -> AtomicFile.write(files, FILE, place.getBytes(StandardCharsets.UTF_8)));
+    return Optional.empty();
   }
 
   /** On Windows the time of creation stands for it. */

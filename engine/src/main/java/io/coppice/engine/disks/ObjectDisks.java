@@ -61,11 +61,17 @@ final class ObjectDisks implements Closeable {
                     data instanceof LocalDisk home
                         ? Optional.of(home.root().resolve("disks").resolve(config.name()))
                         : Optional.empty());
-    if (local.isPresent() && !readOnly && !id.isEmpty()) {
-      CopiedMetadata.refuse(config.name(), local.get(), ID_FILE);
-    }
+    Optional<String> copy =
+        local.isPresent() && !readOnly && !id.isEmpty()
+            ? CopiedMetadata.placeOfCopy(local.get(), ID_FILE)
+            : Optional.empty();
     return new ObjectDisk(
-        metadata, store, provider.keyPrefix(config.endpoint()), new SecureRandom(), id);
+        metadata,
+        store,
+        provider.keyPrefix(config.endpoint()),
+        new SecureRandom(),
+        id + copy.orElse(""),
+        copy.isPresent());
   }
 
   /**

@@ -11,6 +11,8 @@ import io.coppice.parts.set.PartSet;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /** Removes the outdated, empty and applied patch parts of a MergeTree table. Thread-safe. */
 public final class TableCleaner {
@@ -32,7 +34,7 @@ public final class TableCleaner {
   public void cleanNow() throws IOException {
     PartCleaner.Cleaned cleaned;
     do {
-      cleaned = cleanOnce();
+      cleaned = cleanOnce(cleaner::runWithoutReading);
       if (!cleaned.failures().isEmpty()) {
         throw cleaned.failures().get(0);
       }
@@ -41,7 +43,7 @@ public final class TableCleaner {
 
   /** Deletes the outdated parts that are old enough and that no scan reads. */
   public void cleanOutdated() {
-    while (cleanOnce().deleted() == MAX_CLEANED) {
+    while (cleanOnce(cleaner::run).deleted() == MAX_CLEANED) {
       // More may be due.
     }
   }
@@ -50,7 +52,7 @@ public final class TableCleaner {
   public void deleteWithdrawn() {
     if (parts.withdrawalFailed()) {
       synchronized (cleaner) {
-        new PartCleaner(parts, Integer.MAX_VALUE).run();
+        new PartCleaner(parts, Integer.MAX_VALUE).runWithoutReading(() -> true);
       }
     }
   }
@@ -109,9 +111,9 @@ public final class TableCleaner {
     }
   }
 
-  private PartCleaner.Cleaned cleanOnce() {
+  private PartCleaner.Cleaned cleanOnce(Function<BooleanSupplier, PartCleaner.Cleaned> step) {
     synchronized (cleaner) {
-      PartCleaner.Cleaned cleaned = cleaner.run(table::isOpen);
+      PartCleaner.Cleaned cleaned = step.apply(table::isOpen);
       table.dropLists().removeIf(this::deleteIfSpent);
       return cleaned;
     }
