@@ -37,6 +37,8 @@ public abstract class FeedingInsert implements StorageInsert {
   private final Set<String> varying = new TreeSet<>();
   private List<String> sourceKeys = List.of();
   private boolean ofSomeRows;
+  private boolean unordered;
+  private boolean guardsOrder;
   private Optional<String> identity = Optional.empty();
 
   /** What becomes of a block that is inserted again. */
@@ -82,6 +84,26 @@ public abstract class FeedingInsert implements StorageInsert {
 
   public final Optional<String> identity() {
     return identity;
+  }
+
+  @Override
+  public void inAnyOrder() {
+    unordered = true;
+    guardsOrder = true;
+  }
+
+  /** As {@link #inAnyOrder}, but never refused: a client cannot order the results of a view. */
+  public final void ofUnorderedView() {
+    unordered = true;
+  }
+
+  final boolean isUnordered() {
+    return unordered;
+  }
+
+  /** Whether the insert is refused where rows in another order would count wrongly. */
+  public final boolean guardsOrder() {
+    return guardsOrder;
   }
 
   /** Adds columns to which a retry may give other values. Before the first batch. */

@@ -37,6 +37,13 @@ public interface StorageInsert extends AutoCloseable {
     return this;
   }
 
+  /**
+   * Says that a retry with the token may bring the rows in another order. The insert is refused
+   * where that can lose or double rows. Call it before the first batch.
+   */
+  @Internal
+  default void inAnyOrder() {}
+
   /** Commits all rows. */
   InsertResult finish() throws IOException;
 

@@ -10,11 +10,13 @@ import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.EvenBatches;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
@@ -384,7 +386,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
         List<String> own =
             token.isPresent()
                 ? keys
-                : List.of(part.sorted().orElse(part.block().whole()).values().numberHex());
+                : List.of(part.ofRows().orElse(part.block().whole()).values().numberHex());
         List<String> holders = committed.holdersById().get(i);
         return IntStream.range(0, own.size())
             .mapToObj(k -> own.get(k) + "@" + origins.apply(holders.get(k)))
@@ -461,9 +463,18 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       settleToken(builder.identities());
     }
     List<PartIds> ids = deduplicated ? ids(builder.identities()) : List.of();
+    boolean guarded =
+        guardsOrder() && builder.identities().stream().anyMatch(part -> part.block().number() > 0);
+    if (guarded) {
+      requireNoAttemptByBlocks();
+    }
     // A single part is stored or dropped whole, so it needs no question beforehand.
-    if (ids.size() > 1) {
-      requireNoConflict(ids, false);
+    EarlierAttempts earlier =
+        ids.size() > 1 && mayConflict() ? requireNoConflict(ids, false) : EarlierAttempts.UNKNOWN;
+    boolean joined =
+        earlier.isCertain() && !earlier.hasRows() && !commit.plain() && !wholeBlocks.isEmpty();
+    if (joined) {
+      ids = joinWholeBlocks(ids);
     }
     committed =
         commit.run(
@@ -476,14 +487,62 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                 position,
                 ids));
     InsertResult result = committed.counted(written, statistics);
-    if (result.duplicateRows() > 0) {
+    if (result.duplicateRows() > 0 && mayConflict()) {
+      if (guarded) {
+        throw new EngineException(
+            ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+            "an insert with the same token has run meanwhile, and the query has no fixed order; check the rows of the table and its views");
+      }
       requireNoConflict(ids, result.rows() > 0);
+      if (joined
+          && ids.stream()
+              .anyMatch(
+                  part -> part.note().isPresent() && !commit.earlier(List.of(part)).hasRows())) {
+        throw PartIds.overtaken();
+      }
     }
     return result;
   }
 
-  private void requireNoConflict(List<PartIds> ids, boolean stored) {
-    if (views().isPresent() && token.isEmpty() && commit.earlier(ids).conflicts()) {
+  /** Views and former ids know rows by their block, which may have had other rows before. */
+  private void requireNoAttemptByBlocks() {
+    List<PartIdentity> parts = builder.identities();
+    // The first block of an earlier attempt was committed first.
+    List<PartIds> sought = new ArrayList<>(ids(parts));
+    parts.forEach(part -> sought.add(PartIds.ofToken(part.partition(), token.orElseThrow(), 0)));
+    EarlierAttempts earlier = commit.earlier(sought);
+    if (earlier.hasRows() && (views().isPresent() || earlier.byFormerIds())) {
+      throw BlockIdentity.unordered();
+    }
+  }
+
+  /**
+   * Makes the blocks that views need whole commit together, so that a race stores none of their
+   * rows.
+   */
+  private List<PartIds> joinWholeBlocks(List<PartIds> ids) {
+    List<PartIdentity> parts = builder.identities();
+    return IntStream.range(0, ids.size())
+        .mapToObj(
+            i ->
+                ids.get(i).note().filter(BlockNote::whole).isPresent()
+                    ? ids.get(i).inGroup(parts.get(i).block().number())
+                    : ids.get(i))
+        .toList();
+  }
+
+  /** Whether views get rows that have the token of a client or a spool. */
+  private boolean isFedByToken() {
+    return token.isPresent() && mayConflict();
+  }
+
+  private boolean mayConflict() {
+    return views().isPresent() && sourceKeys().isEmpty() && sourceHolders.isEmpty();
+  }
+
+  private EarlierAttempts requireNoConflict(List<PartIds> ids, boolean stored) {
+    EarlierAttempts earlier = commit.earlier(ids);
+    if (earlier.conflicts()) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
           "the table has some of the rows from a different insert, and a materialized view that needs whole blocks would count them again; %s",
@@ -491,6 +550,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
               ? "the table has stored the other rows, but its views lack them"
               : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set insert_deduplicate = 0 to store all rows again");
     }
+    return earlier;
   }
 
   private List<PartIds> ids(List<PartIdentity> parts) {
@@ -499,6 +559,17 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     Optional<InsertIds> aliasIds = alias.map(any -> commit.ids());
     Map<Long, Integer> partsOfBlocks = new HashMap<>();
     parts.forEach(part -> partsOfBlocks.merge(part.block().number(), 1, Integer::sum));
+    // Rows that fill one block in this order may need two in another.
+    boolean large = partsOfBlocks.size() > 1 || builder.rowCount() > EvenBatches.USUAL_ROWS;
+    Map<Long, Long> partitionHashes = new HashMap<>();
+    if (isFedByToken()) {
+      parts.forEach(
+          part ->
+              partitionHashes.merge(
+                  part.block().number(),
+                  SipHash.hash128(part.partition().getBytes(StandardCharsets.UTF_8)).low(),
+                  Long::sum));
+    }
     for (PartIdentity part : parts) {
       Optional<String> former = token.map(text -> text + origin(part.partition()));
       // The former token depends on the partition, which a retry may change.
@@ -514,12 +585,21 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                   isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
                   former.orElseThrow(),
                   keys);
+      if (token.isPresent() && keys.size() <= 1 && (large || guardsOrder())) {
+        String key = keys.isEmpty() ? former.orElseThrow() : keys.get(0);
+        own =
+            large && isUnordered() && views().isEmpty()
+                ? ids.acrossBlocks(part, own, key)
+                : own.orKnownAs(InsertIds.acrossBlocks(part, key, 0));
+      }
       if (aliasIds.isPresent()) {
         own = own.orKnownAs(aliasIds.get().next(part, alias));
       }
       long block = part.block().number();
       boolean whole = wholeBlocks.contains(block);
-      if (part.sorted().isPresent() && (whole || partsOfBlocks.get(block) > 1)) {
+      if (isFedByToken() && part.block().partitions() == BlockIdentity.Partitions.FIXED) {
+        own = own.withNote(new BlockNote(partitionHashes.get(block), whole));
+      } else if (part.ofRows().isPresent() && (whole || partsOfBlocks.get(block) > 1)) {
         own = own.withNote(new BlockNote(part.block().whole().values().low() + block, whole));
       }
       all.add(

@@ -22,6 +22,7 @@ import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.sent.ColumnHashes;
 import io.coppice.parts.sent.InsertIdentity;
 import io.coppice.parts.sent.SentBatch;
@@ -97,6 +98,7 @@ public final class DistributedInsert implements AutoCloseable {
   private final Set<String> varying = new TreeSet<>();
 
   private boolean keepsDefaults;
+  private boolean guardsOrder;
   private List<ColumnDefinition> ownDefaults = List.of();
   private long blockNumber;
   private long blockRows;
@@ -219,6 +221,11 @@ public final class DistributedInsert implements AutoCloseable {
     ownDefaults = columns;
   }
 
+  /** Refuses a second block, because a retry may bring the rows in another order. */
+  public void guardOrder() {
+    guardsOrder = options.deduplicates();
+  }
+
   /** Sends the defaults that the batches have, even if the sharding key needs others. */
   public void keepDefaults() {
     keepsDefaults = true;
@@ -272,6 +279,9 @@ public final class DistributedInsert implements AutoCloseable {
     if (blockRows == 0) {
       return;
     }
+    if (guardsOrder && blockNumber > 0) {
+      throw BlockIdentity.unordered();
+    }
     String placement =
         repeatable.isPresent() ? repeatable.get().split(blockNumber, keepsDefaults, blocks) : "";
     varying.retainAll(sent.stream().map(ColumnDefinition::name).toList());
@@ -303,6 +313,7 @@ public final class DistributedInsert implements AutoCloseable {
                 blockHash,
                 identityHash,
                 placement,
+                byShard.size() > 1,
                 varying));
       }
     } finally {

@@ -1,6 +1,7 @@
 package io.coppice.distributed.insert;
 
 import io.coppice.base.hash.Hash128;
+import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection.Column;
 import io.coppice.distributed.send.RemoteSettings;
@@ -10,6 +11,7 @@ import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.text.Identifiers;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.protocol.Revision;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +31,8 @@ import java.util.stream.Collectors;
  *   <li>An insert that is not deduplicated gets a random id, so that only a resent file is dropped.
  * </ul>
  *
- * <p>That id is the one that earlier releases give. Where it counts defaults or lacks types, the
- * header also has the block's identity, which a shard prefers.
+ * <p>That id is the one that earlier releases give. Where it counts defaults, or lacks types or the
+ * shard's share of the keys, the header also has the block's identity, which a shard prefers.
  *
  * <p>ClickHouse reads only {@code insert_deduplication_token}, and cannot batch files that have
  * one. It is set only where a hash of the file's rows would drop rows of the same insert.
@@ -80,6 +82,7 @@ final class FileHeaders {
    * @param blockHash of the rows for all shards
    * @param identity the same without any default
    * @param placement is added to a token
+   * @param divided whether other shards get rows of the block too
    * @param varying the columns that may have other values in a retry
    */
   SpoolHeader of(
@@ -89,6 +92,7 @@ final class FileHeaders {
       Hash128 blockHash,
       Hash128 identity,
       String placement,
+      boolean divided,
       Set<String> varying) {
     if (bare(blockNumber)) {
       return SpoolHeader.bare(query);
@@ -108,7 +112,10 @@ final class FileHeaders {
       String token =
           options.identity().filter(any -> !placement.isEmpty()).orElse(options.token().get());
       all.put(RemoteSettings.TOKEN, token + suffix);
-      putIdentity(all, token + suffix, options.identity().orElse(token) + suffix);
+      putIdentity(
+          all,
+          token + suffix,
+          options.identity().orElse(token) + suffix + (divided ? share(shard) : ""));
     } else {
       String id = blockHash.numberHex() + place;
       all.put(BlockIds.SETTING, new BlockIds(List.of(id)).text());
@@ -129,6 +136,21 @@ final class FileHeaders {
         Optional.of(
             new SpoolHeader.Origin(
                 shard, target.cluster().name(), target.name().text(), target.remote().text())));
+  }
+
+  /**
+   * Tells which keys a shard gets. With other keys, a retry brings it rows that it has never seen.
+   */
+  private String share(int shard) {
+    int[] weights = target.cluster().shards().stream().mapToInt(Cluster.Shard::weight).toArray();
+    return ":slots-"
+        + Arrays.stream(weights, 0, shard - 1).asLongStream().sum()
+        + "+"
+        + weights[shard - 1]
+        + "/"
+        + Arrays.stream(weights).asLongStream().sum()
+        + ":"
+        + target.shardingKey().orElseThrow().text().hashCode();
   }
 
   private static void putIdentity(Map<String, String> settings, String id, String identity) {

@@ -1,5 +1,7 @@
 package io.coppice.parts.sent;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128;
 import io.coppice.parts.table.TableDefinition;
 import java.util.List;
@@ -56,5 +58,12 @@ public record BlockIdentity(
   /** Takes the place of the former hash if {@link #hasNoFormer}. */
   public static Hash128 asFormer(InsertIdentity whole) {
     return InsertIdentity.salted(whole.hash(), "former");
+  }
+
+  /** The error for several blocks that have a token and no fixed order. */
+  public static EngineException unordered() {
+    return new EngineException(
+        ErrorCode.BAD_ARGUMENTS,
+        "the query gives several blocks of rows in no fixed order, so a retry with its token could lose or double rows; this attempt has stored nothing. Use ORDER BY ALL from the first attempt on, or set deduplicate_insert_select = 'enable_even_for_bad_queries'");
   }
 }

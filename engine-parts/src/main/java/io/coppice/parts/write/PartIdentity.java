@@ -10,6 +10,8 @@ import java.util.Optional;
  *
  * @param sorted their own identity, in the order of the sorting key; empty if only the block counts
  * @param former the hash that release c3a5bef4 has in its place
+ * @param loose the same as {@code sorted}, for rows with a default such as {@code now()}. It only
+ *     finds an attempt from before the table had that default
  */
 @Internal
 public record PartIdentity(
@@ -17,4 +19,10 @@ public record PartIdentity(
     int rows,
     BlockIdentity block,
     Optional<InsertIdentity> sorted,
-    Optional<PartitionHash> former) {}
+    Optional<PartitionHash> former,
+    Optional<InsertIdentity> loose) {
+  /** The identity of the sorted rows, whether or not it is written. */
+  public Optional<InsertIdentity> ofRows() {
+    return sorted.or(() -> loose);
+  }
+}

@@ -25,6 +25,7 @@ final class PartitionHasher {
   private final BlockIdentity block;
   private final boolean byRows;
   private final boolean hasFormer;
+  private final boolean hasLoose;
 
   /**
    * @param named the columns that the insert names
@@ -47,6 +48,14 @@ final class PartitionHasher {
             && isSteady(sent::hasAny)
             && (!block.moves()
                 || (isSteady(sent::hasAll) && block.varying().stream().noneMatch(sent::hasAny)));
+    this.hasLoose =
+        byRows
+            && !block.moves()
+            && stored.stream()
+                .anyMatch(
+                    column ->
+                        column.expression().isPresent()
+                            && !Variation.of(table, sent::hasAll, column).isSteady(column.type()));
     this.hasFormer =
         byRows
             && isSteady(this.named::contains)
@@ -102,7 +111,7 @@ final class PartitionHasher {
 
   /** Whether {@link #hash} may read the rows. */
   boolean needsRows() {
-    return byRows || hasFormer;
+    return byRows || hasFormer || hasLoose;
   }
 
   /**
@@ -118,20 +127,23 @@ final class PartitionHasher {
       BufferAllocator allocator)
       throws IOException {
     if (!needsRows()) {
-      return new PartIdentity(partition, rows, block, Optional.empty(), Optional.empty());
+      return new PartIdentity(
+          partition, rows, block, Optional.empty(), Optional.empty(), Optional.empty());
     }
     SentValues own = order.map(sent::select).orElse(sent);
     ColumnHashes hashes = new ColumnHashes(stored, sorted, own, allocator);
     List<String> names =
         stored.stream().map(ColumnDefinition::name).filter(named::contains).toList();
+    boolean steady = byRows && isSteady(own::hasAll);
     return new PartIdentity(
         partition,
         rows,
         block,
-        byRows && isSteady(own::hasAll) ? Optional.of(hashes.identity(names)) : Optional.empty(),
+        steady ? Optional.of(hashes.identity(names)) : Optional.empty(),
         hasFormer && !BlockIdentity.hasNoFormer(table, own::hasAll, names)
             ? Optional.of(former(hashes))
-            : Optional.empty());
+            : Optional.empty(),
+        hasLoose && !steady ? Optional.of(hashes.identity(names)) : Optional.empty());
   }
 
   /** The hash of the named columns, and of those that are computed from an EPHEMERAL column. */

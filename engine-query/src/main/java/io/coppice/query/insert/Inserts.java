@@ -10,6 +10,8 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ProducerSequence;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
+import io.coppice.engine.ViewQueries;
+import io.coppice.engine.insert.EvenBatches;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.InsertKeys;
@@ -306,14 +308,21 @@ public final class Inserts {
       }
       rows = InsertedRows.of(context, planner, rows, named, table.definition(context.settings()));
       rows.markAsOutput();
-      try (StorageInsert into =
-          begin(
-              table,
-              columns,
-              ReplicationSettings.deduplicated(query, token().isPresent(), context.settings()))) {
-        while (rows.next()) {
-          add(rows, named, into);
+      boolean deduplicated =
+          ReplicationSettings.deduplicated(query, token().isPresent(), context.settings());
+      try (StorageInsert into = begin(table, columns, deduplicated);
+          EvenBatches even = new EvenBatches(context.blockRows(), context.allocator(), into::add)) {
+        if (deduplicated
+            && !ResultOrder.isFixed(query)
+            && !InsertKeys.DEDUPLICATE_INSERT_SELECT
+                .in(context.settings())
+                .equals("enable_even_for_bad_queries")) {
+          into.inAnyOrder();
         }
+        while (rows.next()) {
+          add(rows, named, deduplicated ? even::add : into::add);
+        }
+        even.flush();
         source.close();
         return into.finish();
       }
@@ -323,7 +332,8 @@ public final class Inserts {
   }
 
   /** Adds a batch whose columns have the table's types, but names of their own, as blocks. */
-  private void add(Rows rows, List<OutputColumn> named, StorageInsert into) throws IOException {
+  private void add(Rows rows, List<OutputColumn> named, ViewQueries.Receiver into)
+      throws IOException {
     VectorSchemaRoot batch = rows.batch();
     for (int from = 0; from < batch.getRowCount(); from += context.blockRows()) {
       add(
@@ -342,7 +352,7 @@ public final class Inserts {
       int from,
       int count,
       List<OutputColumn> named,
-      StorageInsert into)
+      ViewQueries.Receiver into)
       throws IOException {
     List<FieldVector> vectors = Batches.vectors(named, context.allocator());
     try {

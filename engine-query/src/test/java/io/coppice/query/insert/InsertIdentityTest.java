@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.cluster.Clusters;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
@@ -30,6 +32,7 @@ import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +41,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -62,6 +66,8 @@ class InsertIdentityTest {
   private static final List<String> SHARDS = List.of("s1", "s2");
   private static final String ASYNC =
       ", async_insert = 1, async_insert_deduplicate = 1, async_insert_busy_timeout_max_ms = 1";
+  private static final String SMALL_BLOCKS =
+      ", insert_deduplication_token = 'a', max_block_size = 20, min_insert_block_size_rows = 25";
   private static final String BLOCKS = "the native protocol";
   private static final String JAVA = "the Java API";
   private static final String QUERY = "INSERT SELECT";
@@ -85,6 +91,7 @@ class InsertIdentityTest {
   private Route route;
   private boolean views;
   private int rowCount;
+  private final SimEnsemble ensemble = new SimKeeper(TimeSource.system()).connect();
 
   enum Route {
     PLAIN("s1.t", ""),
@@ -152,8 +159,7 @@ class InsertIdentityTest {
                                         Cluster.Replica.thisEngine().withDefaultDatabase(name)))
                             .toList()))
                 .withReplication(
-                    ReplicationConfig.of(new SimKeeper(TimeSource.system()).connect())
-                        .withTransport(new InProcessTransport())));
+                    ReplicationConfig.of(ensemble).withTransport(new InProcessTransport())));
     session = new Session(engine);
   }
 
@@ -559,11 +565,7 @@ class InsertIdentityTest {
   void aRetryWithConstantDefaultsIsKnownAfterAddColumn(Route chosen) throws IOException {
     views = chosen != Route.SPOOLED;
     create(chosen, "k UInt32, a UInt32 DEFAULT 7", "k % 3", "k");
-    // A varying default makes a replica know whole blocks in place of the rows of partitions.
-    boolean byRows =
-        List.of(Route.REPLICATED, Route.ASYNCHRONOUS, Route.VIEW_TO_SHARDS).contains(chosen);
-    for (String column :
-        List.of("b UInt8 FIRST", "d UInt64 DEFAULT " + (byRows ? "5" : "rand64()"), "c UInt8")) {
+    for (String column : List.of("b UInt8 FIRST", "d UInt64 DEFAULT rand64()", "c UInt8")) {
       insertTwice("", "FORMAT JSONEachRow {\"k\":1,\"a\":1}");
       insertTwice("", "FORMAT JSONEachRow {\"k\":2} {\"k\":3}");
       insertTwice("", "FORMAT JSONEachRow {\"k\":4} {\"k\":6,\"a\":1}");
@@ -633,5 +635,164 @@ class InsertIdentityTest {
           "INSERT INTO " + table + " FORMAT JSONEachRow {\"k\":2}");
     }
     expect(4, "two tenants");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"REPLICATED", "ASYNCHRONOUS"})
+  void aVaryingDefaultKeepsOverlappingInsertsApartAfterAnAlter(Route chosen) throws IOException {
+    create(chosen, "k UInt8", "k", "k");
+    run("ALTER TABLE s1.t ADD COLUMN r UInt64 DEFAULT rand64()");
+    insertTwice("(k)", "VALUES (2)");
+    insertTwice("(k)", "VALUES (2), (3)");
+    expect(3, "overlapping");
+    run("ALTER TABLE s1.t DROP COLUMN r");
+    insertTwice("(k)", "VALUES (2), (3)");
+    assertThat(value("SELECT count() FROM s1.t")).isEqualTo("3");
+  }
+
+  /** The numbers below 100, of which each batch of the source has one in so many. */
+  private static String sparse(int step) {
+    return " SELECT intDiv(number, %d) AS k FROM numbers(%<d00) WHERE number %% %<d = 0"
+        .formatted(step);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Route.class)
+  void theBatchesOfAQueryDoNotMoveTheEndsOfBlocks(Route chosen) throws IOException {
+    views = true;
+    create(chosen, "k UInt8", "tuple()", "k");
+    // The first block alone stands for an attempt that has failed after it.
+    insertTwice("", SMALL_BLOCKS + sparse(1) + " LIMIT 40");
+    insertTwice("", SMALL_BLOCKS + sparse(7));
+    expect(100, "other batches");
+  }
+
+  @Test
+  void wideRowsEndTheirBlocksAlikeInAnyBatches() throws IOException {
+    create(Route.PLAIN, "k UInt8, d Array(Tuple(String, UInt8))", "tuple()", "k");
+    for (int step : List.of(1, 7)) {
+      run(
+          "INSERT INTO s1.t SETTINGS insert_deduplication_token = 'a', max_block_size = 100, min_insert_block_size_bytes = 1 SELECT k, [(repeat(toString(k % 10), 400000), k)] FROM ("
+              + sparse(step)
+              + ")");
+    }
+    expect(100, "wide");
+    assertThat(value("SELECT max(max_block_number) FROM system.parts WHERE database = 's1'"))
+        .isEqualTo("2");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void aTokenStandsForSeveralBlocksInAnyOrder(Route chosen) throws IOException {
+    create(chosen, "k UInt8", "intDiv(k, 50)", "k");
+    insertTwice("", SMALL_BLOCKS + sparse(1) + " ORDER BY k");
+    insertTwice("", SMALL_BLOCKS + sparse(1) + " ORDER BY k DESC");
+    expect(100, "reversed");
+    run("ALTER TABLE s1.t DROP PARTITION 1");
+    insertTwice("", SMALL_BLOCKS + sparse(1) + " ORDER BY k % 7");
+    insertTwice("", SMALL_BLOCKS + sparse(1) + " ORDER BY ALL");
+    expect(100, "refilled");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED", "THROUGH_NULL", "SPOOLED"})
+  void blocksInNoFixedOrderAreRefusedBeforeViewsAndShards(Route chosen) throws IOException {
+    views = true;
+    create(chosen, "k UInt8", "intDiv(k, 50)", "k");
+    String rows = SMALL_BLOCKS + sparse(1) + " ORDER BY k";
+    assertThatThrownBy(() -> insertTwice("", rows)).hasMessageContaining("ORDER BY ALL");
+    assertThatThrownBy(() -> insertTwice("", rows + " DESC")).hasMessageContaining("ORDER BY ALL");
+    expect(route.table.equals("s1.t") ? 100 : 0, "refused");
+    insertTwice("", ", deduplicate_insert_select = 'enable_even_for_bad_queries'" + rows);
+    expect(100, "forced");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void theResultsOfAViewMayComeInOtherBatchesAndOrder(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "intDiv(k, 35000)", "k");
+    String query = " SELECT arrayJoin(range(n)) AS k FROM default.front ORDER BY k";
+    String insert = "INSERT INTO front SETTINGS min_insert_block_size_rows = 1 VALUES (70000)";
+    run(
+        table("front", "n UInt32", "tuple()").replace("ORDER BY k", "ORDER BY n"),
+        "CREATE MATERIALIZED VIEW v TO s1.t AS" + query,
+        insert,
+        "ALTER TABLE v MODIFY QUERY" + query + " DESC SETTINGS max_block_size = 9000",
+        insert);
+    expect(70000, "reversed");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FOREGROUND", "PLAIN_SPOOLED"})
+  void aTokenLosesNoRowAfterTheWeightsHaveChanged(Route chosen) throws IOException {
+    create(chosen, "k UInt8", "tuple()", "k");
+    insertTwice("", SMALL_BLOCKS + sparse(1));
+    run("TRUNCATE TABLE s2.t");
+    Cluster cluster = engine.distribution().clusters().require("c");
+    engine
+        .distribution()
+        .replaceClusters(
+            Clusters.of(Cluster.of("c", cluster.shard(1).withWeight(2), cluster.shard(2))));
+    insertTwice("", SMALL_BLOCKS + sparse(1));
+    assertThat(value("SELECT uniqExact(k) FROM every")).isEqualTo("100");
+  }
+
+  @Test
+  void aNullTableOnAShardPassesIdentitiesOn() throws IOException {
+    create(Route.REPLICATED, "k UInt8, v Int64", "tuple()", "k");
+    run(
+        "CREATE TABLE s1.n AS s1.t ENGINE = Null",
+        "CREATE MATERIALIZED VIEW s1.v TO s1.t AS SELECT k, v FROM s1.n",
+        "CREATE TABLE nulls AS s1.t ENGINE = Distributed(c, s1, n, k)",
+        "CREATE TABLE front (k UInt8, v Int16) ENGINE = Null",
+        "CREATE MATERIALIZED VIEW two TO nulls AS SELECT k, toInt64(v) AS v FROM front",
+        "INSERT INTO front VALUES (1, -1)",
+        "ALTER TABLE front MODIFY COLUMN v UInt16",
+        "INSERT INTO front VALUES (1, 65535)",
+        "INSERT INTO front VALUES (1, 65535)");
+    expect(2, "a new type");
+    String json = "INSERT INTO nulls FORMAT JSONEachRow {\"k\":2}";
+    run(
+        json,
+        "ALTER TABLE s1.n ADD COLUMN more UInt8",
+        "ALTER TABLE nulls ADD COLUMN more UInt8",
+        json);
+    expect(3, "a new column");
+  }
+
+  @Test
+  void aTokenWithOtherPartitionsIsRefusedBeforeAViewOfWholeBlocks() throws IOException {
+    create(Route.REPLICATED, "k UInt8", "k", "k");
+    run("CREATE MATERIALIZED VIEW u ENGINE = MergeTree ORDER BY k AS SELECT k FROM s1.t LIMIT 9");
+    String token = ", insert_deduplication_token = ";
+    insertTwice("", token + "'a' VALUES (1), (2)");
+    insertTwice("", token + "'a' VALUES (2), (1)");
+    insertTwice("", token + "'b' VALUES (4)");
+    for (String rows : List.of("'a' VALUES (1)", "'a' VALUES (1), (3)", "'b' VALUES (4), (5)")) {
+      assertThatThrownBy(() -> insertTwice("", token + rows)).hasMessageContaining("whole blocks");
+    }
+    expect(3, "refused");
+    assertThat(value("SELECT count() FROM u")).isEqualTo("3");
+  }
+
+  @Test
+  void aWholeBlockThatLosesARaceStoresNothing() throws IOException {
+    create(Route.REPLICATED, "k UInt8", "k", "k");
+    run("CREATE MATERIALIZED VIEW u ENGINE = MergeTree ORDER BY k AS SELECT k FROM s1.t LIMIT 9");
+    Runnable other =
+        () -> {
+          try {
+            new Session(engine).execute("INSERT INTO s1.t VALUES (2)").close();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+    ensemble.beforeNext(
+        SimEnsemble.touching("deduplication_hashes/"),
+        () -> CompletableFuture.runAsync(other).join());
+    assertThatThrownBy(() -> run("INSERT INTO s1.t VALUES (1), (2)"))
+        .hasMessageContaining("nothing was stored");
+    expect(1, "overtaken");
+    assertThat(value("SELECT k FROM u")).isEqualTo("2");
   }
 }

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * for {@code block}. Other programs read that as a mutation, so their DROP PARTITION removes the
  * id.
  *
- * @param block a hash of the block
+ * @param block a hash of the block, or of its partitions if it has a token
  * @param whole whether a view has got the block whole, and cannot tell its partitions apart
  */
 public record BlockNote(long block, boolean whole) {

@@ -56,6 +56,7 @@ public final class BlockwiseInsert implements StorageInsert {
   private final InsertOptions options;
   private final BlockIds ids;
   private final Optional<BlockIds> identities;
+  private final boolean allSendIdentities;
   private final boolean prefersIdentities;
   private final TimeSource time;
   private final BufferAllocator allocator;
@@ -80,9 +81,15 @@ public final class BlockwiseInsert implements StorageInsert {
     this.options = options;
     this.ids = ids;
     this.identities = options.identities();
+    this.allSendIdentities =
+        route
+            .context()
+            .resources()
+            .spoolSenders()
+            .allSendIdentities(identities.isPresent(), time.monotonicNanos());
     this.prefersIdentities =
         table instanceof AbstractMergeTreeStorage parts
-            && parts.inserts().allSendIdentities(identities.isPresent())
+            && allSendIdentities
             && ReplicatedStorage.from(parts)
                 .map(one -> one.protocol().tenures().replica().shard().allKnowIdentities())
                 .orElse(true);
@@ -196,6 +203,8 @@ public final class BlockwiseInsert implements StorageInsert {
         if (insert instanceof TableInsert parts
             && insert.repeat() == FeedingInsert.Repeat.DROPPED) {
           entry.alias().ifPresent(parts::orToken);
+        } else if (allSendIdentities && insert.repeat() == FeedingInsert.Repeat.UNKNOWN) {
+          entry.alias().ifPresent(insert::withIdentity);
         }
         for (VectorSchemaRoot batch : entry.batches()) {
           insert.add(batch, false);

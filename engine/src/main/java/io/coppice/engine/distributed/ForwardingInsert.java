@@ -59,6 +59,12 @@ final class ForwardingInsert extends PartlessInsert {
   }
 
   @Override
+  public void inAnyOrder() {
+    super.inAnyOrder();
+    spooled.inAnyOrder();
+  }
+
+  @Override
   public void withIdentity(String token) {
     super.withIdentity(token);
     spooled.withIdentity(token);

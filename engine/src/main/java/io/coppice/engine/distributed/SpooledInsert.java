@@ -26,6 +26,7 @@ final class SpooledInsert implements StorageInsert {
   private final Supplier<Optional<String>> gone;
   private InsertOptions options;
   private boolean keepsDefaults;
+  private boolean guardsOrder;
   private List<String> columns = List.of();
   private Optional<DistributedInsert> begun = Optional.empty();
 
@@ -47,6 +48,9 @@ final class SpooledInsert implements StorageInsert {
     if (begun.isEmpty()) {
       begun = Optional.of(begin.apply(options));
       begun.get().ofColumns(columns);
+      if (guardsOrder) {
+        begun.get().guardOrder();
+      }
       if (keepsDefaults) {
         begun.get().keepDefaults();
       }
@@ -57,6 +61,11 @@ final class SpooledInsert implements StorageInsert {
   /** Names the columns that a retry may send with other values. */
   void vary(Set<String> names) {
     options = options.withVarying(names);
+  }
+
+  @Override
+  public void inAnyOrder() {
+    guardsOrder = true;
   }
 
   void withIdentity(String token) {

@@ -31,11 +31,15 @@ public final class InsertIds {
   private static final int MAX_RENAMES = 2;
 
   private final PartitionDedupIds formerByRows;
+  private final boolean altered;
   private final List<Map<String, String>> earlierNames;
   private final Map<Hash128, Integer> repeats = new HashMap<>();
   private final Map<Long, Integer> partsOfBlocks = new HashMap<>();
+  private final Map<String, Integer> partsOfPartitions = new HashMap<>();
+  private final Map<String, Integer> groups = new HashMap<>();
 
   public InsertIds(TableState table, TableState.Present begun) {
+    altered = begun.history().orElse(SchemaHistory.NONE).version() > 0;
     formerByRows = new PartitionDedupIds(begun.history().orElse(SchemaHistory.NONE));
     earlierNames =
         earlierNames(
@@ -112,12 +116,50 @@ public final class InsertIds {
         tokens.size() > 1 ? OptionalLong.of(0) : group(part));
   }
 
+  /**
+   * The ids of the next part, if all blocks are to commit their rows of a partition together. It
+   * then does not matter which block has a row.
+   */
+  public PartIds acrossBlocks(PartIdentity part, PartIds own, String token) {
+    String partition = fixedPartition(part);
+    groups.putIfAbsent(partition, groups.size());
+    int place = partsOfPartitions.merge(partition, 1, Integer::sum) - 1;
+    return new PartIds(
+        own.kind(),
+        own.former(),
+        own.current(),
+        acrossBlocks(part, token, place).current(),
+        own.all(),
+        OptionalLong.of(groups.get(partition)));
+  }
+
+  /** The id of a part that was committed across blocks, by its place in its partition. */
+  public static PartIds acrossBlocks(PartIdentity part, String token, int place) {
+    return PartIds.ofToken(fixedPartition(part), token + ":all-blocks-1", place);
+  }
+
+  private static String fixedPartition(PartIdentity part) {
+    return part.block().moves() ? DedupIds.ANY_PARTITION : part.partition();
+  }
+
   private PartIds ofRows(PartIdentity part) {
     BlockIdentity block = part.block();
     // Equal blocks of one insert are all stored, so each has its own id.
     int repeat =
-        part.sorted().map(rows -> repeats.merge(rows.hash(), 1, Integer::sum) - 1).orElse(0);
+        part.ofRows().map(rows -> repeats.merge(rows.hash(), 1, Integer::sum) - 1).orElse(0);
     OptionalInt place = block.moves() ? OptionalInt.of(nextPlace(block)) : OptionalInt.empty();
+    List<PartIds.Id> others = new ArrayList<>();
+    if (altered && part.ofRows().isPresent() && !block.moves()) {
+      // An ALTER may have added or removed a varying default since the first attempt.
+      others.add(
+          ofRows(
+              new PartIdentity(
+                  part.partition(), part.rows(), block, part.loose(), part.former(), part.sorted()),
+              Map.of(),
+              repeat,
+              place));
+    }
+    earlierNames.forEach(names -> others.add(ofRows(part, names, repeat, place)));
     return new PartIds(
         PartIds.Kind.CLIENT,
         new PartIds.Id(
@@ -126,7 +168,7 @@ public final class InsertIds {
             formerByRows.next(part.partition(), part.former())),
         List.of(ofRows(part, Map.of(), repeat, OptionalInt.empty())),
         block.moves() ? List.of(ofRows(part, Map.of(), repeat, place)) : List.of(),
-        earlierNames.stream().map(names -> ofRows(part, names, repeat, place)).toList(),
+        others,
         group(part));
   }
 
@@ -137,6 +179,10 @@ public final class InsertIds {
       PartIdentity part, Map<String, String> names, int repeat, OptionalInt place) {
     String partition = place.isPresent() ? DedupIds.ANY_PARTITION : part.partition();
     Hash128 whole = numbered(part.block().whole().renamed(names), "part-", place.orElse(0));
+    if (part.loose().isPresent()) {
+      // The hash of a sorted block would equal that of a partition in a different insert.
+      whole = InsertIdentity.salted(whole, "varying");
+    }
     return new PartIds.Id(
         id(partition, part.block().number(), whole),
         Optional.empty(),

@@ -20,15 +20,11 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /** Admits and throttles inserts into a MergeTree table, and builds their parts. Thread-safe. */
 public final class InsertPipeline {
-  /** So long after its last block, a sender of an earlier release is taken to be gone. */
-  private static final Duration EARLIER_SENDER = Duration.ofHours(1);
-
   private final TableState table;
   private final TableMerges merges;
   private final Runnable requireViewsRun;
@@ -36,7 +32,6 @@ public final class InsertPipeline {
   private final EngineStatistics statistics;
   private final TimeSource time;
   private final AtomicInteger underWay = new AtomicInteger();
-  private volatile OptionalLong earlierSenderNanos = OptionalLong.empty();
 
   /** Where the parts of an insert are committed. */
   public interface Target {
@@ -123,17 +118,6 @@ public final class InsertPipeline {
   private void end() {
     underWay.decrementAndGet();
     table.end();
-  }
-
-  /**
-   * Notes whether a spool sends the identities of its blocks, and tells whether all lately have.
-   */
-  public boolean allSendIdentities(boolean thisOne) {
-    long nowNanos = time.monotonicNanos();
-    if (!thisOne) {
-      earlierSenderNanos = OptionalLong.of(nowNanos);
-    }
-    return earlierSenderNanos.stream().allMatch(then -> nowNanos - then > EARLIER_SENDER.toNanos());
   }
 
   /** How many inserts are begun and not closed. */

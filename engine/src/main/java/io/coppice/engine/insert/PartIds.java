@@ -24,10 +24,11 @@ import java.util.stream.Stream;
  *
  * @param former the id that ClickHouse and releases up to c3a5bef4 know
  * @param current one id, or one for each part of a view's source that the rows have come from
- * @param moving the same without the partition, if a retry may put the rows into another
+ * @param moving the same without the partition or the block, if a retry may put the rows into
+ *     another
  * @param others that an earlier attempt may have written
  * @param group parts with the same number are committed together, and known together
- * @param note of a part that is known by its rows, if its block has other partitions too
+ * @param note tells the part's block from others that have the same id in this partition
  */
 public record PartIds(
     Kind kind,
@@ -79,7 +80,8 @@ public record PartIds(
     return of(Id.ofToken(partition, token, block));
   }
 
-  static PartIds of(Id id) {
+  /** Those of a part that has one id. */
+  public static PartIds of(Id id) {
     return new PartIds(Kind.CLIENT, id, List.of(id), List.of(), List.of(), OptionalLong.empty());
   }
 
@@ -153,10 +155,20 @@ public record PartIds(
       return Collections.nCopies(current.size(), holder);
     }
     if (found.size() < current.size()) {
-      throw new EngineException(
-          ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          "another insert has brought some of the same rows meanwhile; retry this one, which then adds the others");
+      throw overtaken();
     }
     return found;
+  }
+
+  /** These for a part that commits with the others of a group. */
+  public PartIds inGroup(long number) {
+    return new PartIds(kind, former, current, moving, others, OptionalLong.of(number), note);
+  }
+
+  /** The error for rows that were dropped together, although the table has only some. */
+  public static EngineException overtaken() {
+    return new EngineException(
+        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        "another insert has brought some of the same rows meanwhile; retry this one, which then adds the others");
   }
 }

@@ -122,6 +122,15 @@ public final class ReplicaIds {
 
   /** A former id has no note, so it may be of the same block. */
   private static boolean conflicts(PartIds part, Map<String, String> known) {
+    Optional<BlockNote> ofToken =
+        Optional.of(part.former())
+            .filter(id -> id.separate().isPresent() && part.note().isPresent())
+            .map(id -> known.get(DedupIds.unified(id.unified())))
+            .flatMap(BlockNote::in);
+    if (ofToken.isPresent()) {
+      return BlockNote.conflict(part.note(), ofToken);
+    }
+
     return part.all().stream()
         .filter(id -> !id.equals(part.former()))
         .flatMap(id -> id.byRows().stream())

@@ -59,6 +59,7 @@ public final class EngineResources {
   private final DiskSpace space;
   private final RestoreList creatingRestores;
   private final ViewCommitGate viewCommits;
+  private final SpoolSenders spoolSenders = new SpoolSenders();
   private final VersionStore versions = new VersionStore();
   private final AtomicLong temporaries = new AtomicLong();
   private final AtomicLong scratches = new AtomicLong();
@@ -208,6 +209,10 @@ public final class EngineResources {
 
   public ViewCommitGate viewCommits() {
     return viewCommits;
+  }
+
+  public SpoolSenders spoolSenders() {
+    return spoolSenders;
   }
 
   /** The state of all tables that readers see. */

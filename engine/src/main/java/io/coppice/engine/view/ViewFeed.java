@@ -11,6 +11,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ViewQueries;
+import io.coppice.engine.insert.EvenBatches;
 import io.coppice.engine.insert.JointCommits;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.resources.EngineResources;
@@ -23,6 +24,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PassedRows;
 import io.coppice.parts.write.Workers;
@@ -131,6 +133,12 @@ public final class ViewFeed implements GatheredBlock.Observer {
     Branch(InsertRoute view, TableVersion named) {
       this.view = view;
       this.named = named;
+    }
+
+    /** Whether its results may come in other batches, or in another order, than its input. */
+    boolean rearranges() {
+      ViewShape shape = ViewShape.of(links().query());
+      return shape.needsBlock || shape.groups || shape.sorts || shape.joins;
     }
 
     ViewStorage.Links links() {
@@ -357,6 +365,13 @@ public final class ViewFeed implements GatheredBlock.Observer {
       for (Branch branch : branches) {
         inputs.put(branch, divided.of(branch.view));
       }
+      // A table without parts cannot tell a first attempt from a retry.
+      if (gathered.number() > 0
+          && source.guardsOrder()
+          && source.repeat() == FeedingInsert.Repeat.UNKNOWN
+          && inputs.values().stream().anyMatch(some -> !some.contains(ViewInputs.UNKNOWN))) {
+        throw BlockIdentity.unordered();
+      }
       run(new Block(rows, gathered.number(), inputs), false);
     }
     if (branches.stream().anyMatch(branch -> branch.late)) {
@@ -432,22 +447,29 @@ public final class ViewFeed implements GatheredBlock.Observer {
     ViewDefinitions views = table.context().views();
     views.requireColumnsKept(
         branch.view.version(), branch.named, branch.view.target().definition());
-    views.run(
-        branch.view.table(),
-        branch.links().query(),
-        new ViewQueries.NewRows(
-            branch.named.name(),
-            branch.named.definition().columns(),
-            table.definition().columns(),
-            List.of(rows),
-            committing),
-        branch.view.target().definition(),
+    ViewQueries.Receiver target =
         batch -> {
           if (branch.shared.isEmpty() && branch.begun.size() == place) {
             deliver(branch, block, input);
           }
           branch.shared.orElseGet(() -> branch.begun.get(place).insert()).add(batch);
-        });
+        };
+    boolean recuts = !input.token().isEmpty() && branch.rearranges();
+    try (EvenBatches even =
+        new EvenBatches(EvenBatches.USUAL_ROWS, table.context().resources().allocator(), target)) {
+      views.run(
+          branch.view.table(),
+          branch.links().query(),
+          new ViewQueries.NewRows(
+              branch.named.name(),
+              branch.named.definition().columns(),
+              table.definition().columns(),
+              List.of(rows),
+              committing),
+          branch.view.target().definition(),
+          recuts ? even::add : target);
+      even.flush();
+    }
     if (branch.shared.isEmpty() && branch.begun.size() > place) {
       branch.begun.get(place).insert().prepare();
     } else if (isEnding && !branch.late && branch.shared.isPresent()) {
@@ -473,6 +495,9 @@ public final class ViewFeed implements GatheredBlock.Observer {
       insert.withoutDeduplication();
       branch.shared = Optional.of(insert);
       return;
+    }
+    if (branch.rearranges()) {
+      insert.ofUnorderedView();
     }
     insert.vary(VaryingResults.of(branch.links().query(), input.varying()));
     input.identity().ifPresent(identity -> insert.withIdentity(token(branch, identity)));

@@ -123,7 +123,8 @@ final class ViewInputs {
     Map<String, int[]> partitions = origin().partitions();
     Division division = partitions.size() <= 1 ? Division.SAME : Division.of(view, reorders());
     if (byIdentity
-        && origin().parts().stream().anyMatch(part -> part.sorted().isPresent())
+        && (origin().parts().stream().anyMatch(part -> part.sorted().isPresent())
+            || isKnownByLooseRows())
         && mayAlwaysDivide(division, reached)) {
       return bySortedRows();
     }
@@ -143,7 +144,10 @@ final class ViewInputs {
             input(
                 Optional.empty(), partitions.keySet().stream().map(Optional::of).toList(), token));
     if (leaves) {
-      return whole(token);
+      // Shards get a client's token without the source's parts, so they count no row again.
+      return source.token().isPresent()
+          ? List.of(input(Optional.empty(), List.of(), token))
+          : whole(token);
     }
     if (feeding == Feeding.JOINED) {
       return joined;
@@ -181,13 +185,34 @@ final class ViewInputs {
     return List.of(input(Optional.empty(), List.of(), token));
   }
 
+  /** Whether the source took the block before it had a varying default. */
+  private boolean isKnownByLooseRows() throws IOException {
+    for (PartIds part : source.lastIds(origin().parts().size())) {
+      if (knownByRows(part).isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Optional<PartIds.Id> knownByRows(PartIds part) throws IOException {
+    Optional<PartIds.Id> byRows =
+        part.others().stream().filter(id -> !id.byRows().isEmpty()).findFirst();
+    return byRows.isPresent() && earlier().hasRows()
+        ? byRows.filter(id -> source.earlier(List.of(PartIds.of(id))).hasRows())
+        : Optional.empty();
+  }
+
   /** An input for each partition, with the id that the source has for it as the token. */
   private List<Input> bySortedRows() throws IOException {
     Map<String, String> tokens = new HashMap<>();
     List<PartIdentity> parts = origin().parts();
     List<PartIds> ids = source.lastIds(parts.size());
     for (int i = 0; i < parts.size(); i++) {
-      PartIds.Id id = ids.get(i).written().get(0);
+      PartIds own = ids.get(i);
+      PartIds.Id id =
+          (parts.get(i).loose().isPresent() ? knownByRows(own) : Optional.<PartIds.Id>empty())
+              .orElse(own.written().get(0));
       tokens.put(
           parts.get(i).partition(),
           "rows-" + id.byRows().stream().findFirst().orElse(id.unified()));
@@ -308,7 +333,7 @@ final class ViewInputs {
         partitions,
         token,
         identity.map(text -> text + ":block-" + block.number()),
-        name(),
+        source.repeat() == FeedingInsert.Repeat.UNKNOWN ? identity.orElse(name()) : name(),
         Variation.varyingColumns(table, origin().sent(), source.varying()));
   }
 

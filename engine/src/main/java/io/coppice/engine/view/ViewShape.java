@@ -36,6 +36,7 @@ final class ViewShape extends QueryRewriter {
   boolean groups;
   boolean filters;
   boolean sorts;
+  boolean joins;
 
   private ViewShape() {}
 
@@ -81,6 +82,7 @@ final class ViewShape extends QueryRewriter {
             || select.qualify().isPresent()
             || !select.joins().isEmpty();
     needsBlock |= groups && select.qualify().isPresent();
+    joins |= !select.joins().isEmpty();
     sorts |= select.orderByAll() || !select.orderBy().isEmpty();
     return select;
   }
@@ -104,6 +106,7 @@ final class ViewShape extends QueryRewriter {
           Functions.has(call.name(), FunctionDeclaration.Trait.BLOCK)
               || Functions.has(call.name(), FunctionDeclaration.Trait.RANDOM_ONCE);
       filters |= call.name().equals("arrayJoin");
+      joins |= call.name().equals("arrayJoin");
     }
     needsBlock |=
         expression instanceof Expression.Over
