@@ -154,7 +154,12 @@ public final class InsertIds {
       others.add(
           ofRows(
               new PartIdentity(
-                  part.partition(), part.rows(), block, part.loose(), part.former(), part.sorted()),
+                  part.partition(),
+                  part.rows(),
+                  block,
+                  /* sorted= */ part.loose(),
+                  part.former(),
+                  /* loose= */ part.sorted()),
               Map.of(),
               repeat,
               place));
