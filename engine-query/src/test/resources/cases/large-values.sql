@@ -95,3 +95,15 @@ SELECT avg(i) FROM t GROUP BY k SETTINGS force_optimize_projection = 1;
 -- expect:
 -- 62
 -- error 584
+
+-- case distinct_counts_spill: they give the same counts from temporary files
+-- usual thresholds: it spills by its own setting
+SET max_bytes_before_external_group_by = 100000, max_memory_usage = 40000000;
+SELECT count(DISTINCT toString(number % 2500000)) FROM numbers(3000000);
+SELECT number % 2 AS k, uniqExact([intDiv(number, 2)]), uniqExactIf(number, number % 3 = 0) FROM numbers(600000) GROUP BY k WITH TOTALS ORDER BY k;
+-- expect:
+-- 2500000
+-- 0	300000	100000
+-- 1	300000	100000
+--
+-- 0	300000	200000

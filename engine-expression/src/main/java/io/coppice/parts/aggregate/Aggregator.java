@@ -14,10 +14,12 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.MergeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.FirstRows;
+import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
@@ -158,6 +160,10 @@ public abstract class Aggregator implements AutoCloseable {
 
   /** Frees memory that was taken to put work off. The results stay the same. */
   public void compact() {}
+
+  /** Moves what it can to temporary files, which it closes. The results stay the same. */
+  @Internal
+  public void spill(Supplier<ValueSet.TemporaryFile> files) {}
 
   /** Whether the results depend on the order in which rows are added or states merged. */
   public boolean ordered() {

@@ -334,10 +334,7 @@ final class BaseFunctions {
     int keyBytes = ExactSets.keyBytes(types);
     AggregateFunctions.Maker maker;
     if (call.states() == StateUse.NONE) {
-      maker =
-          types.stream().allMatch(DistinctValues::takes)
-              ? allocator -> new DistinctValues(types)
-              : allocator -> new DistinctCombinator(new Counts(), types, allocator);
+      maker = allocator -> new DistinctValues(types);
     } else if (call.states() == StateUse.READ && keyBytes <= 2 * Long.BYTES) {
       maker = allocator -> new StoredKeyCounts(keyBytes);
     } else {

@@ -3,7 +3,9 @@ package io.coppice.parts.aggregate;
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.expression.Values;
+import java.util.function.Supplier;
 
 /**
  * A function with a combinator: its states are those of the inner function, which it owns and
@@ -40,6 +42,11 @@ abstract class Combinator extends Aggregator {
   @Override
   public void compact() {
     of.compact();
+  }
+
+  @Override
+  public void spill(Supplier<ValueSet.TemporaryFile> files) {
+    of.spill(files);
   }
 
   @Override

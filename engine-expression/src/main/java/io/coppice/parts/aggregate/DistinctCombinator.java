@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
- * Gives a function each value of a group once: the combinator Distinct, and {@code uniqExact},
- * which is a count of distinct rows. The group and the arguments are the keys of one table.
+ * Gives a function each value of a group once: the combinator Distinct. The group and the arguments
+ * are the keys of one table.
  */
 final class DistinctCombinator extends Aggregator {
   private final Aggregator of;

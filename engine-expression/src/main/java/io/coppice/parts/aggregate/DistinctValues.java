@@ -1,17 +1,21 @@
 package io.coppice.parts.aggregate;
 
+import io.coppice.base.hash.Hash128Slot;
 import io.coppice.base.hash.IntHash;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.NumberVectors;
+import io.coppice.parts.aggregate.values.RowHashes;
 import io.coppice.parts.aggregate.values.ValueWords;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntFunction;
 
 /**
- * {@code uniqExact} of numbers and strings. A row is the {@link ValueWords} of its argument, or 128
- * bits that are mixed from those of several.
+ * {@code uniqExact} without states. A row is the {@link ValueWords} of its argument, or 128 bits
+ * that are mixed from those of several. Arrays, maps and tuples are known by their {@link
+ * RowHashes}.
  */
 final class DistinctValues extends PairCounts {
   private final List<DataType> arguments;
@@ -35,11 +39,12 @@ final class DistinctValues extends PairCounts {
   }
 
   private static boolean needTwoWords(List<DataType> arguments) {
-    return arguments.size() > 1 || ValueWords.needTwo(arguments.get(0));
+    return arguments.size() > 1
+        || !hasWords(arguments.get(0))
+        || ValueWords.needTwo(arguments.get(0));
   }
 
-  /** Whether values of a type can be counted so. */
-  static boolean takes(DataType type) {
+  private static boolean hasWords(DataType type) {
     return type == PlainType.STRING || type.widthBytes() > 0;
   }
 
@@ -50,6 +55,10 @@ final class DistinctValues extends PairCounts {
 
   @Override
   void take(List<BatchColumn> columns, int[] groups, int rows) {
+    if (!arguments.stream().allMatch(DistinctValues::hasWords)) {
+      takeHashes(new RowHashes(arguments).exact(columns), groups, rows);
+      return;
+    }
     ValueWords[] words = new ValueWords[arguments.size()];
     Arrays.setAll(words, i -> new ValueWords(columns.get(i), arguments.get(i)));
     for (int first = 0; first < rows; first += NumberVectors.BLOCK) {
@@ -60,6 +69,18 @@ final class DistinctValues extends PairCounts {
         mix(words, first, size);
       }
       pairs.add(low, wide ? high : null, size, groups, first);
+    }
+  }
+
+  private void takeHashes(IntFunction<Hash128Slot> hashes, int[] groups, int rows) {
+    for (int first = 0; first < rows; first += NumberVectors.BLOCK) {
+      int size = Math.min(NumberVectors.BLOCK, rows - first);
+      for (int i = 0; i < size; i++) {
+        Hash128Slot hash = hashes.apply(first + i);
+        low[i] = hash.low();
+        high[i] = hash.high();
+      }
+      pairs.add(low, high, size, groups, first);
     }
   }
 

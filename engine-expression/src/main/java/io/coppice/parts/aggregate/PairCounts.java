@@ -2,7 +2,9 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.values.Results;
+import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.expression.Values;
+import java.util.function.Supplier;
 
 /** Counts the distinct values of each group in a {@link PairSet}. */
 abstract class PairCounts extends Aggregator {
@@ -31,6 +33,16 @@ abstract class PairCounts extends Aggregator {
   @Override
   public void compact() {
     pairs.compact(threads);
+  }
+
+  @Override
+  public void spill(Supplier<ValueSet.TemporaryFile> files) {
+    pairs.spill(threads, files);
+  }
+
+  @Override
+  public void close() {
+    pairs.close();
   }
 
   @Override

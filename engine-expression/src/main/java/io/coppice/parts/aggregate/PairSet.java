@@ -2,10 +2,13 @@ package io.coppice.parts.aggregate;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
+import io.coppice.parts.aggregate.set.PairFile;
+import io.coppice.parts.expression.ValueSet;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
 
 /**
  * A set of pairs of a group and a value of one or two words.
@@ -13,7 +16,7 @@ import java.util.function.ObjIntConsumer;
  * <p>One large hash table would miss the cache for every pair, and would be merged by one thread.
  * So pairs are only noted, unless they were seen lately, in blocks that are ordered by partitions
  * of the values. Sets are merged by sharing blocks. Repeats are found a partition at a time, in a
- * small table, on all threads.
+ * small table, on all threads. Blocks that take too much memory go to a {@link PairFile}.
  *
  * <p>Confined to one thread.
  */
@@ -21,6 +24,9 @@ final class PairSet {
   private static final int PARTITION_BITS = 8;
   private static final int PARTITIONS = 1 << PARTITION_BITS;
   private static final int RECENT_BITS = 13;
+
+  /** More files are united, because each holds a descriptor. */
+  private static final int MAX_FILES = 32;
 
   /** Pairs in columns; {@code high} is null for values of one word. */
   private record Pairs(long[] low, long[] high, int[] groups) {
@@ -44,6 +50,12 @@ final class PairSet {
   /** Pairs that never change; those of partition p are [starts[p], starts[p + 1]). */
   private record Block(Pairs pairs, int[] starts) {}
 
+  /**
+   * Pairs on disk, with the number here of each of their groups, or -1; null if they are the same.
+   */
+  private record Spilled(PairFile file, int[] groups) {}
+
+  private final List<Spilled> spilled = new ArrayList<>();
   private final boolean wide;
   private final List<Block> blocks = new ArrayList<>();
   private long blockBytes;
@@ -124,6 +136,13 @@ final class PairSet {
       }
     }
     copy(other.open, other.openCount, groups);
+    for (Spilled theirs : other.spilled) {
+      int[] mapped =
+          theirs.groups == null
+              ? groups.clone()
+              : Arrays.stream(theirs.groups).map(group -> group < 0 ? -1 : groups[group]).toArray();
+      spilled.add(new Spilled(theirs.file.retain(), mapped));
+    }
   }
 
   private void copy(Pairs pairs, int count, int[] groups) {
@@ -184,12 +203,13 @@ final class PairSet {
   /** How many values each group has. */
   long[] counts(int groupCount, Threads threads) {
     long[] counts = Heap.longs(groupCount);
-    if (blocks.isEmpty()) {
+    if (blocks.isEmpty() && spilled.isEmpty()) {
       distinctOpen().countInto(counts);
       return counts;
     }
     eachPartition(
         threads,
+        spilled,
         (distinct, partition) -> {
           synchronized (counts) {
             distinct.countInto(counts);
@@ -211,6 +231,7 @@ final class PairSet {
     Block[] compacted = new Block[PARTITIONS];
     eachPartition(
         threads,
+        List.of(),
         (distinct, partition) -> {
           int[] starts = new int[PARTITIONS + 1];
           Arrays.fill(starts, partition + 1, starts.length, distinct.count);
@@ -221,6 +242,51 @@ final class PairSet {
     Arrays.stream(compacted).filter(block -> block.pairs.low.length > 0).forEach(this::keep);
   }
 
+  /** Moves the blocks to a file, without their repeats. */
+  void spill(Threads threads, Supplier<ValueSet.TemporaryFile> files) {
+    if (blocks.isEmpty()) {
+      return;
+    }
+    List<Spilled> united = spilled.size() < MAX_FILES ? List.of() : List.copyOf(spilled);
+    PairFile file = new PairFile(files.get(), PARTITIONS);
+    spilled.add(new Spilled(file, null));
+    eachPartition(
+        threads,
+        united,
+        (distinct, partition) ->
+            file.write(
+                partition,
+                distinct.pairs.low,
+                distinct.pairs.high,
+                distinct.pairs.groups,
+                distinct.count));
+    file.finish();
+    releaseFiles(united.size());
+    blocks.clear();
+    blockBytes = 0;
+  }
+
+  private void releaseFiles(int count) {
+    for (int i = 0; i < count; i++) {
+      spilled.remove(0).file.release();
+    }
+  }
+
+  private void addSpilled(Spilled from, int partition, Distinct to) {
+    int count = from.file.count(partition);
+    Pairs pairs = Pairs.of(count, wide);
+    from.file.read(partition, pairs.low, pairs.high, pairs.groups);
+    int begin = 0;
+    for (int i = 0; from.groups != null && i < count; i++) {
+      pairs.groups[i] = from.groups[pairs.groups[i]];
+      if (pairs.groups[i] < 0) {
+        to.add(pairs, begin, i);
+        begin = i + 1;
+      }
+    }
+    to.add(pairs, begin, count);
+  }
+
   private Distinct distinctOpen() {
     few = few == null ? new Distinct(wide) : few;
     few.begin(openCount);
@@ -228,7 +294,8 @@ final class PairSet {
     return few;
   }
 
-  private void eachPartition(Threads threads, ObjIntConsumer<Distinct> action) {
+  private void eachPartition(
+      Threads threads, List<Spilled> files, ObjIntConsumer<Distinct> action) {
     seal();
     int stripes = threads.count() == 1 ? 1 : Math.min(PARTITIONS, 4 * threads.count());
     threads.forEach(
@@ -240,7 +307,13 @@ final class PairSet {
             for (Block block : blocks) {
               most = Math.addExact(most, block.starts[p + 1] - block.starts[p]);
             }
+            for (Spilled one : files) {
+              most = Math.addExact(most, one.file.count(p));
+            }
             distinct.begin(most);
+            for (Spilled one : files) {
+              addSpilled(one, p, distinct);
+            }
             for (Block block : blocks) {
               distinct.add(block.pairs, block.starts[p], block.starts[p + 1]);
             }
@@ -251,10 +324,16 @@ final class PairSet {
 
   /** Forgets all pairs. */
   void clear() {
+    releaseFiles(spilled.size());
     blocks.clear();
     blockBytes = 0;
     openCount = 0;
     Arrays.fill(recent.groups, 0);
+  }
+
+  /** Deletes the files that no other set has. */
+  void close() {
+    releaseFiles(spilled.size());
   }
 
   long heapBytes() {

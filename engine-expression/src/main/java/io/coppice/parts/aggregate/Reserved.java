@@ -82,8 +82,7 @@ public final class Reserved implements AutoCloseable {
   /** How much more may be reserved of an allocator, and of the heap budget. */
   @Internal
   public static long headroom(BufferAllocator allocator) {
-    return Math.min(
-        allocator.getHeadroom(), Math.max(0, Heap.budgetBytes() - Heap.reservedBytes()));
+    return Math.min(allocator.getHeadroom(), Heap.freeBytes());
   }
 
   @Override

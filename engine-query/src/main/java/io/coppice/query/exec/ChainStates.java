@@ -60,7 +60,7 @@ final class ChainStates extends PartitioningStates {
             ? RunStages.within(resources.threshold().bytes(), rows)
             : Optional.empty();
     long limit = resources.threshold().bytes();
-    few.use(resources.threads(), limit / 16);
+    few.use(resources, limit / 16);
     if (runs.isPresent()) {
       addRuns(runs.get(), limit);
     } else {
@@ -274,7 +274,7 @@ final class ChainStates extends PartitioningStates {
     if (few.rowCount() == 0) {
       few.close();
       few = later;
-      few.use(resources.threads(), limit / 16);
+      few.use(resources, limit / 16);
       return;
     }
     try {

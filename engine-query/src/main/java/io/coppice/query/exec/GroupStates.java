@@ -38,7 +38,7 @@ public final class GroupStates implements BatchSink {
 
   private final Grouping grouping;
   private final BufferAllocator allocator;
-  private final GroupKeys groups;
+  private GroupKeys groups;
   private final Reserved reserved;
   private final BatchMemory memory;
   private final BatchMemory resultMemory = BatchMemory.ofVectors();
@@ -50,6 +50,13 @@ public final class GroupStates implements BatchSink {
 
   private List<FieldVector> vectors;
   private Threads threads = Threads.NONE;
+
+  /** Null where functions may not spill. */
+  private GroupResources resources;
+
+  /** Whether the groups are those of one partition, which cannot be divided further. */
+  private boolean partitioned;
+
   private long looseBytes = MAX_LOOSE_BYTES;
   private long compactedBytes;
   private long heapBytes;
@@ -90,11 +97,12 @@ public final class GroupStates implements BatchSink {
     return grouping;
   }
 
-  /** Lets the functions use threads, and put off work that takes up to so much memory. */
-  void use(Threads given, long spareBytes) {
-    threads = given;
+  /** Lets the functions use threads and files, and put off work that takes up to so much memory. */
+  void use(GroupResources given, long spareBytes) {
+    resources = given;
+    threads = given.threads();
     looseBytes = Math.min(MAX_LOOSE_BYTES, spareBytes);
-    states.forEach(state -> state.use(given));
+    states.forEach(state -> state.use(threads));
   }
 
   /**
@@ -172,6 +180,7 @@ public final class GroupStates implements BatchSink {
 
   /** Adds rows of a partition, given as their {@linkplain Grouping#inputs inputs}. */
   void addInputs(List<BatchColumn> inputs, int rows) {
+    partitioned = true;
     try {
       int[] of = groups.ofScattered(grouping.keys(inputs), rows, memory);
       for (int i = 0; i < states.size(); i++) {
@@ -302,6 +311,14 @@ public final class GroupStates implements BatchSink {
 
   private void measure() {
     long bytes = stateBytes();
+    // Compacting takes as much again.
+    if (resources != null
+        && (groups == null || partitioned)
+        && resources.threshold().exceeded(2 * bytes)) {
+      states.forEach(state -> state.spill(() -> SetOverflow.loneFile(resources)));
+      bytes = stateBytes();
+      compactedBytes = Math.min(compactedBytes, bytes);
+    }
     if (bytes > looseBytes && bytes > 2 * compactedBytes) {
       compact();
       bytes = compactedBytes;
@@ -395,6 +412,9 @@ public final class GroupStates implements BatchSink {
   public void close() {
     dropResults();
     states.forEach(Aggregator::close);
+    // A caller may still refer to this object, whose memory no longer counts.
+    states.clear();
+    groups = null;
 
     memory.close();
     reserved.close();

@@ -130,7 +130,7 @@ final class PartitionedStates implements AutoCloseable {
     if (into == null) {
       into = new GroupStates(grouping, resources.allocator());
       states[partition] = into;
-      into.use(resources.threads(), LOOSE_BYTES);
+      into.use(resources, LOOSE_BYTES);
       addHead(partition, into);
     }
     partitions.read(partition, into::addInputs);
@@ -217,7 +217,7 @@ final class PartitionedStates implements AutoCloseable {
         into.clear();
         addHead(partition, into);
       }
-      into.use(resources.threads(), limitBytes / 32);
+      into.use(resources, limitBytes / 32);
       partitions.read(partition, into::addInputs);
       if (into.count() > 0) {
         into.results();

@@ -106,7 +106,7 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
     }
     states = make.get();
     if (resources != null) {
-      states.use(resources.threads(), limitBytes / 32);
+      states.use(resources, limitBytes / 32);
       if (states.grouping().keyed()) {
         states.expectFew(limitBytes / 8, runs.count() > 1);
       }
@@ -176,7 +176,7 @@ public final class RunStates extends PartitioningStates implements GroupRows.Sta
   private boolean mergeRuns(GroupStates states) throws IOException {
     boolean ordered = states.ordered();
     if (resources != null) {
-      states.use(resources.threads(), limitBytes / 8);
+      states.use(resources, limitBytes / 8);
     }
     int merged = 1;
     for (Optional<GroupStates> more = next(runs); more.isPresent(); more = next(runs)) {

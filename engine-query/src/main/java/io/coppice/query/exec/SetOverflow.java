@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -85,6 +86,16 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
   @Override
   public ValueSet.TemporaryFile createFile() {
     SpillFile file = files.create();
+    return temporary(file, file);
+  }
+
+  /** A file with a directory of its own, which goes with it. */
+  static ValueSet.TemporaryFile loneFile(GroupResources resources) {
+    SpillFiles own = resources.files().get();
+    return temporary(own.create(), own);
+  }
+
+  private static ValueSet.TemporaryFile temporary(SpillFile file, AutoCloseable owned) {
     return new ValueSet.TemporaryFile() {
       @Override
       public long append(byte[] bytes, int size) {
@@ -108,7 +119,7 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
       @Override
       public void close() {
         try {
-          file.close();
+          Closing.all(List.of(owned));
         } catch (IOException e) {
           throw SpillFiles.failed(e, "a temporary file");
         }

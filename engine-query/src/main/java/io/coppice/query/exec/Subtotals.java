@@ -83,7 +83,7 @@ public final class Subtotals {
 
     boolean done = false;
     try {
-      states.use(resources.threads(), spareBytes);
+      states.use(resources, spareBytes);
       Block keys = groups.keys();
       for (int set = 0; keys.rows() > 0 && set < sets.size(); set++) {
         resources.read().refuseIfCancelled();
