@@ -1,31 +1,29 @@
 package io.coppice.query.file;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.UninterruptibleFile;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.setting.FileKeys;
-import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.expression.Values;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
-import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.exec.SortKey;
+import io.coppice.query.exec.SortRows;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -47,16 +45,14 @@ import java.util.stream.Stream;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
- * The files of one INSERT INTO FUNCTION, one for each partition. All are written under temporary
- * names, and get their places only after the last row. Confined to one thread, and used once.
+ * The files of one INSERT INTO FUNCTION, one for each partition. The rows are sorted by partition,
+ * so one file is open at a time. All are written under temporary names, and get their places only
+ * after the last row. Confined to one thread, and used once.
  */
 public final class FileWriters implements AutoCloseable {
   private static final String PLACEHOLDER = "{_partition_id}";
-  private static final int MAX_FILES = 10_000;
-  private static final int BUFFER_BYTES = 1 << 16;
 
-  /** About the heap that the writer of a file begins with. */
-  private static final int WRITER_BYTES = 256 << 10;
+  private static final int BUFFER_BYTES = 1 << 16;
 
   /** In a partition's name, these would be wildcards or lead into another directory. */
   private static final Pattern BAD_NAME =
@@ -74,6 +70,9 @@ public final class FileWriters implements AutoCloseable {
   private final List<Expression> keys;
 
   private final Map<List<String>, Target> targets = new LinkedHashMap<>();
+
+  /** The file that gets rows; null before the first. */
+  private Target open;
 
   /** The columns of the files. */
   private Schema schema;
@@ -150,24 +149,9 @@ public final class FileWriters implements AutoCloseable {
           ErrorCode.BAD_ARGUMENTS, "PARTITION BY leaves no column for the files");
     }
     schema = Batches.schema(IntStream.of(kept).mapToObj(all::get).toList());
-    long count = 0;
-    try (BatchMemory memory = new BatchMemory(context.allocator())) {
-      if (keys.isEmpty()) {
-        target(List.of());
-        rows.markAsOutput();
-      }
-      for (; rows.next(); memory.release()) {
-        ColumnBatch batch = rows.columnBatch(memory);
-        ColumnBatch written =
-            batch.with(
-                schema, IntStream.of(kept).mapToObj(batch.columns()::get).toList(), batch.rows());
-        if (keys.isEmpty()) {
-          target(List.of()).writer.writeColumns(written);
-        } else {
-          divide(batch, compiled, written, memory);
-        }
-        count += batch.rows();
-      }
+    long count;
+    try {
+      count = keys.isEmpty() ? writeOne(rows) : writeSorted(rows, kept, compiled);
       for (Target target : targets.values()) {
         target.finish();
       }
@@ -222,47 +206,62 @@ public final class FileWriters implements AutoCloseable {
         || type.isStringOrFixedString();
   }
 
-  /** Gives each row to the file of its partition. */
-  private void divide(
-      ColumnBatch batch, List<TypedExpression> compiled, ColumnBatch written, BatchMemory memory)
+  private long writeOne(Rows rows) throws IOException {
+    BatchWriter writer = target(List.of()).writer;
+    rows.markAsOutput();
+    long count = 0;
+    try (BatchMemory memory = new BatchMemory(context.allocator())) {
+      for (; rows.next(); memory.release()) {
+        ColumnBatch batch = rows.columnBatch(memory);
+        writer.writeColumns(batch.with(schema, batch.columns(), batch.rows()));
+        count += batch.rows();
+      }
+    }
+    return count;
+  }
+
+  private long writeSorted(Rows rows, int[] kept, List<TypedExpression> compiled)
       throws IOException {
-    TypedExpression.Batch input = new TypedExpression.Batch(batch, memory);
-    List<Values.Strings> texts =
-        compiled.stream()
-            .map(key -> key.column(input).values(key.type()))
-            .map(values -> values instanceof Values.Strings strings ? strings : null)
-            .toList();
-    Map<Target, IntStream.Builder> rowsOf = new LinkedHashMap<>();
-    for (int row = 0; row < batch.rows(); row++) {
-      List<String> partition = new ArrayList<>(texts.size());
-      for (Values.Strings key : texts) {
-        partition.add(key == null || key.isNull(row) ? null : ByteText.of(key.get(row)));
+    PartitionNumbers numbered = new PartitionNumbers(rows, kept, compiled, context.allocator());
+    long count = 0;
+    try (Rows sorted =
+            new SortRows(
+                numbered,
+                List.of(new SortKey(kept.length, false, false)),
+                Long.MAX_VALUE,
+                context.sortResources());
+        BatchMemory memory = new BatchMemory(context.allocator())) {
+      for (; sorted.next(); memory.release()) {
+        ColumnBatch batch = sorted.columnBatch(memory);
+        NumberBuffer numbers = batch.columns().get(kept.length).numbers(PlainType.INT32);
+        ColumnBatch written =
+            batch.with(schema, batch.columns().subList(0, kept.length), batch.rows());
+        for (int from = 0, to = 0; from < batch.rows(); from = to) {
+          while (to < batch.rows() && numbers.get(to) == numbers.get(from)) {
+            to++;
+          }
+          target(numbered.partition((int) numbers.get(from)))
+              .writer
+              .writeColumns(written.pick(Selection.range(from, to), memory));
+        }
+        count += batch.rows();
       }
-      rowsOf.computeIfAbsent(target(partition), any -> IntStream.builder()).add(row);
     }
-    for (Map.Entry<Target, IntStream.Builder> some : rowsOf.entrySet()) {
-      int[] picked = some.getValue().build().toArray();
-      try (BatchMemory own = new BatchMemory(context.allocator())) {
-        ColumnBatch rows = written.pick(Selection.ascending(picked, picked.length), own);
-        Heap.taking(BatchColumn.vectorBytes(rows.columns()));
-        some.getKey().writer.writeColumns(rows);
-      }
-    }
+    return count;
   }
 
   private Target target(List<String> partition) throws IOException {
     Target target = targets.get(partition);
     if (target == null) {
-      if (targets.size() == MAX_FILES) {
-        throw EngineException.of(
-            ErrorCode.TOO_MANY_PARTS, "the insert has more than %d partitions", MAX_FILES);
+      if (open != null) {
+        open.finish();
       }
-      Heap.taking(WRITER_BYTES);
       target =
           new Target(
               location.begin(
                   pathOf(partition), new AppendedRows(context, format, compression, schema)));
       targets.put(partition, target);
+      open = target;
       target.open();
     }
     return target;
@@ -357,7 +356,7 @@ public final class FileWriters implements AutoCloseable {
               out,
               schema,
               new BatchWriter.Options(context.surroundings().zone(), context.formats(), false),
-              keys.isEmpty() ? context.workers() : Workers.NONE,
+              context.workers(),
               context.allocator());
     }
 
@@ -379,11 +378,11 @@ public final class FileWriters implements AutoCloseable {
     }
 
     void finish() throws IOException {
-      List<AutoCloseable> open =
+      List<AutoCloseable> owned =
           Stream.<AutoCloseable>of(writer, out).filter(Objects::nonNull).toList();
       writer = null;
       out = null;
-      Closing.all(open);
+      Closing.all(owned);
     }
 
     /** Frees the writer, and deletes the temporary file. */
