@@ -37,9 +37,16 @@ record ConnectionUrl(
   static final String PREFIX_AS_CLICKHOUSE = "jdbc:coppice-as:clickhouse:";
 
   private static final String CACHE_SIZE = "columns_cache_size";
+  private static final String HEAP_BYTES = "heap_bytes";
   static final List<String> ENGINE_OPTIONS =
       List.of(
-          "read_only", "durability", "memory_bytes", CACHE_SIZE, "threads", "background_threads");
+          "read_only",
+          "durability",
+          "memory_bytes",
+          HEAP_BYTES,
+          CACHE_SIZE,
+          "threads",
+          "background_threads");
 
   static ConnectionUrl parse(String url, Properties properties) {
     Map<String, String> options = new LinkedHashMap<>();
@@ -102,7 +109,7 @@ record ConnectionUrl(
               case "read_only" -> config.withReadOnly(flag(value));
               case "durability" -> config.withDurability(Durability.valueOf(value));
               case "memory_bytes" -> config.withMemoryBytes(Long.parseLong(value));
-              case CACHE_SIZE -> config; // it is set on the open engine
+              case CACHE_SIZE, HEAP_BYTES -> config; // they are set on the open engine
               case "threads" -> config.withThreads(Integer.parseInt(value));
               default -> config.withBackgroundThreads(Integer.parseInt(value));
             };
@@ -115,10 +122,17 @@ record ConnectionUrl(
 
   /** The limit of the cache of columns, if the URL has one. */
   Optional<Long> columnCacheBytes() {
-    Optional<String> given = Optional.ofNullable(engine.get(CACHE_SIZE));
+    return bytes(CACHE_SIZE);
+  }
+
+  Optional<Long> heapBytes() {
+    return bytes(HEAP_BYTES);
+  }
+
+  private Optional<Long> bytes(String option) {
+    Optional<String> given = Optional.ofNullable(engine.get(option));
     given.ifPresent(
-        text ->
-            Check.argument(text.matches("\\d{1,18}"), "invalid option %s=%s", CACHE_SIZE, text));
+        text -> Check.argument(text.matches("\\d{1,18}"), "invalid option %s=%s", option, text));
     return given.map(Long::valueOf);
   }
 

@@ -24,6 +24,7 @@ final class SharedEngine {
   private final Object key;
   private Engine engine;
   private Optional<Path> temporary = Optional.empty();
+  private Optional<Long> heapBytes = Optional.empty();
   private int users;
   private boolean retired;
   private boolean kept;
@@ -60,6 +61,7 @@ final class SharedEngine {
     if (engine == null) {
       open(url);
     } else if (!url.applyTo(engine.config()).equals(engine.config())
+        || (url.heapBytes().isPresent() && !url.heapBytes().equals(heapBytes))
         || url.columnCacheBytes()
             .filter(bytes -> bytes != engine.columnCache().limitBytes())
             .isPresent()) {
@@ -91,6 +93,7 @@ final class SharedEngine {
   private void open(ConnectionUrl url) throws IOException {
     try {
       Optional<Long> cacheBytes = url.columnCacheBytes();
+      heapBytes = url.heapBytes();
       if (key instanceof Path directory) {
         engine = Engine.open(url.applyTo(EngineConfig.at(directory)));
       } else {
@@ -100,6 +103,7 @@ final class SharedEngine {
                 url.applyTo(EngineConfig.at(temporary.get()).withDurability(Durability.FAST)));
       }
       cacheBytes.ifPresent(engine.columnCache()::setLimitBytes);
+      heapBytes.ifPresent(engine::limitHeap);
     } finally {
       if (engine == null) {
         retire();

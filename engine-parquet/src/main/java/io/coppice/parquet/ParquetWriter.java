@@ -1,5 +1,6 @@
 package io.coppice.parquet;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.compress.PageCompression;
@@ -43,7 +44,10 @@ final class ParquetWriter implements BatchWriter {
   /** Bytes of a row group on the heap from which on it is written, whatever its rows. */
   private static final long MAX_GROUP_BYTES = 64 << 20;
 
-  private static final int CHECKED_ROWS = 1024;
+  /** The same where the heap is short. */
+  private static final long MIN_GROUP_BYTES = 1 << 20;
+
+  private static final int CHECKED_ROWS = 128;
 
   private final OutputStream out;
   private final MessageType schema;
@@ -56,6 +60,7 @@ final class ParquetWriter implements BatchWriter {
   private final List<RowShredder> shredders = new ArrayList<>();
   private final List<RowGroup> groups = new ArrayList<>();
   private ColumnWriteStore store;
+  private long reservedBytes;
   private long written;
   private long rows;
   private long allRows;
@@ -146,7 +151,14 @@ final class ParquetWriter implements BatchWriter {
   }
 
   private boolean large() {
-    return store.getBufferedSize() >= MAX_GROUP_BYTES;
+    long bytes = store.getAllocatedSize();
+    if (bytes > reservedBytes) {
+      Heap.reserve(bytes - reservedBytes, bytes, "a row group of Parquet");
+      reservedBytes = bytes;
+    }
+    return store.getBufferedSize()
+        >= Math.min(
+            MAX_GROUP_BYTES, Math.max(MIN_GROUP_BYTES, (Heap.freeBytes() + reservedBytes) / 4));
   }
 
   /** Writes the row group. */
@@ -178,7 +190,11 @@ final class ParquetWriter implements BatchWriter {
       return;
     }
     closed = true;
-    end();
+    try {
+      end();
+    } finally {
+      Heap.release(reservedBytes);
+    }
     FileMetaData footer = new FileMetaData(1, FooterSchema.of(schema), allRows, groups);
     footer.setColumn_orders(
         Collections.nCopies(

@@ -328,6 +328,14 @@ public final class Engine implements AutoCloseable {
     return new CachedColumns(resources.columns());
   }
 
+  /**
+   * Lowers the heap that the statements and caches of all engines in this JVM may hold, while this
+   * engine is open. The lowest limit counts; 0 takes it back.
+   */
+  public void limitHeap(long mostBytes) {
+    resources.limitHeap(mostBytes);
+  }
+
   /** Forgets the decompressed data that queries have read, also the {@link #columnCache}. */
   public void clearUncompressedCache() {
     resources.columns().clear();

@@ -1,5 +1,6 @@
 package io.coppice.base.bytes;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.lang.ref.WeakReference;
@@ -8,21 +9,28 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
  * Keeps data from filling the JVM's heap. Work that would fill it fails with MEMORY_LIMIT_EXCEEDED
  * while other threads still have room. Thread-safe; there is one heap, so the state is static.
  *
- * <p>There are two checks. Statements {@linkplain #reserve reserve} what they estimate to hold, and
- * all reservations together are limited to {@link #budgetBytes}. Code whose arrays grow with the
- * data allocates them here, or {@linkplain #taking announces} them. In a process that has called
- * {@link #measure}, both also look at what the heap really holds, since estimates can be too low.
+ * <p>Statements {@linkplain #reserve reserve} what they hold, and plan by {@link #freeBytes}, which
+ * follows what the host leaves. Code whose arrays grow with the data allocates them here, or
+ * {@linkplain #taking announces} them. Both also look at what the heap really holds, since
+ * estimates can be too low.
  */
 public final class Heap {
   private static final long MAX_BYTES = Runtime.getRuntime().maxMemory();
 
   /** Less than this is never refused, so that small statements go on beside a large one. */
   private static final long SMALL_BYTES = Math.min(MAX_BYTES / 128, 64L << 20);
+
+  private static final long MIN_BATCH_BYTES = 256 << 10;
+
+  /** Below this limit, the batches of a few statements would take all that is not planned. */
+  private static final long SHORT_BYTES = 96 << 20;
 
   /** The header of an array, and a share of the object that holds it. */
   private static final int OVERHEAD_BYTES = 40;
@@ -32,6 +40,19 @@ public final class Heap {
 
   private static final double ALLOCATING_LEVEL = 0.82;
 
+  /**
+   * The share of the free heap that statements plan with. The rest is for batches and the
+   * collector.
+   */
+  private static final double PLANNED_SHARE = 0.6;
+
+  /** Without a full collection, garbage counts too. So less has to stay free above a level. */
+  private static final double SHARED_MARGIN = 0.6;
+
+  /** Above this size of the heap, a smaller share of it has to stay free. */
+  private static final long LARGE_HEAP_BYTES = 1L << 30;
+
+  private static final ReentrantLock TURN = new ReentrantLock();
   private static final AtomicLong RESERVED = new AtomicLong();
   private static final ThreadLocal<long[]> UNCHECKED = ThreadLocal.withInitial(() -> new long[1]);
   private static volatile boolean measured;
@@ -39,7 +60,24 @@ public final class Heap {
   /** Weak, so that the cache of an engine which nobody closes can be collected. */
   private static final List<WeakReference<Cache>> CACHES = new CopyOnWriteArrayList<>();
 
+  private static final List<Long> CEILINGS = new ArrayList<>();
+  private static volatile long ceilingBytes = budgetBytes();
+
   private Heap() {}
+
+  /** Loaded by the first use, which a program that owns its JVM never makes. */
+  private static final class Shared {
+    static final SharedHeap HEAP =
+        new SharedHeap(new GarbageCollections(), MAX_BYTES, () -> RESERVED.get() + cachedBytes());
+  }
+
+  private static long cachedBytes() {
+    long bytes = 0;
+    for (Cache cache : caches()) {
+      bytes += cache.sizeBytes();
+    }
+    return bytes;
+  }
 
   /** Data that can be made again, and that gives way to all other work. Thread-safe. */
   public interface Cache {
@@ -78,7 +116,7 @@ public final class Heap {
 
   /** How much of the budget the reservations and the other caches leave for a cache. */
   public static long roomFor(Cache cache) {
-    long room = budgetBytes() - RESERVED.get();
+    long room = limitBytes() - RESERVED.get();
     for (Cache other : caches()) {
       room -= other.equals(cache) ? 0 : other.sizeBytes();
     }
@@ -87,19 +125,32 @@ public final class Heap {
 
   /** Whether the heap has room, if need be without what the caches hold. */
   private static boolean hasRoom(long moreBytes, double level) {
+    if (!measured) {
+      return hasSharedRoom(moreBytes < SMALL_BYTES ? 0 : moreBytes, level);
+    }
     if (HeapGauge.hasRoom(moreBytes, level)) {
       return true;
     }
-    if (caches().stream().allMatch(cache -> cache.sizeBytes() == 0)) {
+    if (cachedBytes() == 0) {
       return false;
     }
     caches().forEach(Cache::clear);
     return HeapGauge.hasRoom(moreBytes, level);
   }
 
+  private static boolean hasSharedRoom(long arrayBytes, double level) {
+    long margin =
+        (long)
+            ((1 - level) * SHARED_MARGIN * Math.min(MAX_BYTES, LARGE_HEAP_BYTES + MAX_BYTES / 4));
+    return Shared.HEAP.admits(arrayBytes, margin)
+        || inTurn(
+            () ->
+                Shared.HEAP.admitsLater(arrayBytes, margin, () -> caches().forEach(Cache::clear)));
+  }
+
   /**
-   * Turns on the checks of what the heap really holds. They force a garbage collection when the
-   * heap looks full, so only a program that owns its JVM calls this.
+   * Makes the checks exact. They then force a garbage collection when the heap looks full, so only
+   * a program that owns its JVM calls this.
    */
   public static void measure() {
     measured = true;
@@ -108,6 +159,53 @@ public final class Heap {
   /** The most that all statements may reserve together: half of {@code -Xmx}. */
   public static long budgetBytes() {
     return MAX_BYTES / 2;
+  }
+
+  /** Lowers the budget of all engines of this JVM, until the result is run, once. */
+  @Internal
+  public static Runnable lowerBudget(long mostBytes) {
+    changeCeilings(() -> CEILINGS.add(mostBytes));
+    return () -> changeCeilings(() -> CEILINGS.remove(Long.valueOf(mostBytes)));
+  }
+
+  private static void changeCeilings(Runnable change) {
+    synchronized (CEILINGS) {
+      change.run();
+      ceilingBytes = CEILINGS.stream().reduce(budgetBytes(), Math::min);
+    }
+    caches().forEach(Cache::shrink);
+  }
+
+  /** The part of the budget that the host leaves now. */
+  @Internal
+  public static long limitBytes() {
+    if (measured) {
+      return ceilingBytes;
+    }
+    double left = PLANNED_SHARE * (0.9 * MAX_BYTES - Shared.HEAP.hostBytes());
+    return Math.min(ceilingBytes, Math.max(MAX_BYTES / 16, (long) left));
+  }
+
+  /**
+   * The part of {@link #limitBytes} that is not reserved. Work spills or takes fewer threads by it.
+   */
+  @Internal
+  public static long freeBytes() {
+    return Math.max(0, limitBytes() - RESERVED.get());
+  }
+
+  /** The size for a batch: the usual one, or less where the heap is short. */
+  @Internal
+  public static long batchBytes(long usualBytes) {
+    long limit = limitBytes();
+    long affordable = limit / (limit < SHORT_BYTES ? 128 : 32);
+    return Math.min(usualBytes, Long.highestOneBit(Math.max(MIN_BATCH_BYTES, affordable)));
+  }
+
+  /** As {@link #batchBytes}, for something of which a statement has only one. */
+  @Internal
+  public static long bufferBytes(long usualBytes) {
+    return Math.min(usualBytes, 4 * batchBytes(usualBytes));
   }
 
   /** What all statements have reserved now. */
@@ -124,28 +222,42 @@ public final class Heap {
    */
   public static void reserve(long moreBytes, long totalBytes, String what) {
     boolean large = totalBytes >= SMALL_BYTES;
-    if (large && measured && !hasRoom(0, HOLDING_LEVEL)) {
+    refresh();
+    if (large && !hasRoom(0, HOLDING_LEVEL)) {
       throw full(what + ": the heap is too full for its " + totalBytes + " bytes");
     }
     long all = RESERVED.addAndGet(moreBytes);
-    if (large && all > budgetBytes()) {
+    if (large && all > ceilingBytes) {
       release(moreBytes);
       throw full(
           String.format(
               "%s: %d bytes of heap are needed, other work holds %d, and the limit for all is %d",
-              what, totalBytes, all - totalBytes, budgetBytes()));
+              what, totalBytes, all - totalBytes, ceilingBytes));
     }
     caches().forEach(Cache::shrink);
   }
 
   /** Gives back reserved bytes. */
   public static void release(long sizeBytes) {
-    RESERVED.addAndGet(-sizeBytes);
+    try {
+      refresh();
+    } finally {
+      RESERVED.addAndGet(-sizeBytes);
+    }
+  }
+
+  private static void refresh() {
+    if (!measured) {
+      Shared.HEAP.refresh();
+    }
   }
 
   /** Starts a statement on this thread, which is not charged for what earlier ones allocated. */
   public static void beginStatement() {
     UNCHECKED.get()[0] = 0;
+    if (!measured) {
+      caches().forEach(Cache::shrink); // the host may have grown
+    }
   }
 
   /**
@@ -154,12 +266,6 @@ public final class Heap {
    * @throws EngineException MEMORY_LIMIT_EXCEEDED
    */
   public static void taking(long sizeBytes) {
-    if (!measured) {
-      if (sizeBytes > MAX_BYTES) {
-        throw noRoom(sizeBytes);
-      }
-      return;
-    }
     long[] unchecked = UNCHECKED.get();
     unchecked[0] += sizeBytes;
     if (unchecked[0] >= SMALL_BYTES) {
@@ -191,6 +297,7 @@ public final class Heap {
 
   /** The error of a query for which the JVM has refused an allocation that nobody announced. */
   public static EngineException exhausted(OutOfMemoryError cause) {
+
     EngineException error = full("the JVM has refused memory (" + cause.getMessage() + ")");
     return new EngineException(error.code(), error.getMessage(), cause);
   }
@@ -200,6 +307,7 @@ public final class Heap {
   }
 
   private static EngineException full(String what) {
+
     return EngineException.of(
         ErrorCode.MEMORY_LIMIT_EXCEEDED,
         "%s; ask for less at once, or raise -Xmx, which is about %d MiB",
@@ -207,79 +315,114 @@ public final class Heap {
         MAX_BYTES >> 20);
   }
 
-  private static void takingArray(int length, int elementBytes) {
-    taking(OVERHEAD_BYTES + (long) length * elementBytes);
+  private static boolean takesSmallArray(int length, int elementBytes) {
+    long sizeBytes = OVERHEAD_BYTES + (long) length * elementBytes;
+    if (sizeBytes >= SMALL_BYTES + OVERHEAD_BYTES && !measured) {
+      return false;
+    }
+    taking(sizeBytes);
+    return true;
+  }
+
+  private static <T> T largeArray(long sizeBytes, Supplier<T> allocation) {
+    return inTurn(
+        () -> {
+          taking(sizeBytes);
+          return allocation.get();
+        });
+  }
+
+  /** So that two threads neither take the same room, nor are both refused where one is enough. */
+  private static <T> T inTurn(Supplier<T> step) {
+    TURN.lock();
+    try {
+      return step.get();
+    } finally {
+      TURN.unlock();
+    }
   }
 
   /** A new array, announced by {@link #taking}. */
   public static byte[] bytes(int length) {
-    takingArray(length, 1);
-    return new byte[length];
+    return takesSmallArray(length, 1)
+        ? new byte[length]
+        : largeArray(length, () -> new byte[length]);
   }
 
   /** A new array, announced by {@link #taking}. */
   public static int[] ints(int length) {
-    takingArray(length, 4);
-    return new int[length];
+    return takesSmallArray(length, 4)
+        ? new int[length]
+        : largeArray(4L * length, () -> new int[length]);
   }
 
   /** A new array, announced by {@link #taking}. */
   public static float[] floats(int length) {
-    takingArray(length, 4);
-    return new float[length];
+    return takesSmallArray(length, 4)
+        ? new float[length]
+        : largeArray(4L * length, () -> new float[length]);
   }
 
   /** A new array, announced by {@link #taking}. */
   public static long[] longs(int length) {
-    takingArray(length, 8);
-    return new long[length];
+    return takesSmallArray(length, 8)
+        ? new long[length]
+        : largeArray(8L * length, () -> new long[length]);
   }
 
   /** A new array, announced by {@link #taking}. */
   public static double[] doubles(int length) {
-    takingArray(length, 8);
-    return new double[length];
+    return takesSmallArray(length, 8)
+        ? new double[length]
+        : largeArray(8L * length, () -> new double[length]);
   }
 
   /** A copy with another length, announced by {@link #taking}. */
   public static boolean[] copyOf(boolean[] array, int length) {
-    takingArray(length, 1);
-    return Arrays.copyOf(array, length);
+    return takesSmallArray(length, 1)
+        ? Arrays.copyOf(array, length)
+        : largeArray(length, () -> Arrays.copyOf(array, length));
   }
 
   /** A copy with another length, announced by {@link #taking}. */
   public static byte[] copyOf(byte[] array, int length) {
-    takingArray(length, 1);
-    return Arrays.copyOf(array, length);
+    return takesSmallArray(length, 1)
+        ? Arrays.copyOf(array, length)
+        : largeArray(length, () -> Arrays.copyOf(array, length));
   }
 
   /** A copy with another length, announced by {@link #taking}. */
   public static int[] copyOf(int[] array, int length) {
-    takingArray(length, 4);
-    return Arrays.copyOf(array, length);
+    return takesSmallArray(length, 4)
+        ? Arrays.copyOf(array, length)
+        : largeArray(4L * length, () -> Arrays.copyOf(array, length));
   }
 
   /** A copy with another length, announced by {@link #taking}. */
   public static float[] copyOf(float[] array, int length) {
-    takingArray(length, 4);
-    return Arrays.copyOf(array, length);
+    return takesSmallArray(length, 4)
+        ? Arrays.copyOf(array, length)
+        : largeArray(4L * length, () -> Arrays.copyOf(array, length));
   }
 
   /** A copy with another length, announced by {@link #taking}. */
   public static long[] copyOf(long[] array, int length) {
-    takingArray(length, 8);
-    return Arrays.copyOf(array, length);
+    return takesSmallArray(length, 8)
+        ? Arrays.copyOf(array, length)
+        : largeArray(8L * length, () -> Arrays.copyOf(array, length));
   }
 
   /** A copy with another length, announced by {@link #taking}. */
   public static double[] copyOf(double[] array, int length) {
-    takingArray(length, 8);
-    return Arrays.copyOf(array, length);
+    return takesSmallArray(length, 8)
+        ? Arrays.copyOf(array, length)
+        : largeArray(8L * length, () -> Arrays.copyOf(array, length));
   }
 
   /** A copy with another length, announced by {@link #taking}. */
   public static <T> T[] copyOf(T[] array, int length) {
-    takingArray(length, 4);
-    return Arrays.copyOf(array, length);
+    return takesSmallArray(length, 4)
+        ? Arrays.copyOf(array, length)
+        : largeArray(4L * length, () -> Arrays.copyOf(array, length));
   }
 }

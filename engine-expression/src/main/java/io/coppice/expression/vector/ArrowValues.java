@@ -204,7 +204,7 @@ public final class ArrowValues {
   }
 
   private static BigInteger big(long address, int size, boolean signed) {
-    byte[] bytes = new byte[size];
+    byte[] bytes = Heap.bytes(size);
     for (int i = 0; i < size; i++) {
       bytes[size - 1 - i] = Memory.getByte(address + i);
     }

@@ -183,7 +183,7 @@ public final class ColumnBytes {
   private static BigInteger[] readObjects(int size, Source from) throws IOException {
     BigInteger[] values = ValueSizes.bigs(size);
     for (int row = 0; row < size; row++) {
-      byte[] bytes = new byte[count(from)];
+      byte[] bytes = Heap.bytes(count(from));
       from.read(bytes, 0, bytes.length);
       values[row] = new BigInteger(bytes);
     }

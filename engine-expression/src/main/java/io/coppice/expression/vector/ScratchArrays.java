@@ -30,7 +30,7 @@ public final class ScratchArrays {
   /** The most free arrays of one kind that a thread keeps. */
   private static final int MAX_FREE = 64;
 
-  private static final Kind<byte[]> BYTES = new Kind<>(0, byte[].class, 1, byte[]::new);
+  private static final Kind<byte[]> BYTES = new Kind<>(0, byte[].class, 1, Heap::bytes);
   private static final Kind<short[]> SHORTS = new Kind<>(1, short[].class, 2, short[]::new);
   private static final Kind<int[]> INTS = new Kind<>(2, int[].class, 4, Heap::ints);
   private static final Kind<long[]> LONGS = new Kind<>(3, long[].class, 8, Heap::longs);
@@ -129,7 +129,7 @@ public final class ScratchArrays {
   }
 
   public static byte[] bytes(int length) {
-    Heap.taking(length);
+
     return array(BYTES, length);
   }
 

@@ -147,6 +147,7 @@ public final class ColumnExpression {
     try {
       return expression.evaluate(batch, field, allocator);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e); // no row is at fault
       throw e.within(label + place(batch, field, allocator));
     }
   }

@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -206,6 +207,10 @@ public abstract sealed class TypedExpression {
   }
 
   private FieldVector evaluate(Batch batch, Field field, BufferAllocator allocator) {
+    int step = BatchSlices.rowsAtOnce(this, batch.root);
+    if (step < batch.rows()) {
+      return BatchSlices.evaluate(this, batch.root, step, field, allocator);
+    }
     return vectorOf(valuesOf(batch), batch.rows(), field, allocator);
   }
 
@@ -295,6 +300,21 @@ public abstract sealed class TypedExpression {
   }
 
   private BitSet rows(VectorSchemaRoot batch, boolean onlyOnes) {
+    int step = BatchSlices.rowsAtOnce(this, batch);
+    if (step < batch.getRowCount()) {
+      BitSet all = new BitSet();
+      BatchSlices.each(
+          this,
+          batch,
+          step,
+          (column, first) -> {
+            boolean[] holds = truths(column.values(type), column.rows(), onlyOnes);
+            for (int row = 0; row < column.rows(); row++) {
+              all.set(first + row, holds[row]);
+            }
+          });
+      return all;
+    }
     Batch once = new Batch(batch);
     try {
       return BitSet.valueOf(
@@ -682,6 +702,16 @@ public abstract sealed class TypedExpression {
       this.repeatable = same;
       this.boundedCost = bounded;
       this.byDictionary = new DictionaryEvaluation(this);
+    }
+
+    /** Whether it may be computed for some rows whose values are then dropped. */
+    @Internal
+    public boolean leavesNoTrace() {
+      return repeatable
+          || ((Functions.has(function, Trait.RANDOM)
+                  || FunctionRegistry.instance().deterministic(function))
+              && Stream.concat(arguments.stream(), Stream.ofNullable(body))
+                  .allMatch(one -> !(one instanceof FunctionResult call) || call.leavesNoTrace()));
     }
 
     @Override

@@ -23,6 +23,9 @@ import org.apache.arrow.memory.BufferAllocator;
 
 /** Writes the columns of a Wide part that a mutation changes; all else gets hard links. */
 final class ChangedColumns implements PartMaker {
+  /** It does not follow the free memory, so that replicas write equal bytes. */
+  static final long BATCH_BYTES = 32 << 20;
+
   private final MutationPlan plan;
   private final BufferAllocator allocator;
   private final Set<String> given;
@@ -72,6 +75,7 @@ final class ChangedColumns implements PartMaker {
             .table(table)
             .in(surroundings)
             .deleted(true)
+            .batchBytes(BATCH_BYTES)
             .columns(List.copyOf(read))
             .open(allocator);
     List<AutoCloseable> open = new ArrayList<>(List.of(rows));

@@ -1,5 +1,6 @@
 package io.coppice.merge.mutate;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
@@ -379,6 +380,7 @@ public final class MutationTask implements AutoCloseable {
                   .columns(List.of())
                   .where(plan.orElseThrow().touched().get())
                   .asWritten(true)
+                  .batchBytes(Heap.batchBytes(ChangedColumns.BATCH_BYTES))
                   .stepping(true)
                   .open(allocator));
     }

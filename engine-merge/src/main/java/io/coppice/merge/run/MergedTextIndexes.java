@@ -98,7 +98,7 @@ final class MergedTextIndexes implements RowTrail, AutoCloseable {
 
   /** Merges leave half of the budget to statements, because a rebuild needs less. */
   private boolean reserve(long sizeBytes) {
-    if (Heap.reservedBytes() + sizeBytes > Heap.budgetBytes() / 2) {
+    if (Heap.reservedBytes() + sizeBytes > Heap.limitBytes() / 2) {
       return false;
     }
     try {

@@ -1,5 +1,6 @@
 package io.coppice.parts.scan;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -87,7 +88,8 @@ final class CachedColumn {
     GranuleReader.Task whole = task.wholeSegment();
     int rows = whole.rows();
     if (Threshold.CACHE_LARGE_SEGMENT_ROWS.isExceededBy(rows)
-        || !segments.admits(task.segment(), (long) (rowBytes * rows))) {
+        || !segments.admits(task.segment(), (long) (rowBytes * rows))
+        || (double) files.storedBytes() * rows / task.part().rowCount() > Heap.freeBytes() / 16.0) {
       return null;
     }
     long before = counters.uncompressedBytes;

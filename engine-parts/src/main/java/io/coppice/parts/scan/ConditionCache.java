@@ -65,6 +65,12 @@ public final class ConditionCache {
             .build();
   }
 
+  /** The heap that the entries take. */
+  @Internal
+  public long weightBytes() {
+    return MarkCache.weight(entries);
+  }
+
   /** Forgets everything. */
   public void clear() {
     entries.invalidateAll();

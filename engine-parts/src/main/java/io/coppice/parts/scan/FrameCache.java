@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.coppice.base.check.Internal;
 import io.coppice.base.check.Threshold;
 import java.util.Optional;
 
@@ -64,5 +65,11 @@ public final class FrameCache {
   /** Forgets all frames. */
   public void clear() {
     frames.invalidateAll();
+  }
+
+  /** The heap that the frames take. */
+  @Internal
+  public long weightBytes() {
+    return MarkCache.weight(frames);
   }
 }

@@ -144,7 +144,7 @@ public final class MarkCache {
     return weight(marks) + weight(indexes) + weight(skipIndexes) + weight(textIndexes);
   }
 
-  private static long weight(Cache<?, ?> cache) {
+  static long weight(Cache<?, ?> cache) {
     return cache.policy().eviction().map(e -> e.weightedSize().orElse(0)).orElse(0L);
   }
 }

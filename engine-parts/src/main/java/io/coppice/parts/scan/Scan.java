@@ -33,6 +33,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -793,8 +794,10 @@ public final class Scan {
    * How many of so many batches a quarter of the free memory holds, in vectors that have doubled.
    */
   private int affordableBatches(Opening opening, int wanted) {
-    long batchBytes =
-        2 * Math.min(wishes.batchBytes, opening.chosen().rowBytes() * wishes.batchRows);
+    // A batch has at least one granule.
+    long rows =
+        opening.chosen().tasks().stream().mapToLong(GranuleReader.Task::rows).max().orElse(1);
+    long batchBytes = 2 * opening.chosen().rowBytes() * Math.max(1, rows);
     return wishes.batchBytes == Long.MAX_VALUE
         ? wanted
         : (int) Math.min(wanted, Reserved.headroom(opening.allocator()) / 4 / batchBytes);
@@ -808,7 +811,7 @@ public final class Scan {
         opening.readers(),
         opening.chosen().tasks().iterator(),
         workers(opening, 1),
-        Math.max(2, affordableBatches(opening, 2 * wishes.parallelism)),
+        Math.max(1, affordableBatches(opening, 2 * wishes.parallelism)),
         opening.chosen().report(),
         wishes.limit);
   }
@@ -922,7 +925,7 @@ public final class Scan {
                 text,
                 new PartFilter(rowFilter, virtual, child),
                 indexFiles,
-                fields);
+                plans.keySet());
       }
       observerOfChoice().ifPresent(one -> one.chose(work.report(), work.cachedGranules()));
       FrameCache frames = wishes.frames.forScan(work.report().granulesAfterIndexes());
@@ -1001,7 +1004,7 @@ public final class Scan {
       Optional<TextFilter> text,
       PartFilter filter,
       Prefetches indexFiles,
-      List<Field> fields)
+      Set<String> columns)
       throws IOException {
     long maxRowBytes = 1;
     List<GranuleReader.Task> tasks = new ArrayList<>();
@@ -1069,7 +1072,7 @@ public final class Scan {
       Optional<ConditionCache.Granules> known = rows.flatMap(of -> of.known(part));
       List<GranuleRange> left = known.isPresent() ? known.get().worthReading(read) : read;
       cached += GranuleRange.count(read) - GranuleRange.count(left);
-      long rowBytes = GranuleRange.count(left) > 1 ? rowBytes(part, fields) : 1;
+      long rowBytes = GranuleRange.count(left) > 1 ? rowBytes(part, columns) : 1;
       maxRowBytes = Math.max(maxRowBytes, rowBytes);
       cut(place, left, Math.min(wishes.batchRows, wishes.batchBytes / rowBytes), tasks);
     }
@@ -1103,12 +1106,12 @@ public final class Scan {
   }
 
   /** The average size of a row of a part, roughly. */
-  private static long rowBytes(LoadedPart part, List<Field> fields) {
+  private static long rowBytes(LoadedPart part, Set<String> columns) {
     long sizeBytes = 0;
-    for (Field field : fields) {
-      DataType type = part.columns().get(field.getName());
+    for (String column : columns) {
+      DataType type = part.columns().get(column);
       if (type != null && type.bare().widthBytes() <= 0 && !type.isLowCardinality()) {
-        sizeBytes += part.uncompressedBytes(field.getName());
+        sizeBytes += part.uncompressedBytes(column);
       } else if (type != null) {
         sizeBytes += part.rowCount() * Math.max(1, type.bare().widthBytes());
       }

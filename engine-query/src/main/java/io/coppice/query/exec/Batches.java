@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -68,6 +70,13 @@ public final class Batches {
 
   static List<DataType> types(List<OutputColumn> columns) {
     return columns.stream().map(OutputColumn::type).toList();
+  }
+
+  /**
+   * The rows of a scan's batch: fewer than usual where the heap is short of room for its numbers.
+   */
+  public static int affordableRows() {
+    return (int) (Heap.batchBytes(16L * Threshold.SCAN_BATCH_ROWS.size()) / 16);
   }
 
   /** A batch without columns. */

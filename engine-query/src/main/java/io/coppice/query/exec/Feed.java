@@ -5,6 +5,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
@@ -147,7 +148,7 @@ public final class Feed implements AutoCloseable {
                     RunStages.affordable(resources.workers(), resources.threshold().bytes()),
                     read.cancellation())
                 .startingSlowly()
-                .within(resources.allocator()::getHeadroom, Collected::sizeBytes);
+                .within(() -> Reserved.headroom(resources.allocator()), Collected::sizeBytes);
       }
     }
     return reader != null;

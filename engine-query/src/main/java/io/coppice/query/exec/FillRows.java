@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.CompactColumn;
@@ -19,6 +20,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
 
 /** Sorted rows, with the rows that WITH FILL adds in the gaps between them. */
 public final class FillRows extends BlockRows {
+  private static final long MAX_BATCH_BYTES = 64 << 20;
+
   private final Rows from;
   private final Spec spec;
   private final int batchRows;
@@ -65,6 +68,7 @@ public final class FillRows extends BlockRows {
 
   private List<FilledColumn> output;
   private int count;
+  private long rowBytes;
 
   /**
    * What is filled, and how.
@@ -118,7 +122,8 @@ public final class FillRows extends BlockRows {
     output = emptyColumns();
     count = 0;
     boolean more = true;
-    while (more && count < batchRows) {
+    long mostBytes = Heap.bufferBytes(MAX_BATCH_BYTES);
+    while (more && count < batchRows && count * rowBytes < mostBytes) {
       more = step();
     }
     return count == 0 ? null : finish(output, count).countedBy(allocator);
@@ -138,6 +143,7 @@ public final class FillRows extends BlockRows {
     row = 0;
     if (!ended) {
       input = Block.copyOf(from, allocator);
+      rowBytes = Math.max(rowBytes, input.rowBytes());
       inputSeries = new RowKeys(input, spec.prefix());
       inputAxes = spec.axes().stream().map(axis -> input.column(axis.column()).values()).toList();
     }

@@ -1,22 +1,42 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
+import io.coppice.base.error.EngineException;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Schema;
 
-/** Columns computed from those of another chain. */
+/**
+ * Columns computed from those of another chain. A batch whose results would be too large is
+ * computed in pieces.
+ */
 public final class ProjectRows extends ColumnRows {
+  private static final long MIN_HEAP_FOR_WIDE_RUNS = 128 << 20;
+  private static final int SAMPLE_ROWS = 32;
+
+  /** Fewer rows are not worth a sample. */
+  private static final int MIN_SAMPLED_ROWS = 1024;
+
   private final Rows from;
   private final List<OutputColumn> columns;
   private final List<TypedExpression> expressions;
   private final Schema schema;
+
+  /** The expressions that can make values of any size, and may be computed twice. */
+  private final List<TypedExpression> sampled;
+
+  private final Rows slices;
 
   public ProjectRows(
       Rows from,
@@ -28,6 +48,14 @@ public final class ProjectRows extends ColumnRows {
     this.columns = List.copyOf(columns);
     this.expressions = List.copyOf(expressions);
     this.schema = Batches.schema(columns);
+    this.sampled =
+        expressions.stream()
+            .filter(
+                one ->
+                    RowCosts.makesWideValues(one)
+                        && ((TypedExpression.FunctionResult) one).leavesNoTrace())
+            .toList();
+    this.slices = sliced();
   }
 
   private ProjectRows(Rows from, ProjectRows like) {
@@ -36,6 +64,8 @@ public final class ProjectRows extends ColumnRows {
     this.columns = like.columns;
     this.expressions = like.expressions;
     this.schema = like.schema;
+    this.sampled = like.sampled;
+    this.slices = sliced();
   }
 
   @Override
@@ -50,11 +80,35 @@ public final class ProjectRows extends ColumnRows {
 
   @Override
   protected ColumnBatch nextBatch() throws IOException {
-    if (!from.next()) {
+    if (!slices.next()) {
       return null;
     }
-    ColumnBatch input = from.columnBatch(memory);
+    ColumnBatch input = slices.columnBatch(memory);
     return input.with(schema, Batches.evaluate(expressions, input, memory), input.rows());
+  }
+
+  private Rows sliced() {
+    return sampled.isEmpty() ? from : new SlicedRows(from, this::resultBytes, memory.allocator());
+  }
+
+  /** The size of a row's results, by a few rows from all over a batch. */
+  private double resultBytes(ColumnBatch input) {
+    if (input.rows() < MIN_SAMPLED_ROWS) {
+      return 1;
+    }
+    int[] rows = new int[SAMPLE_ROWS];
+    int step = (input.rows() / SAMPLE_ROWS - 1) | 1;
+    Arrays.setAll(rows, i -> i * step);
+    double rowBytes = 1;
+    try (BatchMemory own = new BatchMemory(memory.allocator())) {
+      for (BatchColumn column :
+          Batches.evaluate(sampled, input.pick(Selection.ascending(rows, SAMPLE_ROWS), own), own)) {
+        rowBytes += column.rowBytes();
+      }
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e); // the batch reports any other error, with its row
+    }
+    return rowBytes;
   }
 
   @Override
@@ -62,7 +116,9 @@ public final class ProjectRows extends ColumnRows {
     // A run is held as a whole, and its rows were counted before these values were made.
     boolean widens = expressions.stream().anyMatch(RowCosts::makesWideValues);
     if (!RunStages.allRepeatable(expressions)
-        || (widens && memory.allocator().getHeadroom() < RunReader.UNMEASURED_RUN_BYTES)) {
+        || (widens
+            && (memory.allocator().getHeadroom() < RunReader.UNMEASURED_RUN_BYTES
+                || Heap.freeBytes() < MIN_HEAP_FOR_WIDE_RUNS))) {
       return Optional.empty();
     }
     return RunStages.of(
@@ -78,6 +134,6 @@ public final class ProjectRows extends ColumnRows {
 
   @Override
   public void close() throws IOException {
-    Closing.all(memory, from);
+    Closing.all(memory, slices);
   }
 }

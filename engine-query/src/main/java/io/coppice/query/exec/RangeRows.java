@@ -168,7 +168,7 @@ public final class RangeRows extends ColumnRows {
    * need is estimated from a range that was begun, and half is for the buffers.
    */
   private void planMemory(Reader sample) {
-    long half = Math.max(0, Math.min(allocator.getHeadroom(), Heap.budgetBytes())) / 8;
+    long half = Math.max(0, Math.min(allocator.getHeadroom(), Heap.limitBytes())) / 8;
     long partBytes = sample.own.getPeakMemoryAllocation() / sample.range.granules().size() + 1;
     int mostParts = ranges.stream().mapToInt(range -> range.granules().size()).max().orElseThrow();
     ahead = workers.several() ? (int) Math.min(workers.threads(), half / partBytes / mostParts) : 0;

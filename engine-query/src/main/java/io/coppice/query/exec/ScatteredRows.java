@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -25,6 +26,7 @@ final class ScatteredRows implements BatchSink {
   private final Deque<Chunk.Maker> makers;
   private final GroupResources resources;
   private final long shareBytes;
+  private final long chunkBytes = Heap.batchBytes(Threshold.GROUP_SCATTERED_BYTES.size());
 
   /** The rows of the present batch. */
   private final RowBuffer inputs;
@@ -54,10 +56,7 @@ final class ScatteredRows implements BatchSink {
     this.bits = bits;
     this.makers = makers;
     this.resources = resources;
-    this.shareBytes =
-        Math.max(
-            Threshold.GROUP_SCATTERED_BYTES.size(),
-            limitBytes / 4 / (resources.workers().threads() + 1));
+    this.shareBytes = Math.max(chunkBytes, limitBytes / 4 / (resources.workers().threads() + 1));
     this.inputs = new RowBuffer(grouping.inputColumns(), resources.allocator());
   }
 
@@ -83,12 +82,13 @@ final class ScatteredRows implements BatchSink {
       for (BatchColumn column : columns) {
         rowBytes += column.rowBytes();
       }
-      int step = (int) Math.max(1, Threshold.GROUP_SCATTERED_BYTES.size() / rowBytes);
+      int step = (int) Math.max(1, chunkBytes / rowBytes);
       for (int from = 0; from < piece.rows(); from += step) {
         inputs.append(columns, from, Math.min(piece.rows(), from + step));
         // A join may make any number of rows of a batch.
         if (Threshold.SCAN_BATCH_ROWS.isReachedBy(inputs.rows())
-            || Threshold.GROUP_SCATTERED_BYTES.isExceededBy(inputs.sizeBytes() * 4 / 3)) {
+            || Threshold.GROUP_SCATTERED_BYTES.isExceededBy(inputs.sizeBytes() * 4 / 3)
+            || inputs.sizeBytes() > chunkBytes) {
           endBatch();
         }
       }

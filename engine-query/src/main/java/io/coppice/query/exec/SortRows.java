@@ -123,7 +123,7 @@ public final class SortRows extends BlockRows {
   /** The size at which a batch ends although it has few rows. */
   static long maxBatchBytes(BufferAllocator allocator) {
     return Math.max(
-        1 << 20, Math.min(1 << 30, Math.min(allocator.getHeadroom(), Heap.budgetBytes()) / 8));
+        1 << 20, Math.min(1 << 30, Math.min(allocator.getHeadroom(), Heap.limitBytes()) / 8));
   }
 
   @Override

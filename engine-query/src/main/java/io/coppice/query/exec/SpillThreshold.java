@@ -64,7 +64,7 @@ public final class SpillThreshold {
   public boolean exceeded(long heldBytes, long heapBytes) {
     return heldBytes > mostBytes
         || beyondShare(heldBytes, allocator.getHeadroom())
-        || beyondShare(heapBytes, freeHeapBytes());
+        || beyondShare(heapBytes, Heap.freeBytes());
   }
 
   /** The same for an operator that holds everything on the heap. */
@@ -78,12 +78,8 @@ public final class SpillThreshold {
 
   /** How much an operator that holds nothing may take now; {@link Long#MAX_VALUE} for any. */
   public long bytes() {
-    long free = Math.min(allocator.getHeadroom(), freeHeapBytes());
+    long free = Math.min(allocator.getHeadroom(), Heap.freeBytes());
     return Math.min(
         mostBytes, ratio > 0 ? Math.max(MIN_BYTES, (long) (ratio * free)) : Long.MAX_VALUE);
-  }
-
-  private static long freeHeapBytes() {
-    return Math.max(0, Heap.budgetBytes() - Heap.reservedBytes());
   }
 }

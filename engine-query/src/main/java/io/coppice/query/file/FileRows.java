@@ -14,6 +14,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.RunStages;
+import io.coppice.query.exec.SlicedRows;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -165,7 +166,7 @@ final class FileRows implements Rows {
       if (!hasPiece()) {
         return false;
       }
-      rows = file.pieces().remove().open(true);
+      rows = new SlicedRows(file.pieces().remove().open(true), context.allocator());
     }
     return false;
   }

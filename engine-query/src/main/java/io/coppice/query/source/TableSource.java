@@ -1,5 +1,6 @@
 package io.coppice.query.source;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -283,7 +284,7 @@ public final class TableSource implements Source {
         wanted == Long.MAX_VALUE
             && affordable / 4 >= Math.max(MIN_PARTS_AHEAD, table.parts().size());
     Optional<PartStreams> parts =
-        scan.batchRows(few ? (int) Math.max(1, wanted) : Threshold.SCAN_BATCH_ROWS.size())
+        scan.batchRows(few ? (int) Math.max(1, wanted) : Batches.affordableRows())
             .readingAhead(ahead)
             .openParts(order.reversed(), maxParts, context.allocator());
     if (parts.isEmpty()) {
@@ -445,8 +446,8 @@ public final class TableSource implements Source {
         .observing(table.scan(), name())
         .on(workers.executor(), workers.threads())
         .columns(names)
-        .batchRows(Threshold.SCAN_BATCH_ROWS.size())
-        .batchBytes(BATCH_BYTES)
+        .batchRows(Batches.affordableRows())
+        .batchBytes(Heap.batchBytes(BATCH_BYTES))
         .database(database())
         .in(context.surroundings())
         .skipIndexes(QueryKeys.USE_SKIP_INDEXES.in(context.settings()))

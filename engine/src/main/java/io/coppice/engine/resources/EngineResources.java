@@ -39,6 +39,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
@@ -74,7 +75,9 @@ public final class EngineResources {
   private final MarkCache marks = new MarkCache(MARK_CACHE_BYTES);
   private final FrameCache frames = new FrameCache(FRAME_CACHE_BYTES);
   private final ConditionCache conditions = new ConditionCache(FRAME_CACHE_BYTES / 4);
+  private final IndexCaches indexCaches = new IndexCaches(marks, frames, conditions);
   private final ColumnCache columns;
+  private final AtomicReference<Runnable> endOfHeapLimit = new AtomicReference<>(() -> {});
   private final WorkerPool workers;
   private final ExecutorService syncs;
   private final ScheduledExecutorService housekeeping;
@@ -171,6 +174,7 @@ public final class EngineResources {
             .map(given -> new Replication(given, config));
     distribution = distributing.apply(this);
     Heap.add(columns);
+    Heap.add(indexCaches);
   }
 
   private static Thread thread(Runnable task, String name) {
@@ -333,9 +337,15 @@ public final class EngineResources {
                 what));
   }
 
+  public void limitHeap(long mostBytes) {
+    endOfHeapLimit.getAndSet(mostBytes > 0 ? Heap.lowerBudget(mostBytes) : () -> {}).run();
+  }
+
   /** Stops the threads and frees the memory and the directory. */
   public void close() {
+    limitHeap(0);
     Heap.remove(columns);
+    Heap.remove(indexCaches);
     columns.setLimitBytes(0);
     distribution.close();
     replication.ifPresent(Replication::close);

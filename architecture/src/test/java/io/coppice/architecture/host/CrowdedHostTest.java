@@ -1,0 +1,134 @@
+package io.coppice.architecture.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.seed.Seeds;
+import io.coppice.fixtures.ForkedJvm;
+import io.coppice.query.plan.PlanNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Statements in a {@link CrowdedHost} with 256 MiB, which ends at the first OutOfMemoryError. This
+ * JVM has more, and computes the right answers. A run draws some statements of each list; {@code
+ * -Dcoppice.count=1000} takes all.
+ */
+@Tag("slow")
+@Tag("sweep")
+class CrowdedHostTest {
+  @TempDir static Path directory;
+
+  private static String url() {
+    return "jdbc:coppice:" + directory.resolve("db") + "?durability=fast";
+  }
+
+  @BeforeAll
+  static void fill() throws Exception {
+    assertThat(run(1, LargeStatements.TABLES))
+        .allMatch(outcome -> outcome.result().startsWith("0 rows"));
+  }
+
+  private record Outcome(String statement, String result) {}
+
+  private static List<Outcome> run(int connections, List<String> statements) throws Exception {
+    Path file = Files.write(directory.resolve("statements.sql"), statements);
+    String printed =
+        ForkedJvm.run(
+            List.of("-XX:+UseG1GC", "-XX:+DisableExplicitGC"),
+            CrowdedHost.class,
+            256,
+            1024,
+            url(),
+            file.toString(),
+            "" + connections);
+    System.out.print(printed);
+    assertThat(printed).contains("reserved at the end: 0");
+    List<Outcome> outcomes =
+        printed
+            .lines()
+            .filter(line -> line.startsWith("=\t"))
+            .map(line -> line.split("\t", -1))
+            .map(fields -> new Outcome(fields[1], fields[2]))
+            .toList();
+    assertThat(outcomes).hasSize(connections * statements.size());
+    return outcomes;
+  }
+
+  private static void assertRight(List<Outcome> outcomes) {
+    Map<String, String> right = new HashMap<>();
+    assertThat(outcomes)
+        .allSatisfy(
+            outcome ->
+                assertThat(outcome.result())
+                    .doesNotStartWith("error")
+                    .isEqualTo(
+                        right.computeIfAbsent(
+                            outcome.statement(),
+                            text -> CrowdedHost.outcome(url(), text.replace("#", "0")))));
+  }
+
+  @Test
+  void aDistinctCountAnExportASortAndFourAggregationsSucceed() throws Exception {
+    String files = "file('" + directory + "/x/{_partition_id}.parquet')";
+    assertRight(
+        run(
+            1,
+            List.of(
+                "SELECT count(DISTINCT s) FROM big",
+                "INSERT INTO FUNCTION "
+                    + files
+                    + " PARTITION BY k % 365 SELECT * FROM big SETTINGS engine_file_truncate_on_insert = 1; SELECT _file, sum(cityHash64(s)) FROM "
+                    + files.replace("{_partition_id}", "*")
+                    + " GROUP BY 1",
+                "SELECT s FROM wide WHERE id < 60000 ORDER BY s")));
+    assertRight(
+        run(
+            4,
+            List.of("SELECT count(), sum(c) FROM (SELECT s, count() AS c FROM big GROUP BY s)")));
+  }
+
+  @Test
+  void everyStepOfAPlanHasAStatement() {
+    assertThat(LargeStatements.STEPS.keySet())
+        .containsExactlyInAnyOrderElementsOf(steps(PlanNode.class).distinct().toList());
+  }
+
+  private static Stream<Class<?>> steps(Class<?> type) {
+    return type.isSealed()
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(CrowdedHostTest::steps)
+        : Stream.of(type);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 8})
+  void eachStatementIsRightOrRefusedAndTheHostLives(int connections) throws Exception {
+    List<String> drawn = new ArrayList<>();
+    Random random = new Random(Seeds.seed() + connections);
+    for (List<String> kind :
+        List.of(
+            LargeStatements.ofSteps(),
+            LargeStatements.ofAggregates(),
+            LargeStatements.ofFormats(directory))) {
+      List<String> all = new ArrayList<>(kind);
+      Collections.shuffle(all, random);
+      all.stream().limit(Seeds.count(connections == 1 ? 3 : 1)).forEach(drawn::add);
+    }
+    assertRight(
+        run(connections, drawn).stream()
+            .filter(outcome -> !outcome.result().startsWith("error 241:"))
+            .toList());
+  }
+}

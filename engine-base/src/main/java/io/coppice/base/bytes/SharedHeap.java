@@ -1,0 +1,143 @@
+package io.coppice.base.bytes;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Estimates how full a heap is that Coppice shares with its host, from what has survived the JVM's
+ * own collections. It never asks for a full one. Thread-safe.
+ */
+final class SharedHeap {
+  /**
+   * The young collections that a concurrent collector gets to finish a cycle, before work is
+   * refused.
+   */
+  private static final int CYCLE_COLLECTIONS = 10;
+
+  private final Collector collector;
+  private final long maxBytes;
+  private final LongSupplier own;
+
+  private volatile long collections = -1;
+  private volatile long hostBytes;
+
+  // As of the last collection.
+  private long survivedBytes;
+  private long ownBytes;
+
+  /** What Coppice has let go of, and the old generation may still have. */
+  private long garbageBytes;
+
+  /** The large arrays since the last collection, and the last of them. */
+  private long largeBytes;
+
+  private long lastLargeBytes;
+
+  interface Collector {
+    /** Whether it collects old objects before their generation is full. */
+    boolean isConcurrent();
+
+    long count();
+
+    /** With all garbage. */
+    long usedBytes();
+
+    Survivors last();
+
+    void awaitNext(Duration pause);
+  }
+
+  /**
+   * @param exact whether the collection has left no garbage
+   */
+  record Survivors(long sizeBytes, boolean exact) {}
+
+  /**
+   * @param own the bytes of all reservations and caches
+   */
+  SharedHeap(Collector collector, long maxBytes, LongSupplier own) {
+    this.collector = collector;
+    this.maxBytes = maxBytes;
+    this.own = own;
+  }
+
+  /**
+   * Reads a new collection. Called before a reservation changes, so that both are of one moment.
+   */
+  void refresh() {
+    if (collector.count() != collections) {
+      readCollection();
+    }
+  }
+
+  private synchronized void readCollection() {
+    long count = collector.count();
+    if (count == collections) {
+      return;
+    }
+    Survivors survivors = collector.last();
+    long ownNow = own.getAsLong();
+    survivedBytes = survivors.sizeBytes();
+    long others = Math.max(0, survivedBytes - ownNow);
+    // A reservation may be too high, so only half of it proves that the host has less.
+    long host = Math.min(hostBytes, Math.max(0, survivedBytes - ownNow / 2));
+    long released = garbageBytes + Math.max(0, ownBytes - ownNow);
+    garbageBytes = survivors.exact() ? 0 : Math.min(released, Math.max(0, others - host));
+    // Other collectors let garbage fill the old generation.
+    hostBytes =
+        survivors.exact() || collector.isConcurrent()
+            ? Math.max(host, others - garbageBytes)
+            : host;
+    ownBytes = ownNow;
+    largeBytes = lastLargeBytes; // it may have caused the collection
+    lastLargeBytes = 0;
+    collections = count;
+  }
+
+  /** What is alive and in no reservation or cache. */
+  long hostBytes() {
+    refresh();
+    return hostBytes;
+  }
+
+  /** Whether so many bytes stay free, by what is known now. A large array is counted if they do. */
+  synchronized boolean admits(long arrayBytes, long marginBytes) {
+    refresh();
+    long grown = own.getAsLong() - ownBytes;
+    long used = collector.usedBytes();
+    if (arrayBytes < maxBytes / 32) { // else the margin is too small for what is not known
+      used = Math.min(used, survivedBytes + Math.max(grown, largeBytes));
+    }
+    // A concurrent collector needs the room in one piece. The others free all garbage in time.
+    long gapBytes = Math.max(arrayBytes / 2, Math.min(2 * arrayBytes, maxBytes / 8));
+    if (used + arrayBytes + (collector.isConcurrent() ? gapBytes : -garbageBytes)
+        > maxBytes - marginBytes) {
+      return false;
+    }
+    largeBytes += arrayBytes;
+    lastLargeBytes = arrayBytes;
+    return true;
+  }
+
+  /**
+   * The same after further collections, since much of what was known may be garbage. If the first
+   * is not enough, it frees the caches.
+   */
+  boolean admitsLater(long arrayBytes, long marginBytes, Runnable freeing) {
+    if (arrayBytes > maxBytes - marginBytes) {
+      return false;
+    }
+    int rounds = collector.isConcurrent() ? CYCLE_COLLECTIONS : 2;
+    for (int round = 0; !admits(arrayBytes, marginBytes); round++) {
+      if (round == rounds) {
+        return false;
+      }
+      if (round == 1) {
+        freeing.run();
+      }
+      // Marking takes time in proportion to the heap.
+      collector.awaitNext(Duration.ofMillis(round == 0 ? 0 : Math.min(500, 10 + (maxBytes >> 24))));
+    }
+    return true;
+  }
+}
