@@ -1,8 +1,8 @@
 package io.coppice.query.source;
 
 import io.coppice.engine.Replication;
-import io.coppice.engine.insert.CheckedDefaults;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.table.CheckedDefaults;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.setting.QueryKeys;

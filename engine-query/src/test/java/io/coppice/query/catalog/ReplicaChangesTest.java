@@ -109,6 +109,21 @@ class ReplicaChangesTest {
   }
 
   @Test
+  void noAddedColumnOfAReplicaShowsWrappedSeconds() throws IOException {
+    try (TestReplica a = open("a", REPLICATED)) {
+      a.run(
+          "ALTER TABLE t ADD COLUMN at DateTime64(3), ADD COLUMN u UInt32 ALIAS toUnixTimestamp(at)",
+          "INSERT INTO t (at) VALUES ('1969-07-20 20:17:00')");
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, "INSERT INTO t (k) SELECT u FROM t");
+      assertThat(a.tsv("SELECT u FROM t SETTINGS coppice_function_rules = 'former'"))
+          .isEqualTo("4280784316");
+      String add = "ALTER TABLE t ADD COLUMN s UInt32 DEFAULT toUnixTimestamp(at)";
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, add);
+      a.run(add + " SETTINGS coppice_function_rules = 'former'");
+    }
+  }
+
+  @Test
   void aReplicaWithAStoppedLogTakesInsertsAfterAConversion() throws IOException {
     try (TestReplica a = open("a", REPLICATED)) {
       a.run(

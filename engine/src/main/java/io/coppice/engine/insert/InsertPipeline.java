@@ -10,6 +10,7 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.table.CheckedDefaults;
 import io.coppice.engine.table.PartCounts;
 import io.coppice.engine.table.TableMerges;
 import io.coppice.engine.table.TableState;

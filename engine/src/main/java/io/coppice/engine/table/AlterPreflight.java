@@ -4,6 +4,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Replication;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.EnumChanges;
 import io.coppice.expression.convert.ValueLoss;
@@ -123,6 +124,10 @@ public final class AlterPreflight {
           withRows(snapshot).stream().filter(part -> !checked.contains(part.name())).toList();
       for (Part part : parts) {
         requireFollows(part, alteration, after);
+        if (Replication.of(alteration.create()) && !part.name().patch()) {
+          requireUnwrappedDefaults(
+              seen(part, concerning(alteration.mutation(), part), after), after, settings);
+        }
       }
       for (Part part : parts) {
         if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
@@ -163,6 +168,22 @@ public final class AlterPreflight {
     requireConvertible(seen, alteration.converted());
     if (!part.name().patch()) {
       requireComputable(seen, commands, after);
+    }
+  }
+
+  /** A replica's merges would store a new default without the checks of {@link CheckedDefaults}. */
+  private void requireUnwrappedDefaults(
+      LoadedPart seen, TableDefinition after, Map<String, Literal> settings) throws IOException {
+    TableDefinition checking = CheckedDefaults.of(after, settings);
+    if (checking.equals(after)) {
+      return;
+    }
+    for (ColumnDefinition column : after.storedColumns()) {
+      if (column.expression().isPresent()
+          && !seen.holds(column.name())
+          && !before.columns().contains(column)) {
+        new ConversionCheck(seen, table.allocator()).computed(checking, column, column.type());
+      }
     }
   }
 

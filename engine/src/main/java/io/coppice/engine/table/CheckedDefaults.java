@@ -1,4 +1,4 @@
-package io.coppice.engine.insert;
+package io.coppice.engine.table;
 
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
