@@ -7,6 +7,8 @@ import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.keeper.wire.OpCode;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -69,6 +71,35 @@ class RebuildTest {
 
       assertThat(RawClient.figure(rebuilt.clientPort(1), "zk_znode_count"))
           .isEqualTo(String.valueOf(4 + 255));
+    }
+  }
+
+  @Test
+  void aSnapshotThatIsAheadOfEveryLogCountsInAnyOrder() throws Exception {
+    try (Ensembles old =
+        new Ensembles(directory, settings -> settings.with("snapshot_distance", 20))) {
+      old.start(1, 2, 3);
+      create(old, 5);
+      int behind = old.awaitLeader() % 3 + 1;
+      old.stop(behind);
+      create(old, 100);
+      old.close();
+      // A member that has stopped just after it had fetched a snapshot.
+      Path fetched = directory.resolve("fetched");
+      copy(old.directory(behind), fetched, "changelog");
+      copy(old.directory(behind % 3 + 1), fetched, "snapshots");
+      assertThat(
+              KeeperTools.rebuild(List.of(old.directory(behind), fetched), List.of()).znodeCount())
+          .isEqualTo(KeeperTools.rebuild(List.of(fetched), List.of()).znodeCount());
+    }
+  }
+
+  private static void copy(Path from, Path to, String folder) throws IOException {
+    Files.createDirectories(to);
+    try (Stream<Path> files = Files.walk(from.resolve(folder))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
     }
   }
 }

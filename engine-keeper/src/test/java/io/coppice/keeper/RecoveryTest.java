@@ -15,6 +15,7 @@ import io.coppice.keeper.store.SnapshotFile;
 import io.coppice.keeper.store.Snapshots;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -310,5 +311,22 @@ class RecoveryTest {
     world.run(20_000);
 
     assertThat(world.leader()).isEmpty();
+  }
+
+  @Test
+  void aMemberWhoseLogHasLostItsEndDoesNotRejoin() throws IOException {
+    Simulation world = started(1, 3);
+    world.run(8000);
+    SimMember odd = anyMember(world, false);
+    AtomicFile.write(
+        odd.disk,
+        "changelog_end",
+        "version 1\nsegment 999999\nbytes 1\n".getBytes(StandardCharsets.UTF_8));
+    assertThatThrownBy(
+            () -> {
+              damage(world, odd, false);
+              world.settle();
+            })
+        .hasStackTraceContaining("has lost its end");
   }
 }

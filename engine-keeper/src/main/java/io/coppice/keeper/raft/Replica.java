@@ -674,6 +674,7 @@ public final class Replica implements Member {
           snapshots.cancel();
           changelog.close();
           log = LogContents.read(disk);
+          log.requireWhole();
           open(true);
         });
     start();

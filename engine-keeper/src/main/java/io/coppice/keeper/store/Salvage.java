@@ -17,7 +17,7 @@ import java.util.List;
 public final class Salvage {
   private Salvage() {}
 
-  private record Directory(Disk disk, LogContents log) {}
+  private record Directory(Disk disk, LogContents log, long snapshotIndex) {}
 
   /**
    * The first snapshot of a new ensemble. It has all entries of the log that would win an election.
@@ -33,7 +33,12 @@ public final class Salvage {
             ErrorCode.BAD_ARGUMENTS, "%s has no changelog of a keeper", disk.describe(""));
       }
       log.requireWhole();
-      directories.add(new Directory(disk, log));
+      directories.add(
+          new Directory(
+              disk,
+              log,
+              new Snapshots(disk, true, true)
+                  .list().stream().mapToLong(Snapshots.Key::index).max().orElse(0)));
     }
     Directory newest =
         Collections.max(
@@ -44,6 +49,8 @@ public final class Salvage {
                     .thenComparingLong(LogContents::lastIndex)));
     int term = directories.stream().mapToInt(one -> one.log().term()).max().orElseThrow();
     List<String> problems = new ArrayList<>();
+    // The newest snapshot comes first, because it may have writes that no log has.
+    directories.sort(Comparator.comparingLong(Directory::snapshotIndex).reversed());
     for (Directory directory : directories) {
       try {
         Snapshot last = replayed(directory, newest.log());
@@ -68,7 +75,9 @@ public final class Salvage {
     Snapshot at = new Snapshots(own.disk(), true, true).recover(own.log());
     Iterator<Entry> entries = own.log().after(at).iterator();
     // A snapshot from a leader can be ahead of every log.
-    while (newest.termAt(at.index()) != at.term() && at.index() <= newest.lastIndex()) {
+    while (newest.termAt(at.index()) != at.term()
+        && at.index() <= newest.lastIndex()
+        && at.term() <= newest.termAt(newest.lastIndex())) {
       if (!entries.hasNext() || at.index() >= newest.baseIndex()) {
         throw EngineException.of(
             ErrorCode.CORRUPTED_DATA,
