@@ -1,5 +1,6 @@
 package io.coppice.distributed.link;
 
+import io.coppice.language.text.Identifiers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -31,6 +32,8 @@ public record ShardTable(String identity, boolean orderMatters, OptionalLong rem
   public record Defined(String name, String uuid, String text, OptionalLong removals) {
     boolean names(Defined other) {
       return other.name.equals(".inner_id." + uuid)
+          || text.contains(Identifiers.quoteString(other.name))
+          || text.contains("`" + other.name.replace("\\", "\\\\").replace("`", "\\`") + "`")
           || Pattern.compile("(?<!\\w)" + Pattern.quote(other.name) + "(?!\\w)")
               .matcher(text)
               .find();

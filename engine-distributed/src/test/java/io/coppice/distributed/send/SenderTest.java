@@ -806,4 +806,14 @@ class SenderTest {
     assertThat(a.rows).containsExactly(1L, 2L);
     assertThat(files(QUEUE)).isEmpty();
   }
+
+  @Test
+  void aTornBatchRecordBlocksAndLosesNothing() throws IOException {
+    spool(3);
+    AtomicFile.write(disk, QUEUE + "current_batch.txt", "1\n2".getBytes(UTF_8));
+    start();
+    front.runDue();
+    assertThat(a.rows).containsExactly(1L, 2L, 3L);
+    assertThat(files(QUEUE)).isEmpty();
+  }
 }
