@@ -180,4 +180,37 @@ class RebalanceCommandTest {
         .contains("made 8 moves");
     assertThat(rebalance("`my db`.t")).contains("made 0 moves");
   }
+
+  @Test
+  void aReplicaThatHasNotFollowedAMoveIsAvoidedBehindViewsToo() {
+    sql(0, "CREATE VIEW plain ON CLUSTER local AS SELECT k FROM `my db`.t");
+    sql(0, "CREATE TABLE merged ON CLUSTER local (k UInt64) ENGINE = Merge('my db', '^t$')");
+    sql(0, "CREATE TABLE feed ON CLUSTER local (k UInt64) ENGINE = Null");
+    sql(0, "CREATE MATERIALIZED VIEW fed ON CLUSTER local TO `my db`.t AS SELECT k FROM feed");
+    sql(1, "SYSTEM SYNC REPLICA `my db`.t");
+    sql(0, "SYSTEM STOP REPLICATION QUEUES `my db`.t");
+    sql(
+        1,
+        "ALTER TABLE `my db`.t MOVE PARTITION '0' TO SHARD '%s' SETTINGS alter_sync = 0"
+            .formatted(sql(2, "SELECT zookeeper_path FROM system.replicas WHERE table = 't'")));
+    List.of(1, 2, 3).forEach(server -> sql(server, "SYSTEM SYNC REPLICA `my db`.t"));
+    assertThat(
+            List.of(
+                "default.plain",
+                "default.merged",
+                "default.fed",
+                "merge('my db', '^t$')",
+                "view(SELECT k FROM `my db`.t)"))
+        .allSatisfy(
+            table ->
+                assertThat(
+                        Stream.of(0, 4)
+                            .map(
+                                server ->
+                                    sql(
+                                        server,
+                                        "SELECT count() FROM cluster(local, %s) SETTINGS load_balancing = 'in_order'"
+                                            .formatted(table))))
+                    .containsOnly("" + ROWS));
+  }
 }

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
+import io.coppice.fixtures.peer.SocketProxy;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +23,11 @@ class ReplicaChoiceTest {
   @TempDir Path directory;
 
   private CoppiceServer replica(String name, EmbeddedZooKeeper zookeeper) throws IOException {
+    return replica(name, "/t", zookeeper);
+  }
+
+  private CoppiceServer replica(String name, String path, EmbeddedZooKeeper zookeeper)
+      throws IOException {
     CoppiceServer server =
         NativeSql.start(
             directory.resolve(name),
@@ -28,8 +36,8 @@ class ReplicaChoiceTest {
                 + "zookeeper: {hosts: '127.0.0.1:%d'}".formatted(zookeeper.port()));
     client(server)
         .sql(
-            "CREATE TABLE t (k UInt8) ENGINE = ReplicatedMergeTree('/t', '%s') ORDER BY k"
-                .formatted(name));
+            "CREATE TABLE t (k UInt8) ENGINE = ReplicatedMergeTree('%s', '%s') ORDER BY k"
+                .formatted(path, name));
     return server;
   }
 
@@ -85,6 +93,49 @@ class ReplicaChoiceTest {
       refused(
           ErrorCode.ALL_CONNECTION_TRIES_FAILED,
           () -> client(trusting).sql(sum.formatted(NativeSql.port(shard)), once));
+    }
+  }
+
+  @Test
+  void aFailoverAfterAMoveIsRefused() throws IOException {
+    try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
+        CoppiceServer source = replica("source", "/source", zookeeper);
+        CoppiceServer slow = replica("slow", zookeeper);
+        CoppiceServer spare = replica("spare", zookeeper);
+        SocketProxy proxy = new SocketProxy(NativeSql.port(slow))) {
+      client(source).sql("INSERT INTO t VALUES (1)");
+      String view = "CREATE VIEW v AS SELECT k FROM t";
+      client(source).sql(view);
+      client(spare).sql(view);
+      client(slow).sql(view + " UNION ALL SELECT 0 FROM system.numbers WHERE sleep(0.1) > number");
+      String count =
+          "SELECT count() FROM remote('127.0.0.1:%d,%s|127.0.0.1:%d', default.v) WHERE k != %d";
+      for (int round : List.of(77, 78)) {
+        CompletableFuture<String> answer =
+            CompletableFuture.supplyAsync(
+                () ->
+                    client(source)
+                        .sql(
+                            count.formatted(
+                                NativeSql.port(source),
+                                proxy.address(),
+                                NativeSql.port(spare),
+                                round),
+                            "load_balancing=in_order"),
+                task -> new Thread(task).start());
+        Shard.eventually(
+            () ->
+                assertThat(client(slow).sql("SELECT query FROM system.processes"))
+                    .contains("" + round));
+        if (round == 77) {
+          client(source).sql("ALTER TABLE t MOVE PARTITION tuple() TO SHARD '/t'");
+          client(slow).sql("SYSTEM SYNC REPLICA t");
+          client(spare).sql("SYSTEM SYNC REPLICA t");
+        }
+        proxy.reset();
+        assertThat(answer.exceptionally(Throwable::getMessage).join())
+            .containsPattern(round == 77 ? "is moving between shards" : "^1$");
+      }
     }
   }
 }

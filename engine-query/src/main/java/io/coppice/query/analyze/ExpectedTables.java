@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.EngineObjects;
 import io.coppice.engine.MergeTable;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.TableVersion;
@@ -28,10 +29,12 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.context.Context;
 import io.coppice.query.shard.ShardFunctions;
 import io.coppice.query.system.AccessPaths;
+import io.coppice.replicated.table.ReplicatedTable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -42,8 +45,10 @@ import java.util.Set;
  * read.
  */
 public final class ExpectedTables extends QueryRewriter {
-  private final Context context;
-  private final EngineSnapshot snapshot;
+  private final Optional<Context> context;
+  private final CatalogVersion catalog;
+  private final Set<TableName> named = new LinkedHashSet<>();
+  private final Set<TableName> shardTables = new LinkedHashSet<>();
   private final Set<Object> seen = new HashSet<>();
   private final Deque<TableVersion> open = new ArrayDeque<>();
   private final List<TableVersion> found = new ArrayList<>();
@@ -51,28 +56,57 @@ public final class ExpectedTables extends QueryRewriter {
   private String database;
   private boolean consistent;
 
-  private ExpectedTables(Context context, EngineSnapshot snapshot) {
+  private ExpectedTables(Optional<Context> context, CatalogVersion catalog, String database) {
     this.context = context;
-    this.snapshot = snapshot;
-    this.database = context.database();
-    this.consistent = QueryKeys.SELECT_SEQUENTIAL_CONSISTENCY.in(context.settings()) > 0;
+    this.catalog = catalog;
+    this.database = database;
+    this.consistent =
+        context
+            .filter(one -> QueryKeys.SELECT_SEQUENTIAL_CONSISTENCY.in(one.settings()) > 0)
+            .isPresent();
+  }
+
+  /** The replicas that a read of a table may read, also through views. Its database is named. */
+  public static List<ReplicatedTable> replicas(CatalogVersion catalog, TableName name) {
+    ExpectedTables tables =
+        new ExpectedTables(Optional.empty(), catalog, name.database().orElseThrow());
+    tables.add(name);
+    return tables.all().stream()
+        .flatMap(table -> table.storage().table().flatMap(one -> one.replica()).stream())
+        .toList();
+  }
+
+  /** The tables that a table function names. A pattern is matched against the catalog. */
+  static List<TableName> namedBy(FunctionCall function, CatalogVersion catalog, String database) {
+    ExpectedTables tables = new ExpectedTables(Optional.empty(), catalog, database);
+    tables.source(new Select.Source.Function(function, Optional.empty()), tables.top);
+    return List.copyOf(tables.named);
   }
 
   /** Makes the snapshots of a context expect the tables of a statement. */
   public static void of(Context context, Statement statement) {
     context
         .snapshot()
-        .expecting(snapshot -> new ExpectedTables(context, snapshot).expect(statement));
+        .expecting(
+            snapshot ->
+                new ExpectedTables(Optional.of(context), snapshot.catalog(), context.database())
+                    .expect(statement, snapshot));
   }
 
-  private void expect(Statement statement) {
+  private void expect(Statement statement, EngineSnapshot snapshot) {
     statement(statement);
+    List<TableVersion> tables = all();
+    shardTables.forEach(name -> replicas(catalog, name).forEach(snapshot::expectAsShard));
+    tables.forEach(table -> snapshot.expect(table, consistent));
+  }
+
+  private List<TableVersion> all() {
     while (!open.isEmpty()) {
       TableVersion table = open.remove();
       found.add(table);
       unlessInvalid(() -> behind(table));
     }
-    found.forEach(table -> snapshot.expect(table, consistent));
+    return found;
   }
 
   private void statement(Statement statement) {
@@ -99,16 +133,13 @@ public final class ExpectedTables extends QueryRewriter {
   }
 
   private void add(TableName name) {
-    snapshot
-        .catalog()
-        .find(name.in(database))
-        .filter(table -> seen.add(table.storage()))
-        .ifPresent(open::add);
+    named.add(name.in(database));
+    catalog.find(name.in(database)).filter(table -> seen.add(table.storage())).ifPresent(open::add);
   }
 
   private void addShard(TableName name) {
     add(name);
-    snapshot.catalog().find(name.in(database)).ifPresent(snapshot::expectAsShard);
+    shardTables.add(name.in(database));
   }
 
   /** Adds the tables that a read of a table reads. */
@@ -121,19 +152,17 @@ public final class ExpectedTables extends QueryRewriter {
     } else if (table.storage() instanceof DictionaryStorage one && one.dictionary().direct()) {
       query(one.dictionary().query(), top);
     } else if (table.storage() instanceof MergeTable) {
-      snapshot.catalog().members(table).forEach(this::add);
+      catalog.members(table).forEach(this::add);
     } else if (table.storage() instanceof DistributedTable shards) {
       AccessPaths.onShards(shards.cluster(), shards.remoteTable()).forEach(this::addShard);
     }
     for (ColumnDefinition column : table.columns()) {
       column.expression().ifPresent(this::lookups);
     }
-    if (!context.access().readsAll()) {
-      context
-          .access()
-          .rowFilter(context.accessPath(table.name()))
-          .ifPresent(policy -> expression(policy, top));
-    }
+    context
+        .filter(one -> !one.access().readsAll())
+        .flatMap(one -> one.access().rowFilter(one.accessPath(table.name())))
+        .ifPresent(policy -> expression(policy, top));
   }
 
   /** Adds the dictionaries and Join tables to which a stored expression is bound. */
@@ -174,7 +203,7 @@ public final class ExpectedTables extends QueryRewriter {
     if (call.name().equals(MergeFunction.NAME) && !words.isEmpty()) {
       Regex tables = Regex.of(words.get(words.size() - 1));
       String in = words.size() > 1 ? words.get(0) : database;
-      snapshot.catalog().tables().keySet().stream()
+      catalog.tables().keySet().stream()
           .filter(
               name ->
                   (in.isEmpty() || name.database().orElseThrow().equals(in))
@@ -189,6 +218,10 @@ public final class ExpectedTables extends QueryRewriter {
           .limit(1)
           .filter(word -> !word.isEmpty())
           .forEach(word -> addShard(TableName.of(words.get(1), word)));
+    } else if (ShardFunctions.NAMES.contains(call.name())
+        && words.size() > 1
+        && call.arguments().get(1).bare() instanceof FunctionCall function) {
+      namedBy(function, catalog, database).forEach(this::addShard);
     } else {
       add(EngineObjects.name(call.name(), database)); // a view with parameters
     }
@@ -220,8 +253,7 @@ public final class ExpectedTables extends QueryRewriter {
     } else if (!call.operator()) {
       EngineObjects.named(call, database).ifPresent(this::add);
       context
-          .surroundings()
-          .objects()
+          .flatMap(one -> one.surroundings().objects())
           .flatMap(objects -> objects.function(call.name()))
           .filter(any -> seen.add(call.name()))
           .ifPresent(function -> expression(function, top));

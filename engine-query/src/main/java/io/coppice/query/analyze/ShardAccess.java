@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.rewrite.NameScope;
@@ -164,18 +165,33 @@ public final class ShardAccess
 
   @Override
   public Optional<TableStatus> status(Cluster.Replica self, TableName table) {
-    return TableStatuses.of(context.engine(), table.in(database(self)), moveMark(self, table));
+    return TableStatuses.of(context.engine(), table.in(database(self)), moveMarks(self, table));
   }
 
   @Override
   public void requireNoMove(Cluster.Replica self, TableName table) {
     if (ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES.in(context.settings()) > 0) {
-      moveMark(self, table).ifPresent(MoveWatch.Mark::requireNoMove);
+      moveMarks(self, table).forEach(MoveWatch.Mark::requireNoMove);
     }
   }
 
-  private Optional<MoveWatch.Mark> moveMark(Cluster.Replica self, TableName table) {
-    return context.snapshot().get().moveMark(table.in(database(self)));
+  @Override
+  public TableStatus moves(Cluster.Replica self, List<TableName> tables) {
+    return TableStatuses.moves(
+        tables.stream().flatMap(table -> moveMarks(self, table).stream()).toList());
+  }
+
+  @Override
+  public List<TableName> namedBy(Expression.FunctionCall function, Cluster.Replica replica) {
+    return ExpectedTables.namedBy(
+        function, context.engine().snapshots().catalog(), database(replica));
+  }
+
+  private List<MoveWatch.Mark> moveMarks(Cluster.Replica self, TableName table) {
+    EngineSnapshot snapshot = context.snapshot().get();
+    return ExpectedTables.replicas(snapshot.catalog(), table.in(database(self))).stream()
+        .flatMap(replica -> snapshot.moveMark(replica).stream())
+        .toList();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.coppice.query.shard;
 
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.protocol.TableStatus;
@@ -21,6 +22,16 @@ public interface LocalShard {
    * their status.
    */
   default void requireNoMove(Cluster.Replica self, TableName table) {}
+
+  /** Its answer to {@link TableStatuses#MOVES}. */
+  default TableStatus moves(Cluster.Replica self, List<TableName> tables) {
+    return TableStatus.PLAIN;
+  }
+
+  /** The tables that a table function may read on any replica, as far as this engine can tell. */
+  default List<TableName> namedBy(Expression.FunctionCall function, Cluster.Replica replica) {
+    return List.of();
+  }
 
   /** The rows of a statement, which can read these tables by name. The caller closes them. */
   Rows run(Cluster.Replica self, Statement statement, Map<String, List<VectorSchemaRoot>> tables)

@@ -13,12 +13,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds a replica of one shard that answers, has the table and is not far behind, and another one
@@ -27,6 +29,9 @@ import java.util.stream.Collectors;
 final class ReplicaChoice {
   private static final int MAX_TRIES = 100;
 
+  /** A server refuses a much longer request for statuses. */
+  private static final int MAX_TABLES = 1000;
+
   private final ShardContext context;
   private final ShardSettings settings;
   private final ShardedTable table;
@@ -34,6 +39,9 @@ final class ReplicaChoice {
   private final List<Cluster.Replica> candidates;
   private final Map<String, String> failures = new LinkedHashMap<>();
   private ErrorCode verdict = ErrorCode.ALL_CONNECTION_TRIES_FAILED;
+
+  /** The {@link TableStatuses#moves} of the replica that was asked last. */
+  private TableStatus moves = TableStatus.PLAIN;
 
   /**
    * A replica to read.
@@ -117,6 +125,29 @@ final class ReplicaChoice {
     return leastStale(stale, local);
   }
 
+  /**
+   * A replica in place of the chosen one, while the other shards keep their snapshots.
+   *
+   * @throws EngineException ABORTED if a partition has moved between shards meanwhile
+   */
+  Optional<Chosen> chooseAgain(int leastRevision, LocalShard local) {
+    TableStatus before = moves;
+    Optional<Chosen> chosen = choose(leastRevision, local);
+    if (chosen.isPresent()
+        && before.replicated()
+        && moves.replicated()
+        && (before.readOnly() || !before.equals(moves))
+        && settings.get(ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES) > 0) {
+      chosen.flatMap(Chosen::client).ifPresent(NativeClient::close);
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "%s cannot take the query over: a partition is moving between shards; run it again, or set %s = 0",
+          describe(chosen.get().replica()),
+          ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES);
+    }
+    return chosen;
+  }
+
   private Optional<Chosen> leastStale(List<Stale> stale, LocalShard local) {
     stale.sort(Comparator.comparing(Stale::delaySeconds));
     for (Stale one : stale) {
@@ -166,15 +197,35 @@ final class ReplicaChoice {
   }
 
   private Optional<TableStatus> status(Chosen chosen, LocalShard local) throws IOException {
-    if (table.remoteTable().isEmpty()) {
-      return Optional.of(TableStatus.PLAIN);
-    }
-    TableName name = table.remoteTable().get();
+    List<TableName> names =
+        table.tablesOn(chosen.replica(), local).stream().limit(MAX_TABLES).toList();
+    Optional<TableStatus> status;
     if (chosen.client().isEmpty()) {
-      return local.status(chosen.replica(), name);
+      moves = local.moves(chosen.replica(), names);
+      status = table.remoteTable().flatMap(name -> local.status(chosen.replica(), name));
+    } else {
+      status = ask(chosen, names);
     }
+    // A table function is stale only by a move that was not followed.
+    return table.remoteTable().isPresent()
+        ? status
+        : Optional.of(
+            moves.readOnly()
+                ? new TableStatus(true, context.time().wallMillis() / 1000, true)
+                : TableStatus.PLAIN);
+  }
+
+  private Optional<TableStatus> ask(Chosen chosen, List<TableName> names) throws IOException {
+    NativeClient client = chosen.client().orElseThrow();
+    List<TableName> asked =
+        client.server().isCoppice()
+            ? Stream.concat(names.stream(), Stream.of(TableStatuses.MOVES)).toList()
+            : table.remoteTable().stream().toList();
     try {
-      return chosen.client().get().tablesStatus(List.of(name)).values().stream().findFirst();
+      Map<TableName, TableStatus> answers =
+          new HashMap<>(asked.isEmpty() ? Map.of() : client.tablesStatus(asked));
+      moves = Objects.requireNonNullElse(answers.remove(TableStatuses.MOVES), TableStatus.PLAIN);
+      return answers.values().stream().findFirst();
     } catch (ServerException e) {
       throw e.within(describe(chosen.replica()));
     }

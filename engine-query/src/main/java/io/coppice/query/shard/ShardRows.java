@@ -98,7 +98,8 @@ public final class ShardRows implements Rows {
         throw skipped.get(0);
       }
       if (enough > 1) {
-        table.remoteTable().ifPresent(name -> own.forEach(self -> local.requireNoMove(self, name)));
+        own.forEach(
+            self -> table.tablesOn(self, local).forEach(name -> local.requireNoMove(self, name)));
       }
       return rows;
     } catch (RuntimeException | Error e) {

@@ -87,7 +87,7 @@ final class ShardStream implements AutoCloseable {
     close();
     restarted = true;
     batchCount = 0;
-    current = replicas.choose(leastRevision, local).orElseThrow(replicas::unavailable);
+    current = replicas.chooseAgain(leastRevision, local).orElseThrow(replicas::unavailable);
     start(other, tables, leastRevision);
   }
 
@@ -201,7 +201,7 @@ final class ShardStream implements AutoCloseable {
     current.client().get().abort();
     disconnect();
     replicas.failed(current.replica(), ReplicaChoice.reason(cause));
-    current = replicas.choose(leastRevision, local).orElseThrow(() -> error);
+    current = replicas.chooseAgain(leastRevision, local).orElseThrow(() -> error);
   }
 
   private void release() {

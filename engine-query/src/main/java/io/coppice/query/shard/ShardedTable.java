@@ -23,6 +23,13 @@ public record ShardedTable(
         : Optional.empty();
   }
 
+  /** The table on a replica, or those that the table function names. */
+  List<TableName> tablesOn(Cluster.Replica replica, LocalShard local) {
+    return remote instanceof Select.Source.Function function
+        ? local.namedBy(function.call(), replica)
+        : remoteTable().stream().toList();
+  }
+
   /** The numbers of all shards, from 1. */
   public List<Integer> shardNumbers() {
     return IntStream.rangeClosed(1, cluster.shards().size()).boxed().toList();

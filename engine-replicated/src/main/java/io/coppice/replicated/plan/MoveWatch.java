@@ -78,6 +78,9 @@ public final class MoveWatch {
   }
 
   private OptionalInt count(Duration patience) {
+    if (replica.shared().isPresent()) {
+      return OptionalInt.of(0); // its partitions cannot move
+    }
     Optional<Tenure> entered = entering.get();
     try {
       if (entered.isPresent()) {
@@ -104,7 +107,8 @@ public final class MoveWatch {
     }
     String moves = replica.paths().moves();
     if (before.isEmpty()) {
-      tenure.multi(List.of(tenure.fence(), Op.create(moves, ""))); // refused if it is there
+      close();
+      tenure.multi(List.of(Op.create(moves, ""))); // refused if it is there
     }
     Runnable release =
         before
@@ -155,6 +159,27 @@ public final class MoveWatch {
       if (name.startsWith(readerPrefix(tenure)) && !name.equals(current)) {
         tenure.multi(List.of(Op.delete(moves + "/" + name)));
       }
+    }
+  }
+
+  /**
+   * Removes the registration of a tenure that has ended. Its session may last, and a new replica of
+   * this name would hold up every move.
+   */
+  public void close() {
+    last.map(Reading::tenure)
+        .filter(tenure -> tenure.ended() && !tenure.session().ended())
+        .ifPresent(this::unregister);
+  }
+
+  private void unregister(Tenure tenure) {
+    String moves = replica.paths().moves();
+    try {
+      tenure.session().children(moves).stream()
+          .filter(name -> name.startsWith(readerPrefix(tenure)))
+          .forEach(name -> tenure.session().multi(List.of(Op.delete(moves + "/" + name))));
+    } catch (SessionLostException e) {
+      replica.log(Level.DEBUG, "its registration goes with the session: %s", e.getMessage());
     }
   }
 

@@ -654,6 +654,7 @@ public final class ReplicatedTable {
   /** Halts, waits for what runs, and ceases to be active. Closing twice is harmless. */
   public void close() {
     restarter.close();
+    moves.close();
   }
 
   /** Closes it and deletes its znodes. */

@@ -22,9 +22,11 @@ import io.coppice.protocol.ServerPacket;
 import io.coppice.protocol.TableStatus;
 import io.coppice.protocol.Timeouts;
 import io.coppice.query.Session;
+import io.coppice.query.analyze.ExpectedTables;
 import io.coppice.query.shard.TableStatuses;
 import io.coppice.query.system.AccessPaths;
 import io.coppice.replicated.plan.MoveWatch;
+import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.server.admission.Account;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.listen.Port;
@@ -239,10 +241,15 @@ final class ClientConnection implements AutoCloseable {
     Map<TableName, TableStatus> found = new LinkedHashMap<>();
     for (TableName asked : TableStatus.readRequest(connection.reader())) {
       TableName name = asked.in(client.session().database());
-      if (client.session().permissions().shows(AccessPaths.of(admission.engine(), name))) {
-        Optional<MoveWatch.Mark> mark = TableStatuses.markMoves(admission.engine(), name);
-        mark.ifPresent(moveMarks::add);
-        TableStatuses.of(admission.engine(), name, mark)
+      if (name.equals(TableStatuses.MOVES)) {
+        found.put(asked, TableStatuses.moves(moveMarks));
+      } else if (client.session().permissions().shows(AccessPaths.of(admission.engine(), name))) {
+        List<MoveWatch.Mark> marks =
+            ExpectedTables.replicas(admission.engine().snapshots().catalog(), name).stream()
+                .map(ReplicatedTable::markMoves)
+                .toList();
+        moveMarks.addAll(marks);
+        TableStatuses.of(admission.engine(), name, marks)
             .ifPresent(status -> found.put(asked, status));
       }
     }

@@ -13,6 +13,7 @@ import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -238,5 +239,36 @@ class ShardMoveStoriesTest {
     e.sql("ALTER TABLE t ADD COLUMN x UInt8");
     refused(ErrorCode.INCOMPATIBLE_COLUMNS, "/t/3", MOVE);
     assertThat(rows()).allMatch(row -> row.startsWith("1:"));
+  }
+
+  private static OptionalInt moves(SimReplica machine) {
+    return machine.call(
+        Duration.ofMinutes(1),
+        engine -> machine.table("t").replica().orElseThrow().markMoves().moves());
+  }
+
+  @Test
+  void readsOfADroppedReplicaHoldUpNoMoveAndLeaveNoZnode() {
+    moves(b);
+    b.sql("SYSTEM RESTART REPLICA t");
+    moves(b);
+    world.settle();
+    b.sql("DROP TABLE t SYNC");
+    b.sql(MoveWorld.TABLE);
+    world.settle();
+    a.sql(Duration.ofMinutes(1), MOVE);
+    assertThat(world.keeper().paths()).noneMatch(path -> path.contains("reader-"));
+    grid.machines.forEach(ShardMoveStoriesTest::moves);
+    world.everywhere("DROP TABLE t SYNC");
+    assertThat(world.keeper().paths()).noneMatch(path -> path.startsWith("/t/"));
+  }
+
+  @Test
+  void readsOfATableWithoutMovesNeedNoZooKeeper() {
+    moves(a);
+    world.keeper().setAvailable(false);
+    assertThat(moves(a)).hasValue(0);
+    assertThat(moves(b)).hasValue(0);
+    world.keeper().setAvailable(true);
   }
 }

@@ -13,6 +13,7 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.plan.MoveWatch;
+import io.coppice.replicated.table.ReplicatedTable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ public final class EngineSnapshot implements AutoCloseable {
   private final CatalogVersion catalog;
   private final boolean withHidden;
   private final QuorumChecks quorums;
-  private final Map<Table, MoveWatch.Mark> moveMarks;
+  private final Map<ReplicatedTable, MoveWatch.Mark> moveMarks;
   private final Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
   private volatile boolean tooOld;
 
@@ -54,7 +55,7 @@ public final class EngineSnapshot implements AutoCloseable {
       CatalogVersion catalog,
       boolean withHidden,
       QuorumChecks quorums,
-      Map<Table, MoveWatch.Mark> moveMarks) {
+      Map<ReplicatedTable, MoveWatch.Mark> moveMarks) {
     this.snapshots = snapshots;
     this.version = version;
     this.catalog = catalog;
@@ -96,22 +97,19 @@ public final class EngineSnapshot implements AutoCloseable {
   }
 
   /** Lets a replica that is read as one of several shards follow the moves between them first. */
-  public void expectAsShard(TableVersion table) {
-    replicated(table)
-        .filter(replica -> !moveMarks.containsKey(replica))
-        .ifPresent(
-            replica -> {
-              MoveWatch.Mark mark = replica.replica().orElseThrow().markMoves();
-              moveMarks.put(replica, mark);
-              if (mark.moves().orElse(0) > 0) {
-                tooOld = true;
-              }
-            });
+  public void expectAsShard(ReplicatedTable replica) {
+    if (!moveMarks.containsKey(replica)) {
+      MoveWatch.Mark mark = replica.markMoves();
+      moveMarks.put(replica, mark);
+      if (mark.moves().orElse(0) > 0) {
+        tooOld = true;
+      }
+    }
   }
 
   /** The mark that {@link #expectAsShard} has taken of a table before this moment. */
-  public Optional<MoveWatch.Mark> moveMark(TableName table) {
-    return catalog.find(table).flatMap(EngineSnapshot::replicated).map(moveMarks::get);
+  public Optional<MoveWatch.Mark> moveMark(ReplicatedTable replica) {
+    return Optional.ofNullable(moveMarks.get(replica));
   }
 
   /** Whether an expected table needs a later moment. */

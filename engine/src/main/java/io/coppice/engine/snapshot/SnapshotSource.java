@@ -1,12 +1,12 @@
 package io.coppice.engine.snapshot;
 
 import io.coppice.base.duty.Cancellation;
-import io.coppice.engine.Table;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.replicated.plan.MoveWatch;
+import io.coppice.replicated.table.ReplicatedTable;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +66,7 @@ public final class SnapshotSource {
    */
   public EngineSnapshot open(boolean withHidden, Consumer<EngineSnapshot> expecting) {
     QuorumChecks quorums = new QuorumChecks();
-    Map<Table, MoveWatch.Mark> moveMarks = new ConcurrentHashMap<>();
+    Map<ReplicatedTable, MoveWatch.Mark> moveMarks = new ConcurrentHashMap<>();
     while (true) {
       VersionStore.Version version = store.current();
       EngineSnapshot snapshot =
