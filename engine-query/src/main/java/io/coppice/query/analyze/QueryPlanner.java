@@ -531,6 +531,10 @@ public final class QueryPlanner {
 
   private Source system(TableName name, Optional<String> alias) throws IOException {
     String table = name.table();
+    if (table.equals("warnings")) {
+      return new SystemSource(
+          context, SystemTables.warningsWith(new StoredQueries(context)::warnings), alias);
+    }
     if (!SystemTables.GENERATED.containsKey(table)) {
       return new SystemSource(context, SystemTables.table(table), alias);
     }

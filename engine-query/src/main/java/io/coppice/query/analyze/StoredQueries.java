@@ -1,5 +1,10 @@
 package io.coppice.query.analyze;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Storage;
+import io.coppice.engine.access.AccessState;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.EntityKind;
@@ -14,8 +19,10 @@ import io.coppice.query.context.ViewSecurity;
 import io.coppice.query.shard.Trees;
 import io.coppice.query.system.AccessPaths;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The checks of queries that run later or elsewhere, with other rights than their author's. */
 public final class StoredQueries {
@@ -106,6 +113,60 @@ public final class StoredQueries {
               view -> requireSameForAll(context.inside(table.name()), view),
               () ->
                   requireUnfiltered(context.checkingView(), Trees.all(table.name()), OTHER_RIGHTS));
+    }
+  }
+
+  /**
+   * A sentence for each existing view that {@link #checkName} would refuse now. A plain view does
+   * not store its author, so each user who may create it counts.
+   */
+  public List<String> warnings() {
+    // The check of a view that reads the warnings must not begin another one.
+    if (context.read().checksView() || !access.reachesAll()) {
+      return List.of();
+    }
+    AccessState state = context.engine().access().state();
+    List<StoredQueries> restricted =
+        state.all(EntityKind.USER).stream()
+            .flatMap(user -> state.access(user.id(), Optional.empty()).stream())
+            .map(user -> new StoredQueries(context.withoutSession().as(user.permissions())))
+            .filter(user -> !user.mayHaveAllRights())
+            .toList();
+    List<String> warnings = new ArrayList<>();
+    for (Storage table : context.engine().storages()) {
+      table
+          .create()
+          .view()
+          .filter(view -> ViewSecurity.of(view).kind().equals(ViewSecurity.INVOKER))
+          .flatMap(
+              view ->
+                  restricted.stream()
+                      .filter(user -> user.wouldRefuse(view, table.name()))
+                      .findFirst())
+          .ifPresent(
+              user ->
+                  warnings.add(
+                      "view %s can run with another user's rights, and may then show what is hidden from user %s, who may have written it; check its query, and give it a DEFINER"
+                          .formatted(
+                              table.name().text(), user.access.user().orElseThrow().name())));
+    }
+    return warnings;
+  }
+
+  /** Whether the user may create a view of this name, but not with this query. */
+  private boolean wouldRefuse(CreateTable.Source.View view, TableName name) {
+    if (Stream.of("CREATE VIEW", "CREATE TABLE")
+        .noneMatch(one -> access.has(Privilege.named(one), context.accessPath(name)))) {
+      return false;
+    }
+    context.read().cancellation().check();
+    try {
+      new StoredQueries(context.inside(name)).checkName(view, name);
+      return false;
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      context.read().cancellation().check();
+      return e.code() == ErrorCode.ACCESS_DENIED;
     }
   }
 

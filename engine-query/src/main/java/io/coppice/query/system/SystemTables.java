@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -147,6 +148,19 @@ public final class SystemTables {
       }
       return rows;
     }
+  }
+
+  /** The table {@code warnings}, with further messages that only the planner can find. */
+  public static SystemTable warningsWith(Supplier<List<String>> messages) {
+    SystemTable table = table("warnings");
+    return new SystemTable(
+        table.name(),
+        table.columns(),
+        asked -> {
+          List<SystemRow> rows = new ArrayList<>(table.source().rows(asked));
+          messages.get().forEach(message -> rows.add(new SystemRow().set("message", message)));
+          return rows;
+        });
   }
 
   /** All tables in the order of their names. */

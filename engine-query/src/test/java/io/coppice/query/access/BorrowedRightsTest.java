@@ -73,6 +73,25 @@ class BorrowedRightsTest {
   }
 
   @Test
+  void theWarningsNameAnExistingViewThatWouldBeRefused() {
+    String warnings = "SELECT message FROM system.warnings";
+    db.admin(
+        "DROP USER bob; CREATE VIEW d.admins"
+            + ROWS
+            + "; CREATE VIEW own.loop AS SELECT (SELECT count() FROM system.warnings) AS n");
+    db.ann("CREATE VIEW own.harmless AS SELECT * FROM own.t");
+    assertThat(db.admin(warnings)).isEmpty();
+    db.admin(
+        DEFINED + "own.mine UNION ALL SELECT * FROM own.harmless UNION ALL SELECT * FROM d.admins");
+    db.restart();
+    assertThat(db.admin(warnings)).hasLineCount(1).contains("view own.mine", "user ann");
+    assertThat(db.admin("SELECT n FROM own.loop")).isEqualTo("1");
+    db.annFails(ErrorCode.ACCESS_DENIED, warnings);
+    db.ann("CREATE OR REPLACE VIEW own.mine DEFINER = CURRENT_USER" + ROWS);
+    assertThat(db.admin(warnings)).isEmpty();
+  }
+
+  @Test
   void aDatabaseDoesNotBringAViewToSuchAName() {
     db.admin(DEFINED + "own.t; GRANT ALL ON other.* TO ann");
     db.ann("CREATE DATABASE other; CREATE VIEW other.t" + ROWS + "; DROP DATABASE own");
