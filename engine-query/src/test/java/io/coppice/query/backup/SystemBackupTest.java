@@ -99,6 +99,24 @@ class SystemBackupTest {
   }
 
   @Test
+  void aRestoredRevokeFollowsAColumnWhoseNameHasASuccessor() throws IOException {
+    sql(
+        fresh,
+        "CREATE TABLE c (k UInt8, card String, note String) ORDER BY k",
+        "INSERT INTO c VALUES (1, '1234', 'n')",
+        "CREATE USER eve IDENTIFIED BY 'secret'",
+        "GRANT SELECT ON c TO eve",
+        "REVOKE SELECT(card) ON c FROM eve",
+        "BACKUP TABLE system.users TO Disk('b', 'users')",
+        "DROP USER eve",
+        "ALTER TABLE c RENAME COLUMN card TO former",
+        "ALTER TABLE c ADD COLUMN card String, ADD COLUMN more UInt8",
+        "RESTORE TABLE system.users FROM Disk('b', 'users')");
+    refused(ErrorCode.ACCESS_DENIED, () -> as("eve", "SELECT former FROM c"));
+    assertThat(as("eve", "SELECT k, note, more FROM c")).isEqualTo("1\tn\t0");
+  }
+
+  @Test
   void structureAndExceptionsLeaveThemOut() throws IOException {
     sql(
         fresh,

@@ -112,18 +112,25 @@ public final class RestrictedTables {
         .forEach(one -> entities.put(one.id(), one));
   }
 
-  /** A column has no identity, so each new one may be any of those that are gone. */
+  /**
+   * A column has no identity, so each new one may be any of those that are gone. It may also be the
+   * one whose position it has, because a rename keeps the position.
+   */
   private static void followColumns(Identity then, Identity now, Map<UUID, Entity> entities) {
     List<String> added =
         now.columns().stream().filter(name -> !then.columns().contains(name)).toList();
-    for (String gone :
-        then.columns().stream().filter(name -> !now.columns().contains(name)).toList()) {
-      for (String name : added) {
+    for (int i = 0; i < then.columns().size(); i++) {
+      String former = then.columns().get(i);
+      List<String> candidates =
+          now.columns().contains(former)
+              ? now.columns().stream().skip(i).limit(1).filter(added::contains).toList()
+              : added;
+      for (String name : candidates) {
         entities.replaceAll(
             (id, one) ->
                 one.withGrants(
                     one.rights()
-                        .withColumnRenamed(Restrictions.path(then.name()), gone, name, false),
+                        .withColumnRenamed(Restrictions.path(then.name()), former, name, false),
                     one.roles()));
       }
     }
