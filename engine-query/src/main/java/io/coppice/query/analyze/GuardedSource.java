@@ -1,6 +1,7 @@
 package io.coppice.query.analyze;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
@@ -66,7 +67,11 @@ final class GuardedSource implements Source {
 
   @Override
   public boolean isFinalBySetting() {
-    return inner.isFinalBySetting();
+    // The members of a union would follow the setting by themselves, before this policy applies.
+    return inner.isFinalBySetting()
+        || (inner instanceof MergeTableSource
+            && QueryKeys.FINAL.in(context.settings())
+            && guard.appliesBeforeFinal());
   }
 
   /** The policy applies to the merged rows, and to those that a PREWHERE sees before. */

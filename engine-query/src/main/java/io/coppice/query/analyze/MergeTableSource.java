@@ -106,7 +106,7 @@ final class MergeTableSource extends DeclaredSource {
     if (before.isPresent()) {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED,
-          "FINAL with PREWHERE is not supported for this table; use WHERE");
+          "FINAL with PREWHERE is not supported for this table, nor with a row policy outside the keys of rows that it combines; use WHERE, or put the policy on its members");
     }
     return new MergeTableSource(this);
   }

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.Restrictions;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.expression.compile.Hints;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.setting.SettingEffects;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -55,7 +57,7 @@ final class ReadGuard {
   private final Map<String, DataType> types;
 
   /** Whether FINAL computes rows from several, so that the policy must apply before it too. */
-  private final boolean blends;
+  private final BooleanSupplier blends;
 
   private ReadGuard(
       Permissions access,
@@ -64,7 +66,7 @@ final class ReadGuard {
       boolean allColumns,
       Optional<Expression> policy,
       Map<String, DataType> types,
-      boolean blends) {
+      BooleanSupplier blends) {
     this.blends = blends;
     this.access = access;
     this.path = path;
@@ -160,7 +162,15 @@ final class ReadGuard {
                 allColumns,
                 policy,
                 relation.types(),
-                policy.isPresent() && BlendedRows.in(context.snapshot().get().catalog(), path)));
+                () -> policy.isPresent() && blends(context, path, relation, policy.get())));
+  }
+
+  /** A union of tables refuses a condition before FINAL, so it gets one only where that matters. */
+  private static boolean blends(
+      Context context, List<String> path, Relation relation, Expression policy) {
+    CatalogVersion catalog = context.snapshot().get().catalog();
+    return (!(relation instanceof MergeTableSource) && BlendedRows.in(catalog, path))
+        || BlendedRows.mixesHidden(catalog, path, policy);
   }
 
   /** A policy means the same whatever the reader's settings, rights and temporary tables are. */
@@ -231,6 +241,10 @@ final class ReadGuard {
 
   boolean allColumns() {
     return allColumns;
+  }
+
+  boolean appliesBeforeFinal() {
+    return blends.getAsBoolean();
   }
 
   boolean allRows() {
@@ -305,6 +319,6 @@ final class ReadGuard {
 
   /** A condition on the rows before FINAL, with the policy added where that is needed. */
   Optional<Expression> restrictedBeforeFinal(Optional<Expression> filter, Searches searches) {
-    return filter.isPresent() || blends ? restricted(filter, searches) : filter;
+    return filter.isPresent() || appliesBeforeFinal() ? restricted(filter, searches) : filter;
   }
 }

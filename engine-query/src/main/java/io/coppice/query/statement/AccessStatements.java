@@ -2,12 +2,12 @@ package io.coppice.query.statement;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.Storage;
 import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.AccessState;
 import io.coppice.engine.access.Entity;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
+import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.access.Clause;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
@@ -175,12 +175,25 @@ final class AccessStatements {
         && define.clauses().stream().anyMatch(Clause.RenameTo.class::isInstance)) {
       requireNoViews(define.names());
     }
+    if (statement instanceof AccessStatement.Define define && !define.mode().alters()) {
+      define.names().forEach(name -> requireNoInnerTable(name.on()));
+    }
     control.change(statement, access.user());
+  }
+
+  /** An inner table has the row policies of its view, so one of its own would never apply. */
+  private void requireNoInnerTable(List<String> on) {
+    if (on.size() == 2 && !context.accessPath(TableName.of(on.get(0), on.get(1))).equals(on)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s is the inner table of a materialized view; put the row policy on the view",
+          on.get(1));
+    }
   }
 
   /** A view names its definer, and the next user of that name would take the place. */
   private void requireNoViews(List<EntityName> users) {
-    for (Storage table : context.engine().storages()) {
+    for (TableEntry table : context.engine().dependents().views()) {
       table
           .create()
           .view()

@@ -1,10 +1,13 @@
 package io.coppice.query.system;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.MergeTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.access.Entity;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.view.MergeStorage;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.TableName;
@@ -36,6 +39,26 @@ public final class BlendedRows {
     return AccessPaths.reached(catalog, TableName.of(path.get(0), path.get(1))).stream()
         .flatMap(name -> catalog.find(name).stream())
         .anyMatch(table -> blends(table.storage()));
+  }
+
+  /** Whether a policy tells apart rows that its table blends, or any target or member of that. */
+  public static boolean mixesHidden(CatalogVersion catalog, List<String> path, Expression policy) {
+    List<TableName> tables =
+        new ArrayList<>(AccessPaths.reached(catalog, TableName.of(path.get(0), path.get(1))));
+
+    for (int i = 0; i < tables.size(); i++) {
+      catalog.find(tables.get(i)).filter(table -> table.storage() instanceof MergeTable).stream()
+          .flatMap(merge -> catalog.tables().keySet().stream().filter(MergeStorage.pattern(merge)))
+          .flatMap(member -> AccessPaths.reached(catalog, member).stream())
+          .filter(member -> !tables.contains(member))
+          .forEach(tables::add);
+    }
+    return tables.stream()
+        .flatMap(name -> catalog.find(name).stream())
+        .map(TableVersion::storage)
+        .filter(BlendedRows::blends)
+        .flatMap(member -> member.table().stream())
+        .anyMatch(member -> !usesOnlyKeys(member.definition(), policy));
   }
 
   private static boolean blends(Storage table) {

@@ -84,7 +84,10 @@ public final class ColumnRestrictions extends Restrictions {
             what, "a subquery of " + policy.described() + " reads it; change the policy first");
       }
       if (own.isPresent() && uses(condition, column, present)) {
-        if (!(command instanceof Alter.RenameColumn rename) || on.size() < 2 || shared) {
+        if (!(command instanceof Alter.RenameColumn rename)
+            || on.size() < 2
+            || shared
+            || TableReferences.isAlias(rename.to(), condition.text())) {
           throw refusal(what, policy.described() + " uses it; change the policy first");
         }
         condition = ColumnReferences.renamed(condition, column, rename.to(), present::contains);

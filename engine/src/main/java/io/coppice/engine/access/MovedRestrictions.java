@@ -106,6 +106,7 @@ public final class MovedRestrictions extends Restrictions {
         }
       }
     }
+    tableMoves().forEach(move -> requireRowsHidden(move, byPath, state));
     return changed;
   }
 
@@ -132,6 +133,53 @@ public final class MovedRestrictions extends Restrictions {
         }
       }
     }
+  }
+
+  /**
+   * Refuses where a permissive policy of the new name would add to those that restrict a user now.
+   * One of the two may be on a database, and the other on a table.
+   */
+  private void requireRowsHidden(
+      Move move, Map<List<String>, List<Entity>> byPath, AccessState state) {
+    List<Entity> before = permissiveFor(move.from(), byPath);
+    List<Entity> added =
+        permissiveFor(move.to(), byPath).stream().filter(one -> !before.contains(one)).toList();
+    if (before.isEmpty() || added.isEmpty()) {
+      return;
+    }
+    List<Entity> arriving = before.stream().map(policy -> moved(policy, move)).toList();
+    // A copy that an earlier rename has made compares equal in this form.
+    List<Entity> there =
+        added.stream().map(policy -> moved(policy, new Move(move.to(), move.to()))).toList();
+    for (Entity user : state.all(EntityKind.USER)) {
+      Set<UUID> ids = withRoles(state, user).stream().map(Entity::id).collect(Collectors.toSet());
+      Set<Expression> own = conditions(arriving, ids);
+      if (!own.isEmpty()
+          && own.stream().noneMatch(UserAccess::isTrue)
+          && !own.containsAll(conditions(there, ids))) {
+        throw refusal(
+            move.what(),
+            "a row policy of the new name or its database would show more rows to "
+                + user.described()
+                + "; first make the policies of both names equal");
+      }
+    }
+  }
+
+  /** The permissive policies of a table and of its database. */
+  private static List<Entity> permissiveFor(
+      List<String> table, Map<List<String>, List<Entity>> byPath) {
+    return Stream.of(table, table.subList(0, 1))
+        .flatMap(on -> byPath.getOrDefault(on, List.of()).stream())
+        .filter(policy -> !policy.restrictive())
+        .toList();
+  }
+
+  private static Set<Expression> conditions(List<Entity> policies, Set<UUID> holders) {
+    return policies.stream()
+        .filter(policy -> policy.appliesTo().holds(holders))
+        .map(policy -> policy.condition().orElseThrow())
+        .collect(Collectors.toSet());
   }
 
   private static List<Entity> withRoles(AccessState state, Entity user) {

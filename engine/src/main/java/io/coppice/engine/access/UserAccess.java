@@ -227,7 +227,7 @@ public final class UserAccess {
     }
   }
 
-  private static boolean isTrue(Expression condition) {
+  static boolean isTrue(Expression condition) {
     return condition.bare() instanceof Literal value && value.text().matches("1|true");
   }
 

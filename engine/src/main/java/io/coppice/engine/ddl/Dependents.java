@@ -124,6 +124,13 @@ public record Dependents(
     return reading("read former names", () -> definitions.of(follower).includes(name::equals));
   }
 
+  /** All views, also those that are detached or could not be opened. */
+  public List<TableEntry> views() {
+    return reading("list the views", definitions::entries).stream()
+        .filter(entry -> entry.create().view().isPresent())
+        .toList();
+  }
+
   // Tables and databases
 
   /** Tables that get other names at once, alone or with their database. */
