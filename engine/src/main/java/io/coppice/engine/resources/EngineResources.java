@@ -60,7 +60,7 @@ public final class EngineResources {
   private final DiskSpace space;
   private final RestoreList creatingRestores;
   private final ViewCommitGate viewCommits;
-  private final SpoolSenders spoolSenders = new SpoolSenders();
+  private final SpoolSenders spoolSenders;
   private final VersionStore versions = new VersionStore();
   private final AtomicLong temporaries = new AtomicLong();
   private final AtomicLong scratches = new AtomicLong();
@@ -125,6 +125,7 @@ public final class EngineResources {
 
     try {
       creatingRestores = new RestoreFile(disk);
+      spoolSenders = new SpoolSenders(disk, config.time().monotonicNanos());
       disks = new Disks(config.storage(), config.disk(), config.readOnly(), config.time());
     } catch (IOException | RuntimeException e) {
       if (directoryLock.isPresent()) {
