@@ -33,7 +33,7 @@ public final class ProjectRows extends ColumnRows {
   private final List<TypedExpression> expressions;
   private final Schema schema;
 
-  /** The expressions that can make values of any size, and may be computed twice. */
+  /** The expressions that can make values of any size; none if one depends on its batch. */
   private final List<TypedExpression> sampled;
 
   private final Rows slices;
@@ -48,13 +48,13 @@ public final class ProjectRows extends ColumnRows {
     this.columns = List.copyOf(columns);
     this.expressions = List.copyOf(expressions);
     this.schema = Batches.schema(columns);
-    this.sampled =
+    boolean divisible =
         expressions.stream()
-            .filter(
+            .allMatch(
                 one ->
-                    RowCosts.makesWideValues(one)
-                        && ((TypedExpression.FunctionResult) one).leavesNoTrace())
-            .toList();
+                    !(one instanceof TypedExpression.FunctionResult call) || call.leavesNoTrace());
+    this.sampled =
+        divisible ? expressions.stream().filter(RowCosts::makesWideValues).toList() : List.of();
     this.slices = sliced();
   }
 

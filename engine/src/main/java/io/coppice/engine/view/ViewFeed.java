@@ -447,14 +447,19 @@ public final class ViewFeed implements GatheredBlock.Observer {
     ViewDefinitions views = table.context().views();
     views.requireColumnsKept(
         branch.view.version(), branch.named, branch.view.target().definition());
+    boolean recuts = !input.token().isEmpty() && branch.rearranges();
     ViewQueries.Receiver target =
         batch -> {
           if (branch.shared.isEmpty() && branch.begun.size() == place) {
             deliver(branch, block, input);
           }
-          branch.shared.orElseGet(() -> branch.begun.get(place).insert()).add(batch);
+          // Slices of one batch depend on the free heap, so no block that has an id ends between
+          // them.
+          boolean ends =
+              recuts || branch.shared.isPresent() || batch.getRowCount() == rows.getRowCount();
+          branch.shared.orElseGet(() -> branch.begun.get(place).insert()).add(batch, ends);
         };
-    boolean recuts = !input.token().isEmpty() && branch.rearranges();
+
     try (EvenBatches even =
         new EvenBatches(EvenBatches.USUAL_ROWS, table.context().resources().allocator(), target)) {
       views.run(
