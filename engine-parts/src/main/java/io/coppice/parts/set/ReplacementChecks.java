@@ -11,6 +11,8 @@ import io.coppice.parts.scan.LoadedPart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,15 +60,23 @@ final class ReplacementChecks {
     try {
       leftBytes = maxBytes;
       Map<Part, List<Part>> due = set.uncheckedSources();
+      due.keySet().stream()
+          .filter(result -> !results.containsKey(result))
+          .forEach(result -> results.put(result, new Progress(result)));
       results
           .entrySet()
           .removeIf(
               one ->
                   !due.containsKey(one.getKey()) && !one.getValue().isDone()
                       || !one.getValue().isOf(one.getKey()));
-      due.forEach(
-          (result, sources) ->
-              results.computeIfAbsent(result, Progress::new).check(sources, wanted, failedReads));
+      // A large result must not hold up the sources of small ones.
+      due.keySet().stream()
+          .sorted(Comparator.comparingLong(result -> result.loaded().orElseThrow().rowCount()))
+          .forEach(
+              result ->
+                  results
+                      .computeIfAbsent(result, Progress::new)
+                      .check(due.get(result), wanted, failedReads));
       return failedReads;
     } finally {
       running.unlock();
@@ -94,8 +104,36 @@ final class ReplacementChecks {
     private boolean listed;
     private boolean damaged;
 
+    /** The checks of the parts that this one has replaced, until its files are listed. */
+    private final Map<Part, Progress> earlier = new HashMap<>();
+
     Progress(Part result) {
       part = result.loaded().orElseThrow();
+      results.forEach(
+          (old, progress) -> {
+            if (!old.equals(result)
+                && result.name().covers(old.name())
+                && progress.listed
+                && old.loaded().equals(Optional.of(progress.part))) {
+              earlier.put(old, progress);
+            }
+          });
+    }
+
+    /**
+     * Takes over what has been read of linked files, so that mutations cannot restart it forever.
+     */
+    private void takeOver(Part old, Progress progress) throws IOException {
+      for (String file : List.copyOf(unchecked.keySet())) {
+        if (!isLinked(file, old)) {
+          continue;
+        }
+        if (!progress.unchecked.containsKey(file)) {
+          unchecked.remove(file);
+        } else if (progress.begun.containsKey(file)) {
+          begun.put(file, progress.begun.get(file));
+        }
+      }
     }
 
     boolean isOf(Part result) {
@@ -114,6 +152,10 @@ final class ReplacementChecks {
       try {
         if (!listed) {
           list("", part.checksums().orElseThrow());
+          for (Map.Entry<Part, Progress> one : earlier.entrySet()) {
+            takeOver(one.getKey(), one.getValue());
+          }
+          earlier.clear();
           listed = true;
         }
         for (Part source : sources) {

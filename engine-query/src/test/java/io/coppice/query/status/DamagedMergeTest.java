@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.PartSet;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -56,6 +60,27 @@ class DamagedMergeTest {
       engine.table("t").storage().clean();
       assertThat(session.query(Long.class, "SELECT n FROM t")).containsExactly(1L);
       assertThat(session.query(String.class, findings)).isEmpty();
+    }
+  }
+
+  /** Each call of {@code expired} reads less than half of the merged part. */
+  @Test
+  void frequentMutationsDoNotKeepTheCheckFromEnding() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      run(
+          session,
+          "CREATE TABLE t (s String, v UInt8) ORDER BY tuple() SETTINGS old_parts_lifetime = 0, min_bytes_for_wide_part = 0",
+          "INSERT INTO t SELECT randomString(10000), 0 FROM numbers(1000)",
+          "OPTIMIZE TABLE t FINAL");
+      PartSet parts = engine.table("t").storage().state().partSet();
+      assertThat(parts.expired()).isEmpty();
+      List<PartName> expired = List.of();
+      for (int round = 0; round < 4 && expired.isEmpty(); round++) {
+        run(session, "ALTER TABLE t UPDATE v = v + 1 WHERE 1 SETTINGS mutations_sync = 1");
+        expired = parts.expired();
+      }
+      assertThat(expired).contains(PartName.parse("all_1_1_0"));
     }
   }
 }
