@@ -33,6 +33,7 @@ public abstract class FeedingInsert implements StorageInsert {
   /** The Buffer tables that the rows pass on their way here, in order. */
   private final List<PassedRows> buffers = new ArrayList<>();
 
+  private Runnable beforeCommit = () -> {};
   private boolean prepared;
   private final Set<String> varying = new TreeSet<>();
   private List<String> sourceKeys = List.of();
@@ -242,8 +243,14 @@ public abstract class FeedingInsert implements StorageInsert {
     }
   }
 
+  /** Sets the step that precedes the commit. */
+  public final void beforeCommit(Runnable step) {
+    beforeCommit = step;
+  }
+
   /** Puts what is prepared into the table, and into the targets of its views. */
   public final InsertResult commit() throws IOException {
+    beforeCommit.run();
     try (Cancellation.Binding finishing = Cancellation.finishing()) {
       return views.isPresent() ? views.get().commit() : commitOwn();
     }

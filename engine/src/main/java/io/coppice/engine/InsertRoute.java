@@ -140,7 +140,9 @@ public final class InsertRoute {
   }
 
   public FeedingInsert begin(InsertSettings settings) {
-    return ViewFeed.begin(this, settings);
+    FeedingInsert insert = ViewFeed.begin(this, settings);
+    insert.beforeCommit(() -> context.ddl().gate().noteCommit(this));
+    return insert;
   }
 
   /** Begins an insert into a MergeTree table. */

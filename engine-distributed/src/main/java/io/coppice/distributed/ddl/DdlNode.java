@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
@@ -143,6 +144,12 @@ public final class DdlNode {
    */
   public void admitRows(Supplier<List<TableName>> plain, Duration limit) {
     worker.admitRows(plain, limit);
+  }
+
+  /** As {@link #admitRows}, before the commit. It waits for no statement, which may wait for it. */
+  @Internal
+  public void noteRows(Supplier<List<TableName>> plain) {
+    worker.noteRows(plain);
   }
 
   /**

@@ -356,14 +356,7 @@ final class DdlWorker {
     if (tables.isEmpty()) {
       return;
     }
-    if (isLive() && !hasLease()) {
-      renewing.wake();
-      Cancellation.current()
-          .await(
-              idle,
-              RENEWAL_LIMIT,
-              () -> hasLease() || !isLive() || offline.tables().containsAll(tables));
-    }
+    awaitLease(tables);
     synchronized (this) {
       if (!hasLease()) {
         List<Pending> known =
@@ -378,6 +371,30 @@ final class DdlWorker {
       }
     }
     awaitCaughtUp(tables, false, limit);
+  }
+
+  /** See {@link DdlNode#noteRows}. */
+  void noteRows(Supplier<List<TableName>> plain) {
+    List<TableName> tables = hasLease() || scansNoMore() ? List.of() : plain.get();
+    if (!tables.isEmpty()) {
+      awaitLease(tables);
+      synchronized (this) {
+        if (!hasLease()) {
+          offline.add(tables);
+        }
+      }
+    }
+  }
+
+  private void awaitLease(List<TableName> tables) {
+    if (isLive() && !hasLease()) {
+      renewing.wake();
+      Cancellation.current()
+          .await(
+              idle,
+              RENEWAL_LIMIT,
+              () -> hasLease() || !isLive() || offline.tables().containsAll(tables));
+    }
   }
 
   synchronized boolean giveUpOfflineRows(TableName table) {

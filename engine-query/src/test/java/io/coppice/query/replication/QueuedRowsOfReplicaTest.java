@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Statements on any replica meet the asynchronous inserts that a replica has acknowledged. */
@@ -128,8 +129,9 @@ class QueuedRowsOfReplicaTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1})
-  void aBatchThatAConversionHoldsBackLosesOnlyTheUnfitInsert(int deduplicate) throws IOException {
+  @CsvSource({"0, false", "1, false", "0, true", "1, true"})
+  void aBatchThatAConversionHoldsBackLosesOnlyTheUnfitInsert(int deduplicate, boolean withView)
+      throws IOException {
     SimEnsemble ofA = keeper.connect();
     SimEnsemble ofB = keeper.connect();
     try (TestReplica a = replica("a", ofA);
@@ -138,6 +140,9 @@ class QueuedRowsOfReplicaTest {
           "ALTER TABLE d.t ADD COLUMN n Int64 SETTINGS alter_sync = 2",
           QUEUING,
           "SET async_insert_deduplicate = " + deduplicate);
+      if (withView) {
+        b.run("CREATE MATERIALIZED VIEW d.v ENGINE = MergeTree ORDER BY k AS SELECT k FROM d.t");
+      }
       ofA.beforeNext(
           SimEnsemble.touching("/t/columns"),
           () -> {
@@ -152,6 +157,29 @@ class QueuedRowsOfReplicaTest {
       b.run("SYSTEM FLUSH ASYNC INSERT QUEUE");
       assertThat(b.tsv("SELECT n FROM d.t")).isEqualTo("7");
       assertThat(b.engine.asyncInserts().lostRows().values()).containsExactly(1L);
+      assertThat(b.tsv("SELECT k FROM " + (withView ? "d.v" : "d.t"))).isEqualTo("2");
+    }
+  }
+
+  @Test
+  void aConvertedTargetOfAViewMissesOnlyTheUnfitInsert() throws IOException {
+    SimEnsemble ofA = keeper.connect();
+    try (TestReplica a = replica("a", ofA);
+        TestReplica b = replica("b")) {
+      b.run(
+          "ALTER TABLE d.t ADD COLUMN n Int64 SETTINGS alter_sync = 2",
+          "CREATE TABLE d.s (k UInt8, n Int64) ORDER BY k",
+          "CREATE MATERIALIZED VIEW d.v TO d.t AS SELECT * FROM d.s",
+          QUEUING,
+          "SET async_insert_deduplicate = 0");
+      ofA.beforeNext(
+          SimEnsemble.touching("/t/columns"),
+          () ->
+              assertDoesNotThrow(
+                  () -> b.run("INSERT INTO d.s VALUES (1, 500)", "INSERT INTO d.s VALUES (2, 7)")));
+      a.run("ALTER TABLE d.t MODIFY COLUMN n Int8 SETTINGS alter_sync = 2");
+      b.run("SYSTEM FLUSH ASYNC INSERT QUEUE");
+      assertThat(b.tsv("SELECT n FROM d.t")).isEqualTo("7");
     }
   }
 

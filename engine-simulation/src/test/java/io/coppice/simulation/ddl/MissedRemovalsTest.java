@@ -10,7 +10,10 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.TableInsert;
 import io.coppice.fixtures.Sweep;
+import io.coppice.query.Session;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -377,6 +380,32 @@ class MissedRemovalsTest {
                               .replaceAll("/\\*.*\\*/", "")))
           .isNotEmpty()
           .noneMatch(entry -> entry.contains("coppice_"));
+    }
+  }
+
+  @Test
+  void anInsertThatOutlastsTheSessionKeepsItsRows() {
+    try (DdlWorld cluster = new DdlWorld(SEED)) {
+      cluster.sql(
+          cluster.b,
+          "CREATE TABLE t ON CLUSTER grid" + PLAIN,
+          "CREATE TABLE u" + PLAIN,
+          "INSERT INTO u VALUES (2, 2)");
+      cluster.b.call(
+          Duration.ofHours(1),
+          engine -> {
+            try (TableInsert insert = engine.table("t").insert(InsertSettings.DEFAULT);
+                var rows = new Session(engine).execute("SELECT * FROM u")) {
+              CatchUpTest.Absence.CUT_OFF.begin(cluster);
+              cluster.submit(cluster.a, "TRUNCATE TABLE t ON CLUSTER grid");
+              while (rows.next()) {
+                insert.add(rows.batch());
+              }
+              return insert.finish();
+            }
+          });
+      comeBack(cluster);
+      assertThat(cluster.sql(cluster.b, ROWS)).containsExactly("2");
     }
   }
 }

@@ -145,10 +145,12 @@ public final class AsyncInsertBatch {
       Optional<ReplicatedStorage> replica = ReplicatedStorage.from(key.table().storage());
       // A value that does not fit a new type is to fail only its own insert.
       boolean converted =
-          replica.isPresent()
-              && replica
-                  .get()
-                  .convertsSince(route.version().present().orElseThrow().history().orElseThrow());
+          route.routes().reached(route.version()).stream()
+              .anyMatch(
+                  one ->
+                      one.storage() instanceof ReplicatedStorage table
+                          && table.convertsSince(
+                              one.present().orElseThrow().history().orElseThrow()));
       if (key.deduplicate()
           && replica.isPresent()
           && replica.get().deduplicationWindow() > 0
@@ -239,7 +241,8 @@ public final class AsyncInsertBatch {
           left.forEach(entry -> outcomes.add(() -> entry.result().complete(own(entry, result))));
         }
       } catch (IOException | RuntimeException e) {
-        boolean untouched = e instanceof InsertCommit.Unfit && !route.feedsViews();
+        // A replica commits before the targets of its views, whose errors are of another class.
+        boolean untouched = e instanceof InsertCommit.Unfit;
         fail(left, e, committing && !untouched);
         return;
       }
@@ -259,6 +262,8 @@ public final class AsyncInsertBatch {
 
   private TableInsert begin(Entry first) {
     TableInsert into = route.beginParts(key.settings()).ofColumns(key.columns());
+    into.beforeCommit(() -> {}); // the rows were all there when the gate admitted them
+
     if (!key.deduplicate()) {
       into.withoutDeduplication();
     } else {

@@ -152,6 +152,14 @@ public final class CatchUpGate {
     }
   }
 
+  /** Keeps missed statements away from the rows of an insert that has outlasted the session. */
+  public void noteCommit(InsertRoute route) {
+    if (!idle()) {
+      ddl.node()
+          .ifPresent(node -> node.noteRows(() -> plain(route.routes().reached(route.version()))));
+    }
+  }
+
   /** Keeps missed statements away from the parts that a plain table is about to get. */
   public void admitParts(TableName table) {
     admitMove(table, table);
