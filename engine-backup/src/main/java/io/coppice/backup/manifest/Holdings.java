@@ -9,6 +9,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.ActiveParts;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -22,8 +23,10 @@ import java.util.regex.Pattern;
  *
  * @param parts how many parts of each item have each checksums.txt, which stands for all files of a
  *     part
+ * @param others the files of each item that belong to no part
  */
-record Holdings(Manifest manifest, Map<Item, Map<Content, Integer>> parts) {
+record Holdings(
+    Manifest manifest, Map<Item, Map<Content, Integer>> parts, Map<Item, Set<Content>> others) {
   private static final Pattern FILE =
       Pattern.compile(
           "(?<host>shards/\\d+/replicas/\\d+/)?(?:metadata|data)/(?<database>[^/]+)/(?<table>[^/.]+)(?:\\.sql|/(?<plain>[^/]+)|/(?<part>[^/]+)/(?<file>.*))");
@@ -45,12 +48,14 @@ record Holdings(Manifest manifest, Map<Item, Map<Content, Integer>> parts) {
 
   static Holdings read(Locations locations, BackupLocation location) throws IOException {
     Map<Item, Map<Content, Integer>> parts = new LinkedHashMap<>();
+    Map<Item, Set<Content>> others = new HashMap<>();
     Manifest manifest =
-        BackupChain.header(locations, location, content -> true, file -> add(file, parts));
-    return new Holdings(manifest, parts);
+        BackupChain.header(locations, location, content -> true, file -> add(file, parts, others));
+    return new Holdings(manifest, parts, others);
   }
 
-  private static void add(FileInfo file, Map<Item, Map<Content, Integer>> parts) {
+  private static void add(
+      FileInfo file, Map<Item, Map<Content, Integer>> parts, Map<Item, Set<Content>> others) {
     Matcher path = FILE.matcher(file.name());
     if (!path.matches()) {
       return;
@@ -69,6 +74,8 @@ record Holdings(Manifest manifest, Map<Item, Map<Content, Integer>> parts) {
     Map<Content, Integer> counts = parts.computeIfAbsent(item, any -> new HashMap<>());
     if (ChecksumsFile.NAME.equals(path.group("file"))) {
       counts.merge(file.content(), 1, Integer::sum);
+    } else if (path.group("part") == null) {
+      others.computeIfAbsent(item, any -> new HashSet<>()).add(file.content());
     }
   }
 
@@ -78,7 +85,14 @@ record Holdings(Manifest manifest, Map<Item, Map<Content, Integer>> parts) {
   boolean supersedes(Holdings older, Item item) {
     String origin = manifest.scope().origin();
     String other = older.manifest.scope().origin();
-    return (origin.isEmpty() || other.isEmpty() || origin.equals(other))
+    if (origin.isEmpty() || other.isEmpty()) {
+      // Not even a table's UUID tells the server: ON CLUSTER gives all shards the same.
+      return covers(older, item)
+          && others
+              .getOrDefault(item, Set.of())
+              .containsAll(older.others.getOrDefault(item, Set.of()));
+    }
+    return origin.equals(other)
         && (covers(older, item)
             || (manifest.scope().wholeTables()
                 && parts.containsKey(new Item(item.table(), Optional.empty()))));

@@ -342,4 +342,17 @@ class RetentionRuleTest {
 
     assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "metadata/default/t.sql",
+        "data/default/t/all_1_1_0/checksums.txt",
+        "data/default/t/k.bin"
+      })
+  void aBackupOfAnUnknownServerIsReplacedOnlyByItsOwnContents(String file) throws IOException {
+    make("2");
+    ofClickHouse(1, file);
+    assertThat(prune(1, Instant.MAX)).containsExactly("1", "2");
+  }
 }
