@@ -11,6 +11,7 @@ import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
+import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The databases, tables and parts that a backup has for one host. */
@@ -96,6 +98,21 @@ final class BackupContents implements Selection.Listing {
   /** A name for a table's data that is the same on each replica and in each run. */
   String key(TableName table) {
     return Votes.hash(chain.manifest().uuid() + " " + shard + " " + table.text());
+  }
+
+  /** A digest of a table's parts. The replicas of a shard have other parts of a plain table. */
+  String digest(TableName table) {
+    return Votes.hash(
+        parts(table).entrySet().stream()
+            .map(
+                part ->
+                    part.getKey()
+                        + " "
+                        + chain
+                            .find(part.getValue() + "/" + ChecksumsFile.NAME)
+                            .map(file -> file.content().toString())
+                            .orElse(""))
+            .collect(Collectors.joining(" ")));
   }
 
   private Stream<String> definitionsIn(String directory) {

@@ -119,7 +119,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       barrier.accept("checking tables");
       staged = stage(chain, filledHere(plan, sync), staging);
     }
-    barrier.accept("checking files");
+    String vote = EndedRun.vote(target, plan.tables, staged, sync.isPresent());
+    EndedRun.refuseRepeat(
+        sync.map(hosts -> hosts.barrier("checking files", vote)).orElse(List.of(vote)));
     operation.cancellation().check();
     RestoreTarget.Statement statement = recorded(backup, plan, staged.keySet(), sync.isPresent());
     try (Cancellation.Binding finishing = Cancellation.finishing();
@@ -175,7 +177,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         given.location().toString(),
         text.length() > MAX_RECORDED_CHARS ? text.substring(0, MAX_RECORDED_CHARS) + "…" : text,
         withData,
-        plan.tables.stream().map(one -> one.share(filledHere.contains(one.source()))).toList());
+        plan.tables.stream()
+            .map(one -> plan.share(one, filledHere.contains(one.source())))
+            .toList());
   }
 
   private void create(

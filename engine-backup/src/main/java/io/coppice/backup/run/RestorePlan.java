@@ -61,13 +61,14 @@ final class RestorePlan {
       return parts.stream().map(part -> part.name().text()).collect(Collectors.toSet());
     }
 
-    RestoreTarget.Share share(boolean filledHere) {
+    RestoreTarget.Share share(boolean filledHere, String contents) {
       return new RestoreTarget.Share(
           source,
           table,
           partNames(),
           producers.filter(one -> one.partitions().isEmpty()).isPresent(),
-          filledHere);
+          filledHere,
+          contents);
     }
   }
 
@@ -84,6 +85,10 @@ final class RestorePlan {
     this.backup = backup;
     this.settings = operation.settings();
     this.selection = Selection.of(operation.statement().elements(), backup);
+  }
+
+  RestoreTarget.Share share(TablePlan table, boolean filledHere) {
+    return table.share(filledHere, filledHere ? backup.digest(table.source()) : "");
   }
 
   /** The tables that get other names than they have in the backup. */

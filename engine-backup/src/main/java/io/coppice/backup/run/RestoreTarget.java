@@ -184,9 +184,15 @@ public interface RestoreTarget {
    * @param parts their names in the backup
    * @param whole whether the backup has no others
    * @param filledHere whether this host adds them
+   * @param contents a digest of all the table's parts in the backup, if this host adds some
    */
   record Share(
-      TableName source, Wanted table, Set<String> parts, boolean whole, boolean filledHere) {}
+      TableName source,
+      Wanted table,
+      Set<String> parts,
+      boolean whole,
+      boolean filledHere,
+      String contents) {}
 
   /** One run's changes of the durable record. The record outlasts a run that is closed early. */
   interface Progress extends AutoCloseable {
@@ -222,6 +228,11 @@ public interface RestoreTarget {
    */
   default Set<String> added(Wanted table) throws IOException {
     return Set.of();
+  }
+
+  /** Whether a table has rows, and no record of an unfinished restore with the same key. */
+  default boolean hasRowsWithoutRecord(Wanted table) throws IOException {
+    return false;
   }
 
   /** Adds the parts that no unfinished restore with the same key has added, and records that. */

@@ -102,6 +102,8 @@ class UnfinishedRestoreTest {
   }
 
   private void requireEnded(String counts) {
+    cluster.world.run(Duration.ofSeconds(5)); // replicas learn of the record by a watch
+
     cluster.world.settle();
     assertThat(first.sql(COUNTS)).containsExactly(counts);
     cluster.machines.forEach(machine -> assertThat(findings(machine)).isEmpty());
@@ -350,5 +352,69 @@ class UnfinishedRestoreTest {
     last.sql("INSERT INTO other VALUES (1)");
     last.sql("DROP TABLE other SYNC");
     assertThat(cluster.world.keeper().get("/b")).isEmpty();
+  }
+
+  @Test
+  void aRunAfterACrashAmongTheDeletionsOfReceiptsDoublesNoRow() {
+    String adding = RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    interrupt(adding, UnfinishedRestoreTest::deletesReceipt);
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding))
+        .contains("SYSTEM ABANDON RESTORE d.c");
+    assertThat(first.sql(COUNTS)).containsExactly("6\t6\t6");
+    first.sql("SYSTEM ABANDON RESTORE d.c");
+    first.sql(adding);
+    requireEnded("12\t12\t12");
+  }
+
+  @Test
+  void aHostThatHasKeptItsReceiptsStopsTheOthers() {
+    String adding = BackupWorld.RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    last.ensemble().afterNext(SimEnsemble.touching("finalizing tables"), () -> last.disk().crash());
+    Assertions.assertThrows(EngineException.class, () -> first.sql(adding));
+    cluster.restart();
+    cluster.requireQuiet(adding);
+    try {
+      first.sql(adding);
+    } catch (EngineException e) {
+      assertThat(e).hasMessageContaining("SYSTEM ABANDON RESTORE");
+    }
+    cluster.machines.forEach(one -> assertThat(one.sql(COUNTS)).containsExactly("6\t6\t6"));
+  }
+
+  @Test
+  void aRunThatIsOvertakenBeforeItsRecordLeavesTheTableOpen() {
+    aRunThatIsOvertakenByAnotherDoublesNoRow(true, "coppice_unfinished_restores");
+  }
+
+  @Test
+  void thePartsOfAnotherReplicaInTheBackupAreNotTakenForRestoredOnes() {
+    first.sql(BackupWorld.RESTORE + " SETTINGS structure_only = 1");
+    first.sql("INSERT INTO d.a VALUES (1)");
+    last.sql("INSERT INTO d.a VALUES (2)");
+    first.sql("INSERT INTO d.b SELECT * FROM numbers(6)");
+    first.sql("BACKUP DATABASE d ON CLUSTER grid TO Disk('b', 'two')");
+    first.sql("DROP DATABASE d ON CLUSTER grid SYNC");
+    String restore = "RESTORE DATABASE d FROM Disk('b', 'two') SETTINGS replica_num_in_backup = ";
+    interrupt(restore + 1, UnfinishedRestoreTest::addsThirdPart);
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, restore + 2))
+        .contains("another replica");
+    first.sql("TRUNCATE TABLE d.a");
+    interrupt(restore + 2, SimEnsemble.touching("/parts/4_"));
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, first, restore + 1);
+    first.sql(restore + 2);
+    assertThat(first.sql("SELECT k FROM d.a")).containsExactly("2");
+    requireEnded("1\t6\t0");
+  }
+
+  @Test
+  void aDefaultKeepsTheAliasOfItsOldTable() {
+    first.sql("CREATE TABLE x (k Int64, a Int64 ALIAS k + 1) ORDER BY k");
+    first.sql("INSERT INTO x VALUES (1)");
+    first.sql("ALTER TABLE x ADD COLUMN v Int64 DEFAULT a");
+    first.sql("BACKUP TABLE x TO Disk('b', 'x')");
+    first.sql("CREATE TABLE y (k Int64, a Int64 ALIAS k + 9, v Int64 DEFAULT a) ORDER BY k");
+    first.sql("RESTORE TABLE x AS y FROM Disk('b', 'x')");
+    first.sql("ALTER TABLE y ATTACH PARTITION tuple() FROM x");
+    assertThat(first.sql("SELECT v FROM y")).containsExactly("2", "2");
   }
 }

@@ -1,6 +1,8 @@
 package io.coppice.engine.backup;
 
 import io.coppice.backup.run.RestoreTarget;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
@@ -73,6 +75,9 @@ final class RestoreProgress implements RestoreTarget.Progress {
                   .noneMatch(one -> isOwn(one, share) && !one.closed()))) {
         TableRestores.requireFillable(table.get(), wanted);
       }
+      if (table.isPresent() && share.filledHere()) {
+        requireSameContents(table.get(), share);
+      }
       names.add(create.name());
       if (wanted.mustBeEmpty() || (statement.withData() && table.isEmpty())) {
         closed.add(create.name());
@@ -93,6 +98,23 @@ final class RestoreProgress implements RestoreTarget.Progress {
             });
   }
 
+  /** Receipts name only the parts, and each replica in a backup may have others of those names. */
+  private void requireSameContents(AbstractMergeTreeStorage table, RestoreTarget.Share share)
+      throws IOException {
+    if (table.state().restores().current().stream()
+            .anyMatch(
+                one ->
+                    one.key().equals(share.table().key())
+                        && !one.contents().isEmpty()
+                        && !one.contents().equals(share.contents()))
+        && !restores.added(share.table()).isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "table %s has rows of an interrupted RESTORE of another replica in this backup; finish that with its replica_num_in_backup, or TRUNCATE the table",
+          table.name().text());
+    }
+  }
+
   private UnfinishedRestore entry(RestoreTarget.Share share, UUID uuid, String replica) {
     RestoreTarget.Wanted wanted = share.table();
     TableName name = wanted.create().name();
@@ -106,7 +128,8 @@ final class RestoreProgress implements RestoreTarget.Progress {
         !name.equals(share.source()),
         started,
         statement.location(),
-        statement.text());
+        statement.text(),
+        share.contents());
   }
 
   private boolean isOwn(UnfinishedRestore entry, RestoreTarget.Share share) {
@@ -131,6 +154,11 @@ final class RestoreProgress implements RestoreTarget.Progress {
               .noneMatch(one -> isOwn(one, share) && one.replica().equals(own.replica()))) {
             list.add(entry(share, table.get().uuid(), own.replica()));
           }
+          list.replaceAll(
+              one ->
+                  share.filledHere() && one.key().equals(share.table().key())
+                      ? one.withContents(share.contents())
+                      : one);
         });
     entered.add(new Entered(share, table.get(), operations));
   }
@@ -154,6 +182,36 @@ final class RestoreProgress implements RestoreTarget.Progress {
                 one ->
                     (one.operation().equals(statement.id()) ? names : whole)
                         .contains(one.table())));
+    withdrawIfOvertaken();
+  }
+
+  /** Another run may have filled tables between their check and their entries. Those stay open. */
+  private void withdrawIfOvertaken() throws IOException {
+    List<Entered> overtaken = new ArrayList<>();
+    for (Entered one : entered) {
+      RestoreTarget.Wanted wanted = one.share().table();
+      // The first look at the receipts makes a replica fetch. The second finds those of a run that
+      // goes on.
+      if (wanted.mustBeEmpty()
+          && restores.added(wanted).isEmpty()
+          && one.table().reader().visibleRowCount() > 0
+          && restores.added(wanted).isEmpty()) {
+        overtaken.add(one);
+      }
+    }
+    if (overtaken.isEmpty()) {
+      return;
+    }
+    for (Entered one : entered) {
+      if (overtaken.contains(one) || one.share().parts().isEmpty()) {
+        UnfinishedRestores.edit(
+            one.table(), list -> list.removeIf(entry -> isOwn(entry, one.share())));
+      }
+    }
+    throw EngineException.of(
+        ErrorCode.CANNOT_RESTORE_TABLE,
+        "table %s has got rows meanwhile, perhaps from another run of this RESTORE",
+        overtaken.get(0).table().name().text());
   }
 
   @Override

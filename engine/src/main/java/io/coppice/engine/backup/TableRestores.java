@@ -521,6 +521,15 @@ record TableRestores(
   }
 
   @Override
+  public boolean hasRowsWithoutRecord(Wanted wanted) throws IOException {
+    Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
+    return table.isPresent()
+        && table.get().state().restores().current().stream()
+            .noneMatch(entry -> entry.key().equals(wanted.key()))
+        && table.get().reader().visibleRowCount() > 0;
+  }
+
+  @Override
   public void fill(Wanted wanted, List<StagedPart> parts, Scratch scratch) throws IOException {
     engine.ddl().gate().admitParts(wanted.create().name());
     AbstractMergeTreeStorage storage =

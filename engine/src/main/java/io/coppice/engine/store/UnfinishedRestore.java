@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  * @param replica the replica that has made the entry; empty text if the list is not shared
  * @param closed whether the table refuses other rows meanwhile
  * @param renamed whether the table has another name than in the backup
+ * @param contents a digest of the table in the backup; empty text if another replica fills it
  */
 public record UnfinishedRestore(
     String operation,
@@ -29,9 +30,10 @@ public record UnfinishedRestore(
     boolean renamed,
     Instant started,
     String location,
-    String statement) {
+    String statement,
+    String contents) {
   private static final String HEADER = "version: 1";
-  private static final int FIELD_COUNT = 11;
+  private static final int FIELD_COUNT = 12;
 
   /** Stands for a list that is damaged or of a later release, until it is abandoned. */
   private static final UnfinishedRestore UNREADABLE =
@@ -45,7 +47,14 @@ public record UnfinishedRestore(
           false,
           Instant.EPOCH,
           "",
-          "a RESTORE whose record cannot be read");
+          "a RESTORE whose record cannot be read",
+          "");
+
+  public UnfinishedRestore withContents(String digest) {
+    return new UnfinishedRestore(
+        operation, key, table, uuid, replica, closed, renamed, started, location, statement,
+        digest);
+  }
 
   /** The text of a list; empty if it has no entries. */
   public static String text(List<UnfinishedRestore> entries) {
@@ -68,7 +77,8 @@ public record UnfinishedRestore(
             renamed ? "renamed" : "original",
             Long.toString(started.toEpochMilli()),
             location,
-            statement)
+            statement,
+            contents)
         .map(FileNames::escape)
         .collect(Collectors.joining(" "));
   }
@@ -98,7 +108,8 @@ public record UnfinishedRestore(
               fields.get(7).equals("renamed"),
               Instant.ofEpochMilli(Long.parseLong(fields.get(8))),
               fields.get(9),
-              fields.get(10));
+              fields.get(10),
+              fields.get(11));
     } catch (IllegalArgumentException e) {
       return UNREADABLE;
     }

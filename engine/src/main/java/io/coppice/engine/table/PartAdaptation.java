@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -138,10 +139,18 @@ public final class PartAdaptation {
   public static List<Command> keepingDefaults(
       TableDefinition old, TableDefinition now, Disk disk, String part) throws IOException {
     Set<String> names = new LinkedHashSet<>();
+    Predicate<ColumnDefinition> differs =
+        column ->
+            !now.column(column.name())
+                .flatMap(ColumnDefinition::expression)
+                .equals(column.expression());
+    // A default may use an ALIAS or EPHEMERAL column.
+    boolean otherInputs =
+        old.columns().stream()
+            .filter(differs)
+            .anyMatch(column -> !old.storedColumns().contains(column));
     for (ColumnDefinition column : old.storedColumns()) {
-      if (!now.column(column.name())
-          .flatMap(ColumnDefinition::expression)
-          .equals(column.expression())) {
+      if (differs.test(column) || (otherInputs && column.expression().isPresent())) {
         names.add(column.name());
       }
     }
