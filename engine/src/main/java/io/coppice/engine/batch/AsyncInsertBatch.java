@@ -10,6 +10,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.WaitingInserts;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.table.TableState;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.replicated.insert.InsertCommit;
 import java.io.IOException;
@@ -149,8 +150,10 @@ public final class AsyncInsertBatch {
               .anyMatch(
                   one ->
                       one.storage() instanceof ReplicatedStorage table
-                          && table.convertsSince(
-                              one.present().orElseThrow().history().orElseThrow()));
+                          && one.present()
+                              .flatMap(TableState.Present::history)
+                              .filter(table::convertsSince)
+                              .isPresent());
       if (key.deduplicate()
           && replica.isPresent()
           && replica.get().deduplicationWindow() > 0
