@@ -416,12 +416,13 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   @Override
   public SQLWarning getWarnings() throws SQLException {
     requireOpen();
-    return null;
+    return statement.warnings.first();
   }
 
   @Override
   public void clearWarnings() throws SQLException {
     requireOpen();
+    statement.warnings.clear();
   }
 
   @Override

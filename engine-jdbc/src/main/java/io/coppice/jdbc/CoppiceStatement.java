@@ -21,6 +21,7 @@ import org.apache.arrow.memory.BufferAllocator;
 /** Runs statements, one at a time. Any thread may cancel or close it. */
 class CoppiceStatement extends Unwrappable implements Statement {
   final CoppiceConnection connection;
+  final Warnings warnings = new Warnings();
 
   /** Held while a statement starts, so that closing waits for the result that it must close. */
   private final Lock running = new ReentrantLock();
@@ -57,6 +58,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
       cancellation = own;
       requireOpen();
       dropResult();
+      warnings.clear();
       if (timeoutSeconds > 0) {
         own.limit(connection.engine().config().time(), Duration.ofSeconds(timeoutSeconds));
       }
@@ -77,11 +79,23 @@ class CoppiceStatement extends Unwrappable implements Statement {
     }
   }
 
+  private QueryResult start(Errors.Call<QueryResult> statement) throws SQLException {
+    return connection.exclusively(
+        () -> {
+          Runnable restore = connection.session().alsoOnNote(warnings::add);
+          try {
+            return Errors.translated(statement);
+          } finally {
+            restore.run();
+          }
+        });
+  }
+
   /** Starts a statement; true if it gives rows. */
   final boolean run(Errors.Call<QueryResult> statement) throws SQLException {
     return cancellably(
         () -> {
-          QueryResult started = connection.exclusively(statement);
+          QueryResult started = start(statement);
           if (started.givesRows()) {
             result = new CoppiceResultSet(this, ResultBatches.of(started), maxRows);
           } else {
@@ -237,7 +251,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
           () -> {
             for (Errors.Call<QueryResult> statement : statements) {
               Cancellation.current().check();
-              try (QueryResult done = connection.exclusively(statement)) {
+              try (QueryResult done = start(statement)) {
                 if (done.givesRows()) {
                   throw givesRows();
                 }
@@ -419,12 +433,13 @@ class CoppiceStatement extends Unwrappable implements Statement {
   @Override
   public final SQLWarning getWarnings() throws SQLException {
     requireOpen();
-    return null;
+    return warnings.first();
   }
 
   @Override
   public final void clearWarnings() throws SQLException {
     requireOpen();
+    warnings.clear();
   }
 
   @Override

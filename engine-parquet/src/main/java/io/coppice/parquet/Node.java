@@ -1,6 +1,7 @@
 package io.coppice.parquet;
 
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import java.util.List;
 import java.util.Optional;
 import org.apache.parquet.format.ConvertedType;
@@ -41,6 +42,20 @@ record Node(
                         || (e.isSetLogicalType() && e.getLogicalType().isSetJSON()))
             .isPresent()
         || children.stream().anyMatch(Node::hasJsonText);
+  }
+
+  /** Its type, with Nothing for the logical type UNKNOWN. */
+  DataType knownType() {
+    if (leaf.isPresent()) {
+      SchemaElement element = leaf.get().element();
+      return element.isSetLogicalType() && element.getLogicalType().isSetUNKNOWN()
+          ? new DataType.NullableType(PlainType.NOTHING)
+          : type;
+    }
+    return type.withChildren(
+        kind == Kind.MAP
+            ? List.of(type.children().get(0), children.get(1).knownType())
+            : children.stream().map(Node::knownType).toList());
   }
 
   enum Kind {

@@ -83,6 +83,11 @@ final class RowGroups implements ColumnarFile {
   }
 
   @Override
+  public DataType knownType(String column) {
+    return nodes.get(column).knownType();
+  }
+
+  @Override
   public DataType givenType(String column, DataType wanted, boolean nullAsDefault) {
     return LeafTypes.given(nodes.get(column), wanted, nullAsDefault);
   }

@@ -360,6 +360,14 @@ public final class Session {
     notes = Optional.of(listener);
   }
 
+  /** Adds a listener for the statements that start until the result is run. */
+  @Internal
+  public Runnable alsoOnNote(Consumer<String> listener) {
+    Optional<Consumer<String>> before = notes;
+    notes = Optional.of(before.map(listener::andThen).orElse(listener));
+    return () -> notes = before;
+  }
+
   /** Lets statements of this session read an input as a table of that name. */
   public void input(String table, InputTable input) {
     inputs.put(table, input);

@@ -14,7 +14,7 @@ public final class FileKeys {
           "schema_inference_mode",
           "SchemaInferenceMode",
           "default|union",
-          "Whether the columns of several files are those of the first, or the union of all.");
+          "Whether the columns of several files are inferred from a sample of them, or from all.");
   public static final SettingKey<Boolean> INPUT_FORMAT_PARQUET_FILTER_PUSH_DOWN =
       KEYS.flag(
           "input_format_parquet_filter_push_down",

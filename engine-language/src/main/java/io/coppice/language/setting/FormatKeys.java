@@ -114,6 +114,7 @@ public final class FormatKeys {
           "input_format_tsv_empty_as_default",
           false,
           "An empty field of TSV stands for the column's default.");
+
   public static final SettingKey<String> SCHEMA_INFERENCE_HINTS =
       KEYS.text(
           "schema_inference_hints",
@@ -423,6 +424,18 @@ public final class FormatKeys {
           "format_custom_result_after_delimiter",
           "",
           "The text behind all rows of CustomSeparated.");
+
+  public static final SettingKey<Long> INPUT_FORMAT_MAX_ROWS_TO_READ_FOR_SCHEMA_INFERENCE =
+      KEYS.count(
+          "input_format_max_rows_to_read_for_schema_inference",
+          25000,
+          "If it is set, the sample of a text grows beyond 1 MiB until it has this many lines.");
+
+  public static final SettingKey<Long> INPUT_FORMAT_MAX_BYTES_TO_READ_FOR_SCHEMA_INFERENCE =
+      KEYS.count(
+          "input_format_max_bytes_to_read_for_schema_inference",
+          33554432,
+          "The size up to which the sample of a text grows, if this or the number of rows is set. At most 128 MiB count.");
 
   private FormatKeys() {}
 }

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.commons.io.input.ReaderInputStream;
 
@@ -156,6 +157,13 @@ public final class DecodedText extends InputStream {
     PushbackInputStream in = new PushbackInputStream(rest, head.length);
     in.unread(head, from, head.length - from);
     return in;
+  }
+
+  /** What had to be decoded of the bytes that were read; empty for plain UTF-8. */
+  public Optional<String> encoding() {
+    return !decompressors.isEmpty()
+        ? Optional.of("a compression")
+        : Optional.of(charset).filter(WIDE::contains).map(Charset::name);
   }
 
   /** The size of a short text that is in memory already, or the largest int. */

@@ -9,6 +9,7 @@ import io.coppice.parts.expression.JsonOptions;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Values of the {@link FormatSetting}s. Immutable; each change gives a copy. */
@@ -16,16 +17,21 @@ public final class FormatSettings {
 
   /** ClickHouse 26.7's defaults. */
   public static final FormatSettings DEFAULT =
-      new FormatSettings(new EnumMap<>(FormatSetting.class), Optional.empty(), false);
+      new FormatSettings(new EnumMap<>(FormatSetting.class), Optional.empty(), false, Set.of());
 
   private final Map<FormatSetting, String> values;
 
   private final Optional<Consumer<String>> notes;
 
   private final boolean inferred;
+  private final Set<String> unread;
 
   private FormatSettings(
-      Map<FormatSetting, String> values, Optional<Consumer<String>> notes, boolean inferred) {
+      Map<FormatSetting, String> values,
+      Optional<Consumer<String>> notes,
+      boolean inferred,
+      Set<String> unread) {
+    this.unread = unread;
     this.inferred = inferred;
     this.values = values;
     this.notes = notes;
@@ -36,7 +42,7 @@ public final class FormatSettings {
    * defaulted. It is called on the thread that reads.
    */
   public FormatSettings withNotes(Consumer<String> listener) {
-    return new FormatSettings(values, Optional.of(listener), inferred);
+    return new FormatSettings(values, Optional.of(listener), inferred, unread);
   }
 
   /**
@@ -44,7 +50,19 @@ public final class FormatSettings {
    * that contradicts the sample, where it would convert one for a column that the user stated.
    */
   public FormatSettings withInferredColumns() {
-    return new FormatSettings(values, notes, true);
+    return new FormatSettings(values, notes, true, unread);
+  }
+
+  /** These settings for a query that does not use some inferred columns. */
+  @Internal
+  public FormatSettings withUnread(Set<String> columns) {
+    return new FormatSettings(values, notes, inferred, Set.copyOf(columns));
+  }
+
+  /** The columns for which a reader may give any value. */
+  @Internal
+  public Set<String> unread() {
+    return unread;
   }
 
   @Internal
@@ -54,7 +72,7 @@ public final class FormatSettings {
 
   /** These settings with the listener of others. */
   public FormatSettings withNotesOf(FormatSettings other) {
-    return new FormatSettings(values, other.notes, inferred);
+    return new FormatSettings(values, other.notes, inferred, unread);
   }
 
   /** Whether there is a listener. */
@@ -83,7 +101,7 @@ public final class FormatSettings {
     Map<FormatSetting, String> changed = new EnumMap<>(FormatSetting.class);
     changed.putAll(values);
     changed.put(setting, canonical(setting, value));
-    return new FormatSettings(changed, notes, inferred);
+    return new FormatSettings(changed, notes, inferred, unread);
   }
 
   private static String canonical(FormatSetting setting, String given) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -14,6 +15,7 @@ import io.coppice.rowformat.read.CustomAsRows;
 import io.coppice.rowformat.read.JsonAsRows;
 import io.coppice.rowformat.read.JsonWhole;
 import io.coppice.rowformat.read.RowBinaryInput;
+import io.coppice.rowformat.read.TextSamples;
 import io.coppice.rowformat.read.TextStructure;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
@@ -25,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -55,6 +59,25 @@ public final class StructureReader {
       FormatSettings settings,
       BufferAllocator allocator)
       throws IOException {
+    return read(given, in, name, settings, allocator, HEAD_BYTES, sample -> {});
+  }
+
+  /**
+   * The same for one of several inputs.
+   *
+   * @param textBytes how much of a text is looked at, unless the settings ask for more
+   * @param samples gets the values of an input that does not state its types
+   */
+  @Internal
+  public static String read(
+      DataFormat given,
+      BufferedInputStream in,
+      String name,
+      FormatSettings settings,
+      BufferAllocator allocator,
+      int textBytes,
+      Consumer<TextSamples.Sample> samples)
+      throws IOException {
     if (given.custom()) {
       CustomLayout layout = CustomLayout.of(settings);
       in.mark(BLOCK_BYTES);
@@ -65,8 +88,10 @@ public final class StructureReader {
           CustomAsRows.formatOfRows(given, layout),
           new BufferedInputStream(new ByteArrayInputStream(rows)),
           name,
-          settings,
-          allocator);
+          settings.with(FormatSetting.INFERENCE_BYTES, "0"),
+          allocator,
+          textBytes,
+          samples);
     }
     DataFormat format = JsonAsRows.formatOfRows(given);
     if (format.wholeFile()) {
@@ -75,7 +100,15 @@ public final class StructureReader {
     if (format == DataFormat.JSON_AS_OBJECT || format == DataFormat.JSON_AS_STRING) {
       return format == DataFormat.JSON_AS_OBJECT ? "`json` JSON" : "`json` String";
     }
-    byte[] head = head(given, in, name);
+    int most =
+        format == DataFormat.NATIVE ? BLOCK_BYTES : format.readable() ? textBytes : HEAD_BYTES;
+    byte[] head = head(given, in, name, most);
+    long limit = Math.min(BLOCK_BYTES, settings.number(FormatSetting.INFERENCE_BYTES));
+    while (format.readable() && head.length == most && most < limit && wantsMore(head, settings)) {
+      most = (int) Math.min(limit, 2L * most);
+      Heap.taking(4L * most);
+      head = head(given, in, name, most);
+    }
     try {
       if (head.length == 0) {
         throw unknown(format, name, "it is empty");
@@ -96,9 +129,9 @@ public final class StructureReader {
           yield described.isPresent()
               ? columns(
                   List.copyOf(described.get().keySet()), List.copyOf(described.get().values()))
-              : TextStructure.of(format, head, head.length < HEAD_BYTES, name, settings);
+              : TextStructure.of(format, head, head.length < most, name, settings, samples);
         }
-        default -> TextStructure.of(format, head, head.length < HEAD_BYTES, name, settings);
+        default -> TextStructure.of(format, head, head.length < most, name, settings, samples);
       };
     } catch (EngineException e) {
       throw e.code() == ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE
@@ -107,11 +140,17 @@ public final class StructureReader {
     }
   }
 
-  private static byte[] head(DataFormat format, BufferedInputStream in, String name)
+  private static boolean wantsMore(byte[] head, FormatSettings settings) {
+    return settings.stated(FormatSetting.INFERENCE_ROWS)
+        ? IntStream.range(0, head.length).filter(i -> head[i] == '\n').count() - 1
+            <= settings.number(FormatSetting.INFERENCE_ROWS)
+        : settings.stated(FormatSetting.INFERENCE_BYTES);
+  }
+
+  private static byte[] head(DataFormat format, BufferedInputStream in, String name, int most)
       throws IOException {
-    int most = format == DataFormat.NATIVE ? BLOCK_BYTES : HEAD_BYTES;
     // Wide encodings and the blocks of a compression take more of the input than they give.
-    in.mark(format.readable() ? BLOCK_BYTES : most + 1);
+    in.mark(format.readable() ? BLOCK_BYTES + 4 * most : most + 1);
     byte[] head;
     try (InputStream text =
         JsonAsRows.formatOfRows(format) == format

@@ -3,12 +3,14 @@ package io.coppice.rowformat.columnar;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** An open file of row groups, whose columns are stored apart. Thread-safe; its owner closes it. */
 public interface ColumnarFile extends Closeable {
@@ -17,6 +19,23 @@ public interface ColumnarFile extends Closeable {
 
   /** Whether the file marks the strings of a column as JSON. */
   boolean isJsonText(String column);
+
+  /** The type of a column, with Nothing wherever the writer knew no type. */
+  default DataType knownType(String column) {
+    return columns().get(column);
+  }
+
+  /** False if a column is known to have nothing but NULLs. */
+  default boolean mayHaveValues(String column) {
+    return knownType(column).bare() != PlainType.NOTHING
+        && IntStream.range(0, groupCount())
+            .anyMatch(
+                group ->
+                    rowCount(group) > 0
+                        && statistics(group, column)
+                            .map(known -> known.extremes().isPresent())
+                            .orElse(true));
+  }
 
   int groupCount();
 

@@ -35,6 +35,24 @@ public final class InferredType {
     shape = Optional.of(shape.map(value::with).orElse(value));
   }
 
+  /** Takes in the values that another has seen. */
+  public void addAll(InferredType other) {
+    other.shape.ifPresent(this::add);
+    object |= other.object;
+    if (other.element.isPresent()) {
+      element = element.or(() -> Optional.of(new InferredType(settings)));
+      element.get().addAll(other.element.get());
+    }
+    other.members.forEach(
+        (name, member) ->
+            members.computeIfAbsent(name, any -> new InferredType(settings)).addAll(member));
+  }
+
+  /** Whether it has seen values that only a String keeps. */
+  public boolean isText() {
+    return shape.isPresent() && shape.get() == ValueShape.TEXT;
+  }
+
   /** Takes in the JSON value that stands next. */
   public void addJson(TextCursor cursor, int depth) {
     cursor.skipSpace();

@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ResultVectors;
@@ -38,6 +39,10 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * as by {@link WholeFileInput}. Thread-safe; it borrows the file.
  */
 public final class ColumnarInput {
+  /** The end of the message for a file that contradicts the columns of others. */
+  public static final String WAY_OUT =
+      "; the columns were inferred from other files, so give a structure or set schema_inference_mode = 'union'";
+
   private final ColumnarFile file;
   private final TableDefinition table;
   private final String name;
@@ -59,12 +64,13 @@ public final class ColumnarInput {
     this.table = table;
     this.name = name;
     this.options = options;
-    this.nullAsDefault = options.settings().is(FormatSetting.NULL_AS_DEFAULT);
+    this.nullAsDefault =
+        options.settings().is(FormatSetting.NULL_AS_DEFAULT) && !options.settings().inferred();
     this.fileTypes = file.columns();
     List<String> own = List.copyOf(fileTypes.keySet());
     List<Optional<ColumnDefinition>> found = WholeFileInput.columns(table, own, options, name);
     for (int i = 0; i < own.size(); i++) {
-      if (found.get(i).isPresent()) {
+      if (found.get(i).isPresent() && !isPlaceholder(own.get(i), found.get(i).get().type())) {
         names.put(found.get(i).get().name(), own.get(i));
         types.put(found.get(i).get().name(), found.get(i).get().type());
         DataType kept = WholeFileInput.readAs(found.get(i).get(), options);
@@ -73,6 +79,18 @@ public final class ColumnarInput {
         }
       }
     }
+  }
+
+  /** The error for a value that does not fit the type that other files have. */
+  public static EngineException withWayOut(EngineException refusal) {
+    return new EngineException(refusal.code(), refusal.getMessage() + WAY_OUT, refusal);
+  }
+
+  /** A column of NULLs alone may have any type. It is read as if the file lacked it. */
+  private boolean isPlaceholder(String column, DataType wanted) {
+    return options.settings().inferred()
+        && !fileTypes.get(column).bare().equals(wanted.bare())
+        && !file.mayHaveValues(column);
   }
 
   /** The columns of the table that the file has. */
@@ -219,7 +237,8 @@ public final class ColumnarInput {
         try {
           columns.add(converted(from.columns().get(i), given.get(i), wanted.get(i), memory));
         } catch (RefusedValue e) {
-          throw e.in(wanted.get(i), rowsBefore).within(name);
+          EngineException refusal = e.in(wanted.get(i), rowsBefore).within(name);
+          throw options.settings().inferred() ? withWayOut(refusal) : refusal;
         } catch (OutOfMemoryException | OversizedAllocationException e) {
           throw DirectMemory.lacking(e, "reading " + name);
         }

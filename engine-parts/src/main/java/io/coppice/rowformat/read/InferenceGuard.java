@@ -23,7 +23,7 @@ import java.util.Optional;
 final class InferenceGuard {
   /** The end of the message for a value that contradicts the sample. */
   static final String WAY_OUT =
-      "; the columns were inferred from the first 1 MiB, so give a structure or set schema_inference_hints";
+      "; the columns were inferred from a sample, so raise input_format_max_rows_to_read_for_schema_inference, give a structure or set schema_inference_hints";
 
   /** Up to this length, every number without an exponent survives a Float64. */
   private static final int SHORT_NUMBER = 15;
@@ -99,12 +99,13 @@ final class InferenceGuard {
   }
 
   private boolean changes(String text) {
-    ValueShape shape = ValueShape.of(text, true, true, FormatSettings.DEFAULT);
+    String standard = ValueShape.respelled(text, FormatSettings.DEFAULT);
+    ValueShape shape = ValueShape.of(standard, true, true, FormatSettings.DEFAULT);
     return switch (kind) {
       case INTEGER -> shape == ValueShape.TEXT;
       case FLOAT ->
           shape == ValueShape.TEXT || shape != ValueShape.FLOAT && !ValueShape.survivesFloat(text);
-      case DATE -> true;
+      case DATE -> standard.equals(text) || shape == ValueShape.TEXT;
       case TIME -> shape != ValueShape.DATE;
       default -> shape == ValueShape.TEXT || shape.compareTo(ValueShape.DATE) < 0;
     };

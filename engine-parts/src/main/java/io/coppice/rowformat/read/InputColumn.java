@@ -8,6 +8,8 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.BatchReader;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import java.util.List;
 import java.util.Optional;
 
@@ -61,6 +63,21 @@ final class InputColumn {
                                     || c.defaultKind() == DefaultKind.EPHEMERAL)
                         .isPresent())
             .toList();
+    FormatSettings settings = options.settings();
+    if (settings.inferred()
+        && settings.unread().isEmpty()
+        && !settings.stated(FormatSetting.SKIP_UNKNOWN_FIELDS)) {
+      for (String name : matched) {
+        if (!name.isBlank() && table.column(name).isEmpty()) {
+          throw EngineException.of(
+              ErrorCode.INCORRECT_DATA,
+              "%s has the new column '%s'%s",
+              input,
+              name,
+              ColumnarInput.WAY_OUT);
+        }
+      }
+    }
     if (options.skipUnknown()) {
       InputNames.requireAny(matched, givable, hint);
     }

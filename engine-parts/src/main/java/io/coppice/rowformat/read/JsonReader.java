@@ -55,6 +55,9 @@ public final class JsonReader extends RowReader {
   /** The columns that some row had. */
   private final BitSet given = new BitSet();
 
+  /** The columns that are not parsed, so that a wrong guess of their type does no harm. */
+  private final BitSet unread = new BitSet();
+
   /** The first names that are no columns, as the bytes of the input. */
   private final Set<String> unknown = new LinkedHashSet<>();
 
@@ -107,6 +110,10 @@ public final class JsonReader extends RowReader {
         columns.add(column);
         parsers.add(ValueParser.of(column.type(), parsing));
         nullable.add(column.type().holdsNull());
+        unread.set(
+            guards.size(),
+            options.settings().unread().contains(column.name())
+                && !new BadRows(options.settings(), name).allowed());
         guards.add(InferenceGuard.of(column, options.settings()));
         int dot = column.name().indexOf('.');
         if (dot > 0 && options.settings().is(FormatSetting.IMPORT_NESTED_JSON)) {
@@ -330,6 +337,10 @@ public final class JsonReader extends RowReader {
     given.set(index);
     if (seen[index]) {
       throw new EngineException(ErrorCode.INCORRECT_DATA, "the name appears twice");
+    }
+    if (unread.get(index)) {
+      cursor.skipJson();
+      return;
     }
     cursor.skipSpace();
     if (cursor.word("null")

@@ -23,10 +23,10 @@ final class SeparatedFields {
   private final RecordInput input;
   private final String name;
   private final boolean tabs;
-  private final boolean quotedTabs;
+  final boolean quotedTabs;
   private final boolean escapes;
   private final int separator;
-  private final int newline;
+  final int newline;
   private final boolean crlf;
   private final TextCursor cursor = new TextCursor();
 

@@ -30,6 +30,11 @@ final class SeparatedLayout {
   private static final int HEAD_BYTES = 1 << 16;
   private static final int MAX_LINES = 200;
   private static final int MAX_TITLE_LINES = 20;
+
+  /** What programs write in a column of numbers where they have none. */
+  private static final Pattern NO_VALUE =
+      Pattern.compile("(?i)#?n/?a|null|none|nan|[+-]?inf(inity)?|[-?.]");
+
   private static final String SEPARATORS = ",;\t|";
   private static final Pattern SEPARATOR_LINE =
       Pattern.compile("\"?sep=([\\p{Punct}\t ])\"?[,;]*[\r\n]");
@@ -376,6 +381,12 @@ final class SeparatedLayout {
       long matches = wanted.get().matches(line);
       return format.names() ? matches > 0 : detects && matches == filled(line);
     }
+    if (!format.names()
+        && belowRows
+        && filled(lines.get(at - 1)) > 0
+        && lines.size() - at - 1 < at) {
+      return false; // more lines that may be rows would be dropped than kept
+    }
     return (format.names() || detects) && namesAbove(line, lines.subList(at + 1, lines.size()))
         || format.names() && !belowRows && line.size() > 2;
   }
@@ -403,8 +414,11 @@ final class SeparatedLayout {
       Text name = line.get(i);
       if (!name.text().isBlank()
           && !name.raw().equals("\\N")
-          && !values.isEmpty()
-          && values.stream().allMatch(ValueShape::typed)) {
+          && !values.contains(name.text())
+          && !name.text().matches("NA|N/A|NULL|null|NaN|-?Infinity")
+          && values.stream()
+              .allMatch(text -> ValueShape.typed(text) || NO_VALUE.matcher(text).matches())
+          && values.stream().anyMatch(ValueShape::typed)) {
         return true;
       }
     }

@@ -22,6 +22,7 @@ import io.coppice.rowformat.parse.LeafParser;
 import io.coppice.rowformat.parse.Parsing;
 import io.coppice.rowformat.parse.RecordInput;
 import io.coppice.rowformat.parse.ValueParser;
+import io.coppice.rowformat.parse.ValueShape;
 import io.coppice.rowformat.write.SeparatedWriter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -108,6 +109,10 @@ public final class SeparatedReader implements BatchReader {
 
   private long skippedLinesOfTabs;
   private InferenceGuard[] guards;
+
+  /** The fields that are not parsed, so that a wrong guess of their type does no harm. */
+  private boolean[] unread;
+
   private List<ColumnDefinition> columns = List.of();
   private Slot[] slots = new Slot[0];
   private Slot[] absent = new Slot[0];
@@ -320,6 +325,11 @@ public final class SeparatedReader implements BatchReader {
         && (named.size() == line.size() || !mayBeRow || options.settings().inferred())) {
       return true;
     }
+    if (options.settings().inferred()
+        && named.stream().noneMatch(ValueShape::typed)
+        && TextSamples.sharesNames(named, wanted.names())) {
+      return true;
+    }
     long matches = named.stream().map(InputNames::folded).filter(wanted.names()::contains).count();
     if (line.size() != wanted.fields() && matches >= 2) {
       return true;
@@ -346,7 +356,7 @@ public final class SeparatedReader implements BatchReader {
         } catch (EngineException e) {
           throw e.within(name + ", " + input.where(0));
         }
-        if (!given.equals(column.get().type())) {
+        if (!given.equals(column.get().type()) && !options.settings().inferred()) {
           throw at(
               0,
               String.format(
@@ -410,8 +420,10 @@ public final class SeparatedReader implements BatchReader {
     this.slots = bound.toArray(new Slot[0]);
     this.absent = lacking.toArray(new Slot[0]);
     this.guards = new InferenceGuard[slots.length];
+    this.unread = new boolean[slots.length];
     for (int i = 0; i < slots.length && !format.types(); i++) {
       if (slots[i].column() >= 0) {
+        unread[i] = !badRows.allowed() && options.settings().unread().contains(slots[i].label());
         guards[i] = InferenceGuard.of(used.get(slots[i].column()), options.settings()).orElse(null);
       }
     }
@@ -638,7 +650,9 @@ public final class SeparatedReader implements BatchReader {
     batch.room(lines);
     try {
       for (int i = 0; i < slots.length; i++) {
-        if (slots[i].column() >= 0) {
+        if (unread[i]) {
+          slots[i].defaults().appendMissing(targets[i], batch.rows(), lines);
+        } else if (slots[i].column() >= 0) {
           column(i, targets[i], batch.rows(), lines);
         }
       }
@@ -701,7 +715,9 @@ public final class SeparatedReader implements BatchReader {
         continue;
       }
       fields.field();
-      if (slot.column() >= 0) {
+      if (unread[i]) {
+        slot.defaults().appendMissing(targets[i], row, 1);
+      } else if (slot.column() >= 0) {
         try {
           value(batch, i, targets[i], row);
         } catch (EngineException e) {

@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.parse.TextCursor;
 import io.coppice.parts.table.TableDefinition;
@@ -15,16 +16,22 @@ import io.coppice.rowformat.read.SeparatedFields.Text;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The columns of an input of text, from its lines of names and types or from the values of its
  * first rows. No inferred type changes a value of those rows. Confined to one thread.
  */
 public final class TextStructure {
+  /** The fields of so much text are in memory at a time. */
+  private static final int CHUNK_BYTES = 1 << 20;
+
   private final DataFormat format;
   private final String name;
   private final FormatSettings settings;
@@ -51,9 +58,23 @@ public final class TextStructure {
   public static String of(
       DataFormat format, byte[] head, boolean whole, String name, FormatSettings settings)
       throws IOException {
+    return of(format, head, whole, name, settings, sample -> {});
+  }
+
+  /** The same, with a listener for the values. It is not called if the input states its types. */
+  public static String of(
+      DataFormat format,
+      byte[] head,
+      boolean whole,
+      String name,
+      FormatSettings settings,
+      Consumer<TextSamples.Sample> samples)
+      throws IOException {
     TextStructure structure = new TextStructure(format, whole, name, settings);
     RecordInput input = new RecordInput(new ByteArrayInputStream(head), head.length + 1024);
-    return format.separated() ? structure.separated(input) : structure.json(input);
+    return format.separated()
+        ? structure.separated(input, samples)
+        : structure.json(input, samples);
   }
 
   /** The types that {@code schema_inference_hints} states, by column. */
@@ -100,11 +121,12 @@ public final class TextStructure {
 
   // ---- TSV and CSV
 
-  private String separated(RecordInput input) throws IOException {
+  private String separated(RecordInput input, Consumer<TextSamples.Sample> samples)
+      throws IOException {
     SeparatedLayout.Opened opened =
         SeparatedLayout.open(input, name, format, settings, Optional.empty());
     SeparatedFields fields = opened.fields();
-    List<List<Text>> rows = lines(input, fields);
+    List<List<Text>> rows = lines(input, fields, List.of());
     if (rows.isEmpty()) {
       throw StructureReader.unknown(format, name, "it has no line");
     }
@@ -128,19 +150,35 @@ public final class TextStructure {
     List<List<Text>> data = rows.subList(header ? 1 : 0, rows.size());
     int count =
         header || !variable() ? first.size() : data.stream().mapToInt(List::size).max().orElse(0);
-    LocalNumbers numbers = numbers(opened, count, header);
+    LocalNumbers numbers = numbers(format, settings, opened, count, header);
     boolean allQuoted =
         opened.allQuoted() && !settings.stated(FormatSetting.CSV_INFER_QUOTED_NUMBERS);
+    List<InferredType> below =
+        Stream.generate(() -> new InferredType(settings)).limit(count).toList();
+    BitSet filled = new BitSet();
+    for (List<List<Text>> some = rows;
+        some.size() > 1;
+        some = lines(input, fields, List.of(first))) {
+      Cancellation.current().check();
+      for (int i = 0; i < count; i++) {
+        int field = i;
+        below.get(i).addAll(typeOf(some.subList(1, some.size()), i, numbers, allQuoted));
+        if (some.stream()
+            .skip(1)
+            .anyMatch(row -> field < row.size() && !row.get(field).text().isEmpty())) {
+          filled.set(i);
+        }
+      }
+    }
+    List<InferredType> all = new ArrayList<>();
+    for (int i = 0; i < count && !format.names(); i++) {
+      all.add(typeOf(List.of(first), i, numbers, allQuoted));
+      all.get(i).addAll(below.get(i));
+    }
     for (int i = 0; i < count; i++) {
-      InferredType type = typeOf(data, i, numbers, allQuoted);
+      InferredType type = (header ? below : all).get(i);
       boolean named = header && !first.get(i).text().isBlank();
-      int field = i;
-      if (header
-          && !named
-          && whole
-          && count > 1
-          && data.stream()
-              .allMatch(row -> field >= row.size() || row.get(field).text().isEmpty())) {
+      if (header && !named && whole && count > 1 && !filled.get(i)) {
         continue; // a spreadsheet's empty column
       }
       String column = named ? first.get(i).text() : "c" + (i + 1);
@@ -148,7 +186,32 @@ public final class TextStructure {
         throw StructureReader.unknown(format, name, "the name " + column + " appears twice");
       }
     }
+    samples.accept(
+        new TextSamples.Sample(
+            format.names()
+                ? TextSamples.Names.STATED
+                : header ? TextSamples.Names.GUESSED : TextSamples.Names.NOT_SEEN,
+            header ? found : detects ? possibleNames(first, below) : Map.of(),
+            all,
+            // Exports without a header have quotes, and may well begin with equal rows.
+            format.tabs() || first.get(0).quoted()
+                ? 0
+                : rows.subList(1, Math.min(rows.size(), 10)).hashCode()));
     return columns();
+  }
+
+  /** The columns below a line if it can be a header; else none. */
+  private static Map<String, InferredType> possibleNames(
+      List<Text> line, List<InferredType> below) {
+    Map<String, InferredType> named = new LinkedHashMap<>();
+    for (int i = 0; i < line.size(); i++) {
+      String text = line.get(i).text();
+      if (ValueShape.typed(text)
+          || named.put(text.isBlank() ? "c" + (i + 1) : text, below.get(i)) != null) {
+        return Map.of();
+      }
+    }
+    return named;
   }
 
   private boolean variable() {
@@ -156,10 +219,14 @@ public final class TextStructure {
         format.tabs() ? FormatSetting.TSV_VARIABLE_COLUMNS : FormatSetting.CSV_VARIABLE_COLUMNS);
   }
 
-  /** The whole lines that are not blank. Reading reports those with another number of fields. */
-  private List<List<Text>> lines(RecordInput input, SeparatedFields fields) throws IOException {
-    List<List<Text>> rows = new ArrayList<>();
-    while (input.available(0)) {
+  /**
+   * The next whole lines that are not blank. Reading reports those with another number of fields.
+   */
+  private List<List<Text>> lines(RecordInput input, SeparatedFields fields, List<List<Text>> before)
+      throws IOException {
+    List<List<Text>> rows = new ArrayList<>(before);
+    long end = input.consumed() + CHUNK_BYTES;
+    while (input.available(0) && (input.consumed() < end || rows.size() < 2)) {
       try {
         if (format.tabs()
             && !rows.isEmpty()
@@ -205,7 +272,12 @@ public final class TextStructure {
   }
 
   /** Elsewhere than in a CSV that avoids the comma, {@code 1,2} may as well be a list. */
-  private LocalNumbers numbers(SeparatedLayout.Opened opened, int count, boolean header) {
+  static LocalNumbers numbers(
+      DataFormat format,
+      FormatSettings settings,
+      SeparatedLayout.Opened opened,
+      int count,
+      boolean header) {
     List<String> sample = new ArrayList<>();
     for (int i = 0; i < count && !format.tabs() && opened.separator() != ','; i++) {
       List<String> values = opened.values(i, header ? 1 : 0);
@@ -236,7 +308,8 @@ public final class TextStructure {
           }
           // A number with a comma needs its quotes where commas separate the fields.
           boolean number = !field.quoted() || quotedNumbers || !plain.get().equals(field.text());
-          type.add(ValueShape.of(plain.get(), number, false, settings));
+          type.add(
+              ValueShape.of(ValueShape.respelled(plain.get(), settings), number, false, settings));
         }
       }
     }
@@ -245,7 +318,7 @@ public final class TextStructure {
 
   // ---- JSON
 
-  private String json(RecordInput input) throws IOException {
+  private String json(RecordInput input, Consumer<TextSamples.Sample> samples) throws IOException {
     TextCursor cursor = new TextCursor();
     List<String> names = new ArrayList<>();
     int headLines = format.types() ? 2 : format.names() ? 1 : 0;
@@ -284,6 +357,12 @@ public final class TextStructure {
     if (found.isEmpty()) {
       throw StructureReader.unknown(format, name, "it has no row");
     }
+    samples.accept(
+        new TextSamples.Sample(
+            hasObjects() ? TextSamples.Names.EXACT : TextSamples.Names.STATED,
+            found,
+            List.of(),
+            0));
     return columns();
   }
 

@@ -3,6 +3,7 @@ package io.coppice.query.analyze;
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
 import io.coppice.query.context.Context;
+import io.coppice.query.file.FilesSource;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.RepeatedGroups;
 import io.coppice.query.plan.Source;
@@ -88,6 +89,13 @@ public final class Analysis implements AutoCloseable {
   Source own(Source source) {
     owned.add(source);
     return source;
+  }
+
+  /** How many of its sources have the columns that their files show at present. */
+  long inferredSourceCount() {
+    return owned.stream()
+        .filter(one -> one instanceof FilesSource files && files.isInferred())
+        .count();
   }
 
   /** Takes over what else the plan needs. */

@@ -4,9 +4,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Query;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.source.DeclaredColumns;
@@ -61,16 +65,66 @@ final class ViewSource extends QuerySource {
       return Optional.empty();
     }
     PlanNode plan;
+    long inferredBefore = analysis.inferredSourceCount();
     try {
       plan = expandedInput(query.planner().analyze(query.body(), analysis), analysis);
     } catch (IOException e) {
       throw unplannable(e);
     }
-    if (lacksNulls(plan) || !plan.types().keySet().containsAll(types().keySet())) {
+    if (lacksNulls(plan)
+        || (analysis.inferredSourceCount() > inferredBefore
+            && plan.columns().stream().anyMatch(this::isRetyped))
+        || !plan.types().keySet().containsAll(types().keySet())) {
       return Optional.empty();
     }
     List<String> names = List.copyOf(types().keySet());
     return Optional.of(new PlanNode.Subquery(declared(plan, names, query.context()), List.of()));
+  }
+
+  /**
+   * New files can widen the query's types. A value that the view's type would change is refused.
+   */
+  private PlanNode withChecks(PlanNode plan, List<String> needed, Context inside) {
+    return PlanNode.Project.of(
+        new PlanNode.Subquery(plan, List.of()),
+        plan.columns(),
+        plan.columns().stream()
+            .map(
+                column ->
+                    needed.contains(column.name())
+                        ? checked(column)
+                        : Expression.Identifier.of(column.name()))
+            .toList(),
+        inside.compiler(plan.types()));
+  }
+
+  private boolean isRetyped(OutputColumn column) {
+    return !types().getOrDefault(column.name(), column.type()).equals(column.type());
+  }
+
+  private Expression checked(OutputColumn column) {
+    Expression value = Expression.Identifier.of(column.name());
+    if (!isRetyped(column)) {
+      return value;
+    }
+    DataType declared = types().get(column.name());
+    Expression back =
+        ExpressionCompiler.stored(ExpressionCompiler.stored(value, declared), column.type());
+    String message =
+        "column %s is %s in the files, and the view's %s would change a value; create the view again, or convert the column in its query"
+            .formatted(column.name(), column.type().text(), declared.text());
+    Expression check =
+        Expression.FunctionCall.of(
+            "throwIf",
+            Expression.FunctionCall.of("notEquals", printed(value), printed(back)),
+            new Literal.StringLiteral(message));
+    return ExpressionCompiler.stored(
+        Expression.FunctionCall.of("if", check, back, value), column.type());
+  }
+
+  /** As texts, NULL and NaN equal themselves. */
+  private static Expression printed(Expression value) {
+    return Expression.FunctionCall.of("toString", Expression.FunctionCall.of("tuple", value));
   }
 
   private static EngineException unplannable(IOException cause) {
@@ -102,6 +156,9 @@ final class ViewSource extends QuerySource {
               "the query of the view gives no column %s any more",
               name);
         }
+      }
+      if (analysis.inferredSourceCount() > 0 && plan.columns().stream().anyMatch(this::isRetyped)) {
+        plan = withChecks(plan, needed, inside);
       }
       return new RowsWithResource(open(plan, inside, analysis, needed, filter), analysis);
     } catch (IOException | RuntimeException | Error e) {

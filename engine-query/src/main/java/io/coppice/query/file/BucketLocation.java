@@ -55,6 +55,9 @@ final class BucketLocation implements FileLocation {
   /** The key or the pattern of the call. */
   private final String pattern;
 
+  /** Whether the call names the directory of Hive's partitions. */
+  private final boolean root;
+
   BucketLocation(Context context, FileCall call, SourceAccess access) {
     this.settings = context.settings();
     Matcher parts = URL.matcher(longForm(call.paths().get(0)));
@@ -63,7 +66,7 @@ final class BucketLocation implements FileLocation {
     }
     URI server = server(parts.group(1));
     String path = unescaped(parts.group(2));
-    boolean root = call.wantsHive().orElse(false) && !PathPattern.isPattern(path);
+    this.root = call.wantsHive().orElse(false) && !PathPattern.isPattern(path);
     String fixed = root ? path + "/" : PathPattern.prefix(path);
     String directory = parts.group(1) + "/" + fixed.substring(0, fixed.lastIndexOf('/') + 1);
     PathPattern.alternatives(path).forEach(BucketLocation::requirePlain);
@@ -129,7 +132,7 @@ final class BucketLocation implements FileLocation {
   public List<FileEntry> list() {
     SortedMap<String, BucketFiles.Entry> found = new TreeMap<>();
     Map<String, List<PathPattern>> byPrefix = new TreeMap<>();
-    for (String one : PathPattern.alternatives(pattern)) {
+    for (String one : PathPattern.alternatives(root ? pattern + "**" : pattern)) {
       if (PathPattern.isPattern(one)) {
         byPrefix
             .computeIfAbsent(PathPattern.prefix(one), any -> new ArrayList<>())
@@ -149,7 +152,9 @@ final class BucketLocation implements FileLocation {
                 prefix,
                 entry -> {
                   if (!entry.key().endsWith("/") // the marker of a directory
-                      && patterns.stream().anyMatch(one -> one.matches(entry.key()))) {
+                      && patterns.stream().anyMatch(one -> one.matches(entry.key()))
+                      && !HiveNames.isPassedOver(
+                          entry.key().substring(prefix.lastIndexOf('/') + 1), pattern)) {
                     requirePlain(entry.key());
                     Heap.taking(ENTRY_BYTES);
                     found.put(entry.key(), entry);

@@ -26,6 +26,11 @@ interface FileEntry {
   /** The value of {@code _path}, with slashes. */
   String path();
 
+  /** The path in which the names of Hive's directories still have their escapes. */
+  default String escapedPath() {
+    return path();
+  }
+
   /** What is known without a request. Opening it may add to that. */
   Facts facts();
 

@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -20,6 +21,7 @@ import io.coppice.parts.scan.ExtremesFilter;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
@@ -32,6 +34,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipException;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -61,6 +65,12 @@ final class FilePieces {
   private final TableDefinition table;
   private final boolean inferred;
   private final boolean severalFiles;
+  private final Set<FileEntry> fitting;
+  private final FormatSettings formats;
+
+  /** The columns that come from inside the files. */
+  private final List<OutputColumn> stored;
+
   private final List<OutputColumn> columns;
   private final Schema schema;
 
@@ -97,12 +107,14 @@ final class FilePieces {
 
   /**
    * @param inferred whether the table's columns are those that a file has shown
+   * @param fitting the files whose types are known to fit inferred columns
    * @param columns to give, of the table and of the paths
    */
   FilePieces(
       Context context,
       TableDefinition table,
       boolean inferred,
+      Set<FileEntry> fitting,
       PathColumns paths,
       List<FileEntry> files,
       List<OutputColumn> columns,
@@ -112,6 +124,13 @@ final class FilePieces {
     this.context = context;
     this.table = table;
     this.inferred = inferred;
+    this.fitting = fitting;
+    this.stored = columns.stream().filter(column -> !paths.has(column.name())).toList();
+    Set<String> unread = new HashSet<>();
+    table.columns().forEach(column -> unread.add(column.name()));
+    columns.forEach(column -> unread.remove(column.name()));
+    this.formats =
+        inferred ? context.formats().withInferredColumns().withUnread(unread) : context.formats();
     this.severalFiles = files.size() > 1;
     this.columns = columns;
     this.schema = Batches.schema(columns);
@@ -146,6 +165,13 @@ final class FilePieces {
         (name, all) -> own.put(name, ScratchArrays.unlent(() -> all.pick(new int[] {number}, 1))));
     if (file.stream != null) {
       return List.of(new StreamPiece(file, own));
+    }
+    if (inferred) {
+      if (IntStream.range(0, file.columnar.groupCount())
+          .allMatch(group -> file.columnar.rowCount(group) == 0)) {
+        return List.of();
+      }
+      FileColumns.of(file.entry.name(), file.columnar).requireFit(table, stored, true);
     }
     Groups groups = new Groups(file, own);
     List<Piece> pieces = new ArrayList<>();
@@ -221,8 +247,23 @@ final class FilePieces {
       return Optional.empty();
     }
 
+    private void requireFit() throws IOException {
+      try {
+        file.columns(context, OpenFile.BUFFER_BYTES).requireFit(table, stored, false);
+      } catch (EngineException e) {
+        if (e.code() != ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE) {
+          throw e; // the reader tells an empty file from a broken one
+        }
+      }
+    }
+
     @Override
     public Rows open(boolean alone) throws IOException {
+      if (inferred
+          && (file.format.types() || !file.format.readable())
+          && !fitting.contains(file.entry)) {
+        requireFit();
+      }
       Rows all =
           ReaderRows.open(
               context,
@@ -230,7 +271,7 @@ final class FilePieces {
               file.stream,
               file.entry.name(),
               table,
-              inferred,
+              formats,
               listed,
               alone ? ReaderRows.parsers(context) : Workers.NONE);
       return new PieceRows(own) {
@@ -285,10 +326,7 @@ final class FilePieces {
               file.columnar,
               file.entry.name(),
               table,
-              ReaderRows.options(
-                  context,
-                  inferred ? context.formats().withInferredColumns() : context.formats(),
-                  listed));
+              ReaderRows.options(context, formats, listed));
       Optional<Set<String>> filtered = condition.map(TypedExpression::columns);
       Map<Boolean, List<OutputColumn>> leads =
           columns.stream()

@@ -276,8 +276,7 @@ public final class FileWriters implements AutoCloseable {
     StringBuilder name =
         new StringBuilder(path.isEmpty() || path.endsWith("/") ? path : path + "/");
     for (int i = 0; i < keys.size(); i++) {
-      String value = Objects.requireNonNullElse(partition.get(i), PathColumns.NULL_PARTITION);
-      name.append(checked(columnOf(keys.get(i)).orElseThrow() + "=" + value, keys.get(i)))
+      name.append(HiveNames.directory(columnOf(keys.get(i)).orElseThrow(), partition.get(i)))
           .append('/');
     }
     // As ClickHouse's Snowflake IDs, the names grow with the time.
@@ -292,7 +291,7 @@ public final class FileWriters implements AutoCloseable {
   }
 
   private String checked(String name, Expression key) {
-    if (name == null || BAD_NAME.matcher(name).find() || (hive && name.contains("/"))) {
+    if (name == null || BAD_NAME.matcher(name).find()) {
       throw EngineException.of(
           ErrorCode.CANNOT_PARSE_TEXT,
           "the value %s of PARTITION BY %s can't be part of a path",
@@ -355,7 +354,8 @@ public final class FileWriters implements AutoCloseable {
               file.appends() ? withoutHeader(format) : format,
               out,
               schema,
-              new BatchWriter.Options(context.surroundings().zone(), context.formats(), false),
+              new BatchWriter.Options(
+                  context.surroundings().zone(), file.form().orElse(context.formats()), false),
               context.workers(),
               context.allocator());
     }

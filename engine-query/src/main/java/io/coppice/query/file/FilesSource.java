@@ -1,5 +1,7 @@
 package io.coppice.query.file;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -7,6 +9,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.scan.ExtremesFilter;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.DataFormat;
@@ -24,6 +27,8 @@ import io.coppice.query.source.ReaderRows;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,9 +42,19 @@ import java.util.stream.Stream;
 
 /**
  * The rows of {@code file}, {@code s3} or {@code url}. The files are listed when the query is
- * analysed. Without a structure, the first one that shows columns is opened then, and kept open.
+ * analysed. Without a structure, a sample of them is opened then, and the first stays open.
  */
 public final class FilesSource implements Source {
+  /** How many files after the first are looked at, unless all are asked for. */
+  private static final int LOCAL_SAMPLE = 1000;
+
+  private static final int COSTLY_SAMPLE = 16;
+
+  /** Those files share so many bytes of text, but each gets the minimum. */
+  private static final int SAMPLE_BYTES = 4 << 20;
+
+  private static final int MIN_TEXT_BYTES = 8 << 10;
+
   private final Context context;
   private final FileCall call;
   private final FileLocation location;
@@ -55,6 +70,9 @@ public final class FilesSource implements Source {
 
   private OptionalLong estimatedRows = OptionalLong.empty();
   private boolean opened;
+
+  /** The files that are known to fit the inferred columns, or that state no types. */
+  private final Set<FileEntry> fitting = new HashSet<>();
 
   /** Lists the files of a call, if the statement may read them. */
   public FilesSource(Context context, FileCall call, Optional<String> alias) throws IOException {
@@ -88,36 +106,95 @@ public final class FilesSource implements Source {
     this.types = Collections.unmodifiableMap(all);
   }
 
-  /** The columns of the first file that shows any, or the union of those of all files. */
+  /** Whether the columns are those that the files show now. */
+  public boolean isInferred() {
+    return call.structure().isEmpty();
+  }
+
+  /** The columns of a file, unless it shows none. */
+  private record Shown(FileEntry entry, Optional<FileColumns> columns) implements AutoCloseable {
+    @Override
+    public void close() {}
+  }
+
   private String infer() throws IOException {
     boolean union = FileKeys.SCHEMA_INFERENCE_MODE.in(context.settings()).equals("union");
-    UnionSchema all = new UnionSchema();
+    UnionSchema all = new UnionSchema(context.formats(), union);
+    all.add(openFirst());
+    List<FileEntry> rest = files.subList(files.indexOf(first.entry) + 1, files.size());
+    List<FileEntry> others = union ? rest : sample(rest);
+    int textBytes =
+        union
+            ? OpenFile.BUFFER_BYTES
+            : Math.min(
+                OpenFile.BUFFER_BYTES,
+                Math.max(MIN_TEXT_BYTES, SAMPLE_BYTES / (others.size() + 1)));
+    try (OrderedTasks<Shown> tasks =
+        new OrderedTasks<>(context.workers(), context.workers().threads())) {
+      for (Iterator<FileEntry> left = others.iterator(); left.hasNext() || !tasks.isEmpty(); ) {
+        while (left.hasNext() && tasks.hasRoom()) {
+          FileEntry entry = left.next();
+          tasks.add(() -> new Shown(entry, columnsOf(entry, textBytes)), () -> {});
+        }
+        Shown shown = tasks.take();
+        context.read().refuseIfCancelled();
+        if (shown.columns().isPresent()) {
+          all.add(shown.columns().get());
+          fitting.add(shown.entry());
+        }
+      }
+    }
+    String structure = all.structure();
+    if (all.hasConflicts()) {
+      fitting.clear();
+    }
+    fitting.add(first.entry);
+    return structure;
+  }
+
+  /** Files at even distances, up to the last. A pipe is left out, since it is read only once. */
+  private List<FileEntry> sample(List<FileEntry> rest) {
+    boolean local = call.kind() == FileCall.Kind.FILE;
+    int count =
+        Math.min(
+            rest.size(), local && first.format != DataFormat.NATIVE ? LOCAL_SAMPLE : COSTLY_SAMPLE);
+    return IntStream.rangeClosed(1, count)
+        .mapToObj(i -> rest.get((int) ((long) i * rest.size() / count) - 1))
+        .filter(entry -> !local || entry.facts().sizeBytes().isPresent())
+        .toList();
+  }
+
+  /** A file that is broken shows no columns. Reading reports it, unless the query skips it. */
+  private Optional<FileColumns> columnsOf(FileEntry entry, int textBytes) {
+    try (Cancellation.Binding bound = context.read().cancellation().child().bind();
+        OpenFile file = openToInfer(entry).orElse(null)) {
+      return file == null ? Optional.empty() : Optional.of(file.columns(context, textBytes));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** The columns of the first file that shows any. */
+  private FileColumns openFirst() throws IOException {
     List<EngineException> failures = new ArrayList<>();
     for (FileEntry entry : files) {
       context.read().refuseIfCancelled();
       try (OpenFile file = openToInfer(entry).orElse(null)) {
-        if (file == null) {
-          continue;
-        }
-        String structure = file.structure(context);
-        if (first == null) {
+        if (file != null) {
+          FileColumns columns = file.columns(context, OpenFile.BUFFER_BYTES);
           first = file.retained();
           estimatedRows = estimate(file);
+          return columns;
         }
-        if (!union) {
-          return structure;
-        }
-        all.add(structure, file);
       } catch (EngineException e) {
-        boolean empty = entry.facts().sizeBytes().equals(OptionalLong.of(0));
-        if (e.code() != ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE || (union && !empty)) {
+        if (e.code() != ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE) {
           throw e;
         }
         failures.add(e);
       }
-    }
-    if (!all.isEmpty()) {
-      return all.structure();
     }
     throw !failures.isEmpty()
         ? failures.get(0)
@@ -189,7 +266,8 @@ public final class FilesSource implements Source {
         new FilePieces(
             context,
             table,
-            call.structure().isEmpty(),
+            isInferred(),
+            fitting,
             pathColumns,
             passing,
             read,

@@ -151,7 +151,7 @@ public final class LocalPaths {
         walk(named(pattern.substring(0, start)), names, List.of(), found);
       }
     } else if (Files.isDirectory(named(path))) {
-      walk(named(path), List.of("*"), List.of(), found);
+      walkTable(named(path), List.of(), found);
     } else if (isConfined() ? Files.isRegularFile(named(path)) : Files.exists(named(path))) {
       found.add(named(path)); // a program may also read a pipe
     }
@@ -190,15 +190,31 @@ public final class LocalPaths {
       }
       walk(directory, rest.isEmpty() ? List.of("*") : rest, List.of(), found);
       List<Path> deeper = Stream.concat(above.stream(), Stream.of(real)).toList();
-      for (Path child : children(directory, any -> true)) {
+      for (Path child : children(directory, own -> !HiveNames.isAuxiliary(own))) {
         walk(child, names, deeper, found);
       }
     } else if (PathPattern.isPattern(name)) {
-      for (Path child : children(directory, new PathPattern(name)::matches)) {
+      PathPattern pattern = new PathPattern(name);
+      for (Path child :
+          children(directory, own -> pattern.matches(own) && !HiveNames.isPassedOver(own, name))) {
         walk(child, rest, List.of(), found);
       }
     } else {
       walk(directory.resolve(ANYWHERE.named(name)), rest, List.of(), found);
+    }
+  }
+
+  /** Adds the files of a directory and of its partitions. */
+  private void walkTable(Path directory, List<Path> above, Set<Path> found) throws IOException {
+    Path real = confined(directory).toRealPath();
+    if (above.contains(real)) {
+      return;
+    }
+    walk(directory, List.of("*"), List.of(), found);
+    for (Path child : children(directory, name -> name.indexOf('=') > 0)) {
+      if (Files.isDirectory(child)) {
+        walkTable(child, Stream.concat(above.stream(), Stream.of(real)).toList(), found);
+      }
     }
   }
 

@@ -3,7 +3,6 @@ package io.coppice.query.file;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.language.type.DataType;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileCompression;
 import io.coppice.parts.text.StructureReader;
@@ -11,14 +10,17 @@ import io.coppice.parts.text.WholeFileFormat;
 import io.coppice.query.context.Context;
 import io.coppice.rowformat.columnar.ByteRanges;
 import io.coppice.rowformat.columnar.ColumnarFile;
+import io.coppice.rowformat.read.TextSamples;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -122,16 +124,29 @@ final class OpenFile implements AutoCloseable {
         cause);
   }
 
-  /** The columns that the file shows, as a CREATE TABLE has them. */
-  String structure(Context context) throws IOException {
+  /**
+   * The columns that the file shows.
+   *
+   * @param textBytes how much of a text is looked at
+   */
+  FileColumns columns(Context context, int textBytes) throws IOException {
     if (columnar != null) {
-      Map<String, DataType> columns = columnar.columns();
-      return StructureReader.columns(
-          List.copyOf(columns.keySet()), columns.values().stream().map(DataType::text).toList());
+      return FileColumns.of(entry.name(), columnar);
     }
     try {
-      return StructureReader.read(
-          format, stream, entry.name(), context.formats(), context.allocator());
+      List<TextSamples.Sample> samples = new ArrayList<>();
+      String structure =
+          StructureReader.read(
+              format,
+              stream,
+              entry.name(),
+              context.formats(),
+              context.allocator(),
+              textBytes,
+              samples::add);
+      return samples.isEmpty()
+          ? FileColumns.of(entry.name(), structure, format.readable())
+          : new FileColumns(entry.name(), Map.of(), Set.of(), true, Optional.of(samples.get(0)));
     } catch (EOFException | ZipException e) {
       throw damaged(entry, e);
     }

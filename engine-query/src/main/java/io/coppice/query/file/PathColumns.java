@@ -27,6 +27,8 @@ import io.coppice.query.context.Conjuncts;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.rowformat.parse.ValueShape;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -35,8 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -47,9 +48,6 @@ import org.apache.arrow.vector.FieldVector;
  * {@code key=value}. Confined to one thread.
  */
 final class PathColumns {
-  /** Hive's name for the partition of NULL. */
-  static final String NULL_PARTITION = "__HIVE_DEFAULT_PARTITION__";
-
   private static final DataType TEXT = new DataType.LowCardinalityType(PlainType.STRING);
   private static final DataType TIME = new DataType.DateTimeType(Optional.empty());
   private static final String DAY = "[0-9]{4}-[0-9]{2}-[0-9]{2}";
@@ -64,18 +62,30 @@ final class PathColumns {
           Map.entry(Pattern.compile(DAY), PlainType.DATE),
           Map.entry(Pattern.compile(DAY + " [0-9]{2}:[0-9]{2}:[0-9]{2}"), TIME));
 
+  private static final Pattern PADDED = Pattern.compile("-?0[0-9].*|-0");
+
+  /** In {@code month=03} the zero only keeps the directories in order. */
+  private static final Pattern CALENDAR_KEY =
+      Pattern.compile("(?i)(.*_)?(month|week|day|hour|minute|second|mon?|hr|min|mm?|dd?|hh?)");
+
   private final Context context;
+  private final TableDefinition table;
   private final Map<String, DataType> partitions = new LinkedHashMap<>();
   private final Map<String, DataType> virtual = new LinkedHashMap<>();
 
   /**
-   * @param files the keys are those of the first, and the types fit the values of all
+   * @param files the keys are those of all, and the types fit their values
    * @param table its columns hide virtual ones, and give keys their types
    */
   PathColumns(Context context, List<FileEntry> files, TableDefinition table) {
     this.context = context;
+    this.table = table;
     if (!files.isEmpty() && FileKeys.USE_HIVE_PARTITIONING.in(context.settings())) {
-      Set<String> keys = directories(files.get(0)).keySet();
+      Set<String> keys = new TreeSet<>(HiveNames.partitions(files.get(0)).keySet());
+      files.stream()
+          .flatMap(file -> HiveNames.partitions(file).keySet().stream())
+          .filter(key -> table.column(key).isEmpty())
+          .forEach(keys::add);
       // A file of nothing but such columns has them itself.
       if (!table.storedColumns().stream().allMatch(column -> keys.contains(column.name()))) {
         for (String key : keys) {
@@ -111,25 +121,28 @@ final class PathColumns {
     return partitions.getOrDefault(column, virtual.get(column));
   }
 
-  private static SortedMap<String, String> directories(FileEntry file) {
-    SortedMap<String, String> values = new TreeMap<>();
-    String[] names = file.path().split("/", -1);
-    for (int i = 0; i < names.length - 1; i++) {
-      int equals = names[i].indexOf('=');
-      if (equals > 0) {
-        values.put(names[i].substring(0, equals), names[i].substring(equals + 1));
-      }
-    }
-    return values;
+  /** Whether numbers stand for some texts, one for each, and lose no digit of them. */
+  private static boolean keepsNumbers(String key, Set<String> texts, DataType type) {
+    boolean calendar = CALENDAR_KEY.matcher(key).matches();
+    return texts.stream()
+            .noneMatch(text -> PADDED.matcher(text).matches() && !(calendar && text.length() == 2))
+        && (!type.isFloat() || texts.stream().allMatch(ValueShape::survivesFloat))
+        && texts.stream().map(text -> new BigDecimal(text).stripTrailingZeros()).distinct().count()
+            == texts.size();
   }
 
   private DataType guess(String key, List<FileEntry> files) {
     Set<String> all = new HashSet<>();
-    files.forEach(file -> all.add(directories(file).get(key)));
-    boolean nullable = all.remove(NULL_PARTITION);
-    all.remove(null);
+    files.forEach(
+        file ->
+            all.add(HiveNames.partitions(file).getOrDefault(key, Optional.empty()).orElse(null)));
+    boolean nullable = all.remove(null);
     for (Map.Entry<Pattern, DataType> guess : GUESSES) {
-      if (!all.isEmpty() && all.stream().allMatch(guess.getKey().asMatchPredicate())) {
+      if (!all.isEmpty()
+          && all.stream().allMatch(guess.getKey().asMatchPredicate())
+          && (guess.getValue() == PlainType.BOOL
+              || !guess.getValue().isNumber()
+              || keepsNumbers(key, all, guess.getValue()))) {
         try {
           converted(key, List.copyOf(all), guess.getValue());
           return nullable ? new DataType.NullableType(guess.getValue()) : guess.getValue();
@@ -210,8 +223,8 @@ final class PathColumns {
     DataType type = partitions.get(key);
     List<String> texts = new ArrayList<>();
     for (FileEntry file : files) {
-      String text = directories(file).get(key);
-      if (text == null) {
+      Map<String, Optional<String>> own = HiveNames.partitions(file);
+      if (!own.containsKey(key) && table.column(key).isPresent()) {
         throw EngineException.of(
             ErrorCode.INCORRECT_DATA,
             "%s has no directory %s=…, which the first file has; set %s = 0 to ignore them",
@@ -219,7 +232,7 @@ final class PathColumns {
             key,
             FileKeys.USE_HIVE_PARTITIONING);
       }
-      texts.add(text.equals(NULL_PARTITION) && type.holdsNull() ? null : text);
+      texts.add(own.getOrDefault(key, Optional.empty()).orElse(HiveNames.nullIn(type)));
     }
     try {
       return converted(key, texts, type);

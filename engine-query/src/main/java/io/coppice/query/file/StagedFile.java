@@ -1,8 +1,10 @@
 package io.coppice.query.file;
 
+import io.coppice.parts.text.FormatSettings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * A file that an INSERT writes. Its bytes go into a temporary file first, which closing deletes.
@@ -14,6 +16,11 @@ interface StagedFile extends Closeable {
 
   /** Whether the bytes will follow those of a file that exists. */
   boolean appends();
+
+  /** The settings that keep the form of the file to which the bytes are appended. */
+  default Optional<FormatSettings> form() throws IOException {
+    return Optional.empty();
+  }
 
   /** Whether a file that exists is replaced, which {@link #takeBack} cannot undo. */
   boolean replaces();

@@ -4,6 +4,7 @@ import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.UninterruptibleFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.parts.text.FormatSettings;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.DirectoryNotEmptyException;
@@ -16,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -81,6 +83,13 @@ final class StagedLocalFile implements StagedFile {
   @Override
   public boolean appends() {
     return mode == Mode.APPEND && hadBytes;
+  }
+
+  @Override
+  public Optional<FormatSettings> form() throws IOException {
+    synchronized (lock(file)) {
+      return appends() ? Optional.of(rows.settingsFor(file)) : Optional.empty();
+    }
   }
 
   @Override

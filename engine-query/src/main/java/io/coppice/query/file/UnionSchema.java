@@ -2,87 +2,91 @@ package io.coppice.query.file;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.scalar.Types;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.InputNames;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.StructureReader;
-import io.coppice.query.source.ReaderRows;
+import io.coppice.rowformat.read.TextSamples;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
 
-/** The columns of several files, for {@code schema_inference_mode = 'union'}. One thread. */
+/** The columns of several files as those of one table. Confined to one thread. */
 final class UnionSchema {
-  private final Map<String, DataType> types = new LinkedHashMap<>();
+  private final Map<String, Column> columns = new LinkedHashMap<>();
+  private final TextSamples texts;
+  private final boolean strict;
+  private String firstText = "";
+  private int fileCount;
+  private boolean conflicts;
+
+  private static final class Column {
+    /** Of the files in which it has values, and of the others. */
+    DataType type = PlainType.NOTHING;
+
+    DataType declared = PlainType.NOTHING;
+    boolean nullable;
+    int fileCount;
+  }
 
   /**
-   * Adds the columns of a file.
-   *
-   * @throws EngineException TYPE_MISMATCH if no type holds the values of a column in all files
+   * @param strict whether types that do not go together are refused here, or by reading them
    */
-  void add(String structure, OpenFile file) {
-    for (ColumnDefinition column : ReaderRows.table(structure).columns()) {
-      DataType known = types.getOrDefault(column.name(), column.type());
+  UnionSchema(FormatSettings settings, boolean strict) {
+    this.texts = new TextSamples(settings);
+    this.strict = strict;
+  }
+
+  void add(FileColumns file) {
+    if (file.sample().isPresent()) {
+      firstText = firstText.isEmpty() ? file.name() : firstText;
+      texts.add(file.sample().get());
+      return;
+    }
+    fileCount++;
+    List<String> own = List.copyOf(file.types().keySet());
+    List<String> names = InputNames.matched(own, columns.keySet());
+    for (int i = 0; i < own.size(); i++) {
+      Column column = columns.computeIfAbsent(names.get(i), any -> new Column());
+      DataType type = file.types().get(own.get(i));
+      column.fileCount++;
+      if (file.valueless().contains(own.get(i))) {
+        column.nullable |= type.holdsNull();
+        column.declared = column.declared.bare() == PlainType.NOTHING ? type : column.declared;
+        continue;
+      }
       try {
-        types.put(column.name(), common(known, column.type(), file.format.readable()));
+        column.type = FileTypes.common(column.type, type, file.text());
       } catch (EngineException e) {
-        throw new EngineException(
-            ErrorCode.TYPE_MISMATCH,
-            "column %s is %s in %s, and %s in the files before it; give a structure"
-                .formatted(column.name(), column.type().text(), file.entry.name(), known.text()),
-            e);
+        conflicts = true;
+        if (strict) {
+          throw new EngineException(
+              ErrorCode.TYPE_MISMATCH,
+              "column %s is %s in %s, and %s in the files before it; give a structure"
+                  .formatted(names.get(i), type.text(), file.name(), column.type.text()),
+              e);
+        }
       }
     }
   }
 
-  /**
-   * @param text whether the files are text, where a String can take any value
-   */
-  private static DataType common(DataType a, DataType b, boolean text) {
-    if (a.equals(b)) {
-      return a;
-    }
-    if (a.nullable() || b.nullable()) {
-      DataType inner = common(a.withoutNullable(), b.withoutNullable(), text);
-      return inner.isContainer() || inner.holdsNull() ? inner : new DataType.NullableType(inner);
-    }
-    if (a instanceof DataType.ArrayType x && b instanceof DataType.ArrayType y) {
-      return new DataType.ArrayType(common(x.element(), y.element(), text));
-    }
-    if (a instanceof DataType.TupleType x
-        && b instanceof DataType.TupleType y
-        && isNamed(x)
-        && isNamed(y)) {
-      Map<Optional<String>, DataType> elements = new LinkedHashMap<>();
-      Stream.concat(x.elements().stream(), y.elements().stream())
-          .forEach(one -> elements.merge(one.name(), one.type(), (p, q) -> common(p, q, text)));
-      return new DataType.TupleType(
-          elements.entrySet().stream()
-              .map(one -> new DataType.Element(one.getKey(), one.getValue()))
-              .toList());
-    }
-    if (text && (a == PlainType.STRING || b == PlainType.STRING)) {
-      return PlainType.STRING;
-    }
-    return (a.isFloat() && b.isInteger()) || (a.isInteger() && b.isFloat())
-        ? PlainType.FLOAT64
-        : Types.common(List.of(a, b), "the files");
+  /** Whether some column has types that do not go together. */
+  boolean hasConflicts() {
+    return conflicts;
   }
 
-  private static boolean isNamed(DataType.TupleType tuple) {
-    return tuple.elements().stream().allMatch(element -> element.name().isPresent());
-  }
-
-  boolean isEmpty() {
-    return types.isEmpty();
-  }
-
-  /** The columns as a CREATE TABLE has them. */
+  /** The columns as a CREATE TABLE has them. It is called once, after the last file. */
   String structure() {
+    texts.structure(firstText).ifPresent(all -> add(FileColumns.of(firstText, all, true)));
     return StructureReader.columns(
-        List.copyOf(types.keySet()), types.values().stream().map(DataType::text).toList());
+        List.copyOf(columns.keySet()),
+        columns.values().stream().map(column -> typeOf(column).text()).toList());
+  }
+
+  private DataType typeOf(Column column) {
+    DataType type =
+        FileTypes.storable(column.type == PlainType.NOTHING ? column.declared : column.type);
+    return column.nullable || column.fileCount < fileCount ? FileTypes.orNull(type) : type;
   }
 }

@@ -204,6 +204,11 @@ final class WebLocation implements FileLocation {
     }
 
     @Override
+    public String escapedPath() {
+      return mirrors.get(0).getRawPath().replaceAll("%3[Dd]", "=");
+    }
+
+    @Override
     public Facts facts() {
       return facts;
     }

@@ -7,7 +7,9 @@ import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.expression.RefusedValue;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -23,6 +25,7 @@ import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.InsertSetting;
+import io.coppice.rowformat.read.ColumnarInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -45,6 +48,12 @@ public final class ReaderRows implements Rows {
   private VectorSchemaRoot read;
   private final List<FieldVector> made = new ArrayList<>();
   private VectorSchemaRoot batch;
+
+  /** The settings and the name of the input. */
+  private FormatSettings formats = FormatSettings.DEFAULT;
+
+  private String name = "";
+  private long rowsBefore;
 
   /** A reader of a table's columns and the stream it reads, both taken over. */
   public ReaderRows(
@@ -76,11 +85,29 @@ public final class ReaderRows implements Rows {
       boolean inferred,
       List<String> listed,
       Workers parsers) {
+    return open(
+        context,
+        format,
+        in,
+        name,
+        table,
+        inferred ? context.formats().withInferredColumns() : context.formats(),
+        listed,
+        parsers);
+  }
+
+  /** The same under other settings than the statement's. */
+  public static Rows open(
+      Context context,
+      DataFormat format,
+      InputStream in,
+      String name,
+      TableDefinition table,
+      FormatSettings formats,
+      List<String> listed,
+      Workers parsers) {
     BatchReader.Options options =
-        options(
-                context,
-                inferred ? context.formats().withInferredColumns() : context.formats(),
-                listed)
+        options(context, formats, listed)
             .within(
                 context.blockRows(),
                 InsertSetting.segment(
@@ -90,8 +117,12 @@ public final class ReaderRows implements Rows {
         table.storedColumns().stream()
             .map(column -> new OutputColumn(column.name(), column.type()))
             .toList();
-    return new ReaderRows(
-        context, columns, table, reader.on(parsers.executor(), parsers.threads()), in);
+    ReaderRows rows =
+        new ReaderRows(
+            context, columns, table, reader.on(parsers.executor(), parsers.threads()), in);
+    rows.formats = formats;
+    rows.name = name;
+    return rows;
   }
 
   @Override
@@ -113,6 +144,7 @@ public final class ReaderRows implements Rows {
     }
     List<FieldVector> all = columns.stream().map(column -> vector(column, vectors)).toList();
     batch = Batches.of(Batches.schema(columns), all, read.getRowCount());
+    rowsBefore += read.getRowCount();
     return true;
   }
 
@@ -127,7 +159,10 @@ public final class ReaderRows implements Rows {
     if (given != null && given.type().equals(column.type())) {
       return given.vector();
     }
-    FieldVector vector = given == null ? missing(column, known) : converted(column, given.type());
+    FieldVector vector =
+        given == null || formats.unread().contains(column.name())
+            ? missing(column, known)
+            : converted(column, given.type());
     known.put(column.name(), new Typed(vector, column.type()));
     return vector;
   }
@@ -135,6 +170,23 @@ public final class ReaderRows implements Rows {
   private record Typed(FieldVector vector, DataType type) {}
 
   private FieldVector converted(OutputColumn column, DataType given) {
+    if (formats.inferred()) {
+      try {
+        FieldVector vector =
+            ExactConversion.convert(
+                read.getVector(column.name()),
+                given,
+                column.name(),
+                column.type(),
+                false,
+                context.surroundings(),
+                context.allocator());
+        made.add(vector);
+        return vector;
+      } catch (RefusedValue e) {
+        throw ColumnarInput.withWayOut(e.in(column.name(), rowsBefore).within(name));
+      }
+    }
     return evaluated(
         context
             .compiler(Map.of(column.name(), given))

@@ -84,7 +84,8 @@ class FileInsertTest extends FileStatements {
         .isEqualTo("0|1");
     refuses(ErrorCode.BAD_ARGUMENTS, insert.replace("(y, s)", "n % 2"));
     refuses(ErrorCode.BAD_ARGUMENTS, insert.replace("(y, s)", "(n, y, s)"));
-    refuses(ErrorCode.CANNOT_PARSE_TEXT, insert.replace("a b", "a/b"));
+    run(insert.replace("a b", "../b"));
+    assertThat(listing()).anyMatch(name -> name.startsWith("t/y=0/s=..%2Fb/"));
   }
 
   @Test
@@ -105,7 +106,7 @@ class FileInsertTest extends FileStatements {
   @Test
   void anInsertThatFailsChangesNoFile() throws IOException {
     write("0.csv", "old\n");
-    String failing = " SELECT number AS n, throwIf(n = 200000) FROM numbers(300000)";
+    String failing = " SELECT number + throwIf(number = 200000) AS n FROM numbers(300000)";
     for (String target :
         List.of(
             "0.csv')",

@@ -124,7 +124,8 @@ class FileReadTest extends FileStatements {
     refuses(ErrorCode.TYPE_MISMATCH, "SELECT s FROM " + files + ", 's Int8, a Int8')");
     write("z=1/d=2020-01-03/s=x/p.csv", "a\n3\n");
     assertThat(rows("SELECT sum(a) FROM " + files + ")")).isEqualTo("6");
-    refuses(ErrorCode.INCORRECT_DATA, "SELECT y FROM " + files + ")");
+    assertThat(rows("SELECT count(y), count(z) FROM " + files + ")")).isEqualTo("1 1");
+    refuses(ErrorCode.INCORRECT_DATA, "SELECT y FROM " + files + ", 'y String, a Int8')");
   }
 
   @Test
@@ -153,13 +154,12 @@ class FileReadTest extends FileStatements {
   }
 
   @Test
-  void theColumnsAreThoseOfTheFirstFileOrTheUnionOfAll() throws IOException {
+  void theColumnsAreThoseOfAllFiles() throws IOException {
     write("0.jsonl", "");
     write("1.jsonl", "{\"a\": 1, \"t\": {\"x\": 1}}");
     write("2.jsonl", "{\"a\": 2, \"b\": \"x\", \"t\": {\"x\": 2}}");
     assertThat(rows("SELECT * FROM file('DIR/{0,1}.jsonl')")).isEqualTo("1 (1)");
-    assertThat(refuses(ErrorCode.INCORRECT_DATA, "SELECT * FROM file('DIR/*.jsonl')"))
-        .hasMessageContainingAll("2.jsonl", "'b'", "schema_inference_mode");
+    assertThat(rows("SELECT * FROM file('DIR/*.jsonl')")).isEqualTo("1 (1) \\N|2 (2) x");
     write("3.jsonl", "{\"a\": 2.5, \"t\": {\"y\": [3]}}");
     assertThat(rows("SELECT * FROM file('DIR/*.jsonl') SETTINGS schema_inference_mode = 'union'"))
         .isEqualTo("1 (1,[]) \\N|2 (2,[]) x|2.5 (NULL,[3]) \\N");

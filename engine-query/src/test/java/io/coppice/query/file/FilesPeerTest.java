@@ -39,7 +39,7 @@ class FilesPeerTest extends FileStatements {
       SELECT _file, * FROM file('DIR/t/*') ORDER BY 2
       SELECT * FROM file('DIR/one.csv')
       SELECT * FROM file('DIR/w.csv', TSVRaw, 'line String')
-      SELECT _file, a, b FROM file('DIR/a*.parquet') ORDER BY a SETTINGS schema_inference_mode = 'union'
+      SELECT _file, a, ifNull(b, '') /* 26.7 has no NULL for a missing column */ FROM file('DIR/a*.parquet') ORDER BY a SETTINGS schema_inference_mode = 'union'
       SELECT * FROM file('DIR/none*.csv', CSV)
       SELECT count() FROM file('DIR/none*.csv', CSV, 'a Int8')
       SELECT count() FROM file('DIR/none.csv', CSV, 'a Int8')

@@ -273,7 +273,12 @@ class ParquetScanPropertyTest extends FileStatements {
         "INSERT INTO FUNCTION file('DIR/1.parquet') SELECT 1 AS k, " + first + " AS x",
         "INSERT INTO FUNCTION file('DIR/2.parquet') SELECT 2 AS k, " + later + " AS x");
     assertThat(rows("SELECT k FROM file('DIR/2.parquet') WHERE " + condition)).isEqualTo("2");
-    String query = "SELECT count() FROM file('DIR/*.parquet') WHERE (" + condition + ")";
+    assertThat(rows("SELECT k FROM file('DIR/*.parquet') WHERE " + condition)).isEqualTo("2");
+    // Among so many files, the second is outside the sample.
+    String query =
+        "SELECT count() FROM file(arrayMap(i -> if(i = 1, 'DIR/2.parquet', 'DIR/1.parquet'), range(2002))) WHERE _file = '2.parquet' AND ("
+            + condition
+            + ")";
     refuses(ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, query);
     assertThat(rows(query + " AND k = 1")).as("another column skips the file").isEqualTo("0");
   }

@@ -420,7 +420,7 @@ class OrdinaryFilesTest {
   void aLaterRowThatContradictsTheSampleIsAnError(
       String ending, String row, String later, String hint) throws IOException {
     String count =
-        "SELECT count() FROM file('"
+        "SELECT countIf(toString(tuple(*)) != '') FROM file('"
             + file(
                 "a." + ending, (row + "\n").repeat(MANY) + later + "\n" + (row + "\n").repeat(50))
             + "')";

@@ -317,7 +317,7 @@ class JsonInputTest {
                     i -> "{\"o\":{\"k%d\":\"%s\"}}".formatted(i / 11_000, "x".repeat(100)))
                 .getBytes(UTF_8),
             "");
-    refused("SELECT count(o) FROM " + rows, "the name 'k1' is new (the type JSON takes any names");
+    refused("SELECT max(o) FROM " + rows, "the name 'k1' is new (the type JSON takes any names");
     assertThat(
             raw(
                 "SELECT count(o.k1.:String) FROM "

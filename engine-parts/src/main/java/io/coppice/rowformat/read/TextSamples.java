@@ -1,0 +1,164 @@
+package io.coppice.rowformat.read;
+
+import io.coppice.parts.table.InputNames;
+import io.coppice.parts.text.FormatSettings;
+import io.coppice.parts.text.StructureReader;
+import io.coppice.rowformat.parse.InferredType;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The columns of several inputs of text, inferred from all their values at once. Whether a first
+ * line is a header is also decided with the other inputs in view. Confined to one thread.
+ */
+public final class TextSamples {
+  /** What an input shows of its names. */
+  public enum Names {
+    /** Those of JSON, whose case counts. */
+    EXACT,
+    STATED,
+    GUESSED,
+    NOT_SEEN
+  }
+
+  /**
+   * The values at the start of one input.
+   *
+   * @param named the columns if it has names; none if it cannot have any
+   * @param unnamed the columns if its first line is a row
+   * @param rowsHash tells the lines below the first from those of other inputs; 0 if it looks like
+   *     an export without a header
+   */
+  public record Sample(
+      Names names, Map<String, InferredType> named, List<InferredType> unnamed, int rowsHash) {}
+
+  private final FormatSettings settings;
+  private final List<Sample> undecided = new ArrayList<>();
+  private final Map<String, InferredType> columns = new LinkedHashMap<>();
+  private boolean objects;
+  private boolean guessed;
+  private boolean doubtful;
+
+  public TextSamples(FormatSettings settings) {
+    this.settings = settings;
+  }
+
+  public void add(Sample sample) {
+    objects |= sample.names() == Names.EXACT;
+    if (sample.unnamed().isEmpty()) {
+      addNamed(sample);
+    } else {
+      undecided.add(sample);
+    }
+  }
+
+  private InferredType column(String name) {
+    return columns.computeIfAbsent(name, any -> new InferredType(settings));
+  }
+
+  private void addNamed(Sample sample) {
+    List<String> own = List.copyOf(sample.named().keySet());
+    List<String> names =
+        sample.names() == Names.EXACT ? own : InputNames.matched(own, columns.keySet());
+    for (int i = 0; i < own.size(); i++) {
+      column(names.get(i)).addAll(sample.named().get(own.get(i)));
+    }
+  }
+
+  /** Whether at least half of a line's fields are among some folded names of columns. */
+  static boolean sharesNames(Collection<String> line, Set<String> known) {
+    long count =
+        line.stream()
+            .map(InputNames::folded)
+            .filter(name -> known.contains(name) && !name.matches("c[0-9]+"))
+            .count();
+    return count > 0 && 2 * count >= line.size();
+  }
+
+  /** Whether all inputs begin with one line of texts, and go on differently. */
+  private boolean repeatFirstLine() {
+    return undecided.stream().map(one -> one.named().keySet()).distinct().count() == 1
+        && undecided.get(0).named().size() > 1
+        && undecided.stream().map(Sample::rowsHash).distinct().count() > 1;
+  }
+
+  private void decide() {
+    Set<String> known = new HashSet<>();
+    columns.keySet().forEach(name -> known.add(InputNames.folded(name)));
+    boolean repeated = repeatFirstLine();
+    undecided.stream()
+        .filter(one -> repeated || one.names() == Names.GUESSED)
+        .forEach(one -> one.named().keySet().forEach(name -> known.add(InputNames.folded(name))));
+    Map<Boolean, List<Sample>> headed =
+        undecided.stream()
+            .collect(
+                Collectors.partitioningBy(
+                    one ->
+                        one.names() == Names.GUESSED || sharesNames(one.named().keySet(), known)));
+    List<Sample> bare = new ArrayList<>(headed.get(false));
+    for (Sample sample : headed.get(true)) {
+      if (isRefuted(sample, headed.get(false))) {
+        bare.add(sample);
+      } else {
+        addNamed(sample);
+        guessed = true;
+      }
+    }
+    List<String> names = List.copyOf(columns.keySet());
+    for (Sample sample : bare) {
+      doubtful |= sample.named().size() > 1 && sample.rowsHash() != 0;
+      for (int i = 0; i < sample.unnamed().size(); i++) {
+        column(i < names.size() ? names.get(i) : "c" + (i + 1)).addAll(sample.unnamed().get(i));
+      }
+    }
+    undecided.clear();
+  }
+
+  /** Whether inputs without a header have texts wherever this one has a text above numbers. */
+  private static boolean isRefuted(Sample sample, List<Sample> bare) {
+    List<InferredType> own = List.copyOf(sample.named().values());
+    return sample.names() == Names.GUESSED
+        && !own.stream().allMatch(InferredType::isText)
+        && IntStream.range(0, own.size())
+            .allMatch(
+                i ->
+                    own.get(i).isText()
+                        || bare.stream()
+                            .anyMatch(
+                                one ->
+                                    one.unnamed().size() == own.size()
+                                        && one.unnamed().get(i).isText()));
+  }
+
+  /**
+   * The columns as a CREATE TABLE has them; empty without a sample.
+   *
+   * @param name of the inputs, for the note on their header
+   */
+  public Optional<String> structure(String name) {
+    decide();
+    if (guessed) {
+      settings.note(
+          name, "the first line was taken for a header; if it is a row, give a structure");
+    } else if (doubtful) {
+      settings.note(
+          name, "the first line was taken for a row; if it is a header, use CSVWithNames ");
+    }
+    Map<String, String> types = new LinkedHashMap<>();
+    columns.forEach((column, type) -> types.put(column, type.columnText()));
+    if (types.isEmpty()) {
+      return Optional.empty();
+    }
+    TextStructure.hints(settings).forEach(objects ? types::put : types::replace);
+    return Optional.of(
+        StructureReader.columns(List.copyOf(types.keySet()), List.copyOf(types.values())));
+  }
+}

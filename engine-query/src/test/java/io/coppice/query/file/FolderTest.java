@@ -1,0 +1,201 @@
+package io.coppice.query.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Several files are one table, whichever comes first, and no guess changes a value. */
+class FolderTest extends FileStatements {
+  private int count;
+
+  /** Each file is a text with slashes for line ends, or a query. */
+  private void gives(String expected, String select, String format, String... contents)
+      throws IOException {
+    List<String> names = new ArrayList<>();
+    for (String content : contents) {
+      names.add("'DIR/" + ++count + "'");
+      if (content.startsWith("SELECT")) {
+        run("INSERT INTO FUNCTION file('DIR/" + count + "', " + format + ") " + content);
+      } else {
+        write(String.valueOf(count), content.replace('/', '\n') + "\n");
+      }
+    }
+    for (int i = 0; i < names.size(); i++) {
+      Collections.rotate(names, 1);
+      for (String mode : List.of("default", "union")) {
+        String sql =
+            "SELECT %s FROM file(%s, %s) SETTINGS schema_inference_mode = '%s'"
+                .formatted(select, names, format, mode);
+        assertThat(rows(sql)).as(sql).isEqualTo(expected);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Parquet", "Arrow", "Native", "JSONEachRow"})
+  void typesWiden(String format) throws IOException {
+    gives(
+        "15 2", "avg(n), count(n)", format, "SELECT 10 AS n", "SELECT arrayJoin([NULL, 20]) AS n");
+    gives("10", "avg(n)", format, "SELECT 1 AS k", "SELECT 2 AS k, 10 AS n");
+    gives("1234567.89", "max(x)", format, "SELECT toFloat32(1) AS x", "SELECT 1234567.89 AS x");
+    gives(
+        "-1 18446744073709551615",
+        "min(x), max(x)",
+        format,
+        "SELECT -1 AS x",
+        "SELECT 18446744073709551615 AS x");
+    gives(
+        "1 1",
+        "sum(s.net), count(s.net)",
+        format,
+        "SELECT tuple(1)::Tuple(net Int8) AS s",
+        "SELECT tuple(2)::Tuple(tax Int8) AS s");
+  }
+
+  @Test
+  void aColumnWithoutValuesHasNoSayInItsType() throws IOException {
+    gives(
+        "x 1",
+        "max(s), count(s)",
+        "Parquet",
+        "SELECT NULL::Nullable(Int32) AS s",
+        "SELECT 'x' AS s");
+    for (String format : List.of("CSV", "CSVWithNames")) {
+      gives("10 2", "max(n), count()", format, "item,n", "item,n/a,9/b,10");
+      gives("10", "max(b)", format, "a,b/1,", "a,b/2,9/3,10");
+    }
+    gives("10", "max(a[1])", "JSONEachRow", "{\"a\":[]}", "{\"a\":[9]}/{\"a\":[10]}", "[]");
+  }
+
+  @Test
+  void headersAreFoundWithAllFilesInView() throws IOException {
+    gives(
+        "oslo rome",
+        "max(city), max(town)",
+        "CSVWithNames",
+        "name,city/ann,oslo",
+        "name,town/bob,rome");
+    gives("2 rome", "count(), max(city)", "CSV", "name,city/ann,oslo", "name,city/bob,rome");
+    gives("3", "sum(n)", "CSV", "k,n/a,1", "b,2");
+    gives("3", "sum(toInt8(COLUMNS('(?i)^n$')))", "CSV", "k,n/a,1", "K,N/b,2");
+    gives("4", "count(c1)", "CSV", "a,low/b,high", "c,odd/d,4");
+  }
+
+  @Test
+  void guessesKeepRowsAndNumbers() throws IOException {
+    gives("4", "count()", "CSV", "ann,,/bob,,/cy,oslo,unknown/di,rome,4");
+    gives("9.5", "min(x)", "CSV", "k,x/1,9.5/2,NaN/3,10.5/4,Infinity");
+    gives("2024-11-02", "max(d)", "CSV", "d/15.03.2024/02.11.2024");
+    gives("2 NA", "count(), max(b)", "CSV", "a,b/x,1/y,NA");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"csv", "tsv", "jsonl"})
+  void aLateValueConcernsOnlyItsColumnAndALargerSampleSettlesIt(String ending) throws IOException {
+    String file = " file('DIR/late." + ending + "')";
+    run(
+        "INSERT INTO FUNCTION"
+            + file
+            + " SELECT repeat('x', 500) AS c1, if(number < 3000, 1, 2.5) AS c2 FROM numbers(3001)");
+    assertThat(rows("SELECT count(c1) FROM" + file)).isEqualTo("3001");
+    refuses(ErrorCode.CANNOT_PARSE_NUMBER, "SELECT max(c2) FROM" + file);
+    for (String unit : List.of("rows", "bytes")) {
+      assertThat(
+              rows(
+                  "SELECT max(c2) FROM"
+                      + file
+                      + " SETTINGS input_format_max_"
+                      + unit
+                      + "_to_read_for_schema_inference = 9000000"))
+          .isEqualTo("2.5");
+    }
+  }
+
+  @Tag("sweep")
+  @ParameterizedTest
+  @ValueSource(strings = {"Parquet", "Native"})
+  void aFileOutsideTheSampleFitsOrIsRefused(String format) throws IOException {
+    String usual = "(SELECT 1 AS k, toFloat32(1) AS x, tuple(1)::Tuple(net Int8) AS s)";
+    run(
+        "SET engine_file_truncate_on_insert = 1",
+        "INSERT INTO FUNCTION file('DIR/usual', " + format + ") SELECT * FROM " + usual);
+    String from =
+        " FROM file(arrayMap(i -> if(i = 1, 'DIR/odd', 'DIR/usual'), range(2002)), " + format + ")";
+    for (String odd :
+        List.of(
+            "k, 0.1 AS x, s",
+            "k, s",
+            "k, 16777217 AS x, s",
+            "*, 1 AS more",
+            "k, 'a' AS x, s",
+            "k, x, tuple(1)::Tuple(tax Int8) AS s",
+            "k, arrayJoin([toFloat32(1), NULL]) AS x, s")) {
+      run("INSERT INTO FUNCTION file('DIR/odd', " + format + ") SELECT " + odd + " FROM " + usual);
+      assertThatThrownBy(() -> rows("SELECT *" + from), odd)
+          .hasMessageContainingAll("odd", "column", "'union'");
+      assertThat(rows("SELECT DISTINCT k" + from + " WHERE _file = 'odd'")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void aViewDoesNotBendTheValuesOfNewFiles() throws IOException {
+    write("1.csv", "k,n\na,1\n");
+    run("CREATE VIEW v AS SELECT * FROM file('DIR/*.csv')");
+    write("2.csv", "k,n\nb,2.0\nc,\n");
+    assertThat(rows("SELECT sum(n) FROM v")).isEqualTo("3");
+    write("3.csv", "k,n\nd,1.75\n");
+    assertThatThrownBy(() -> rows("SELECT sum(n) FROM v")).hasMessageContaining("create the view");
+    assertThatThrownBy(() -> rows("SELECT k FROM v WHERE n = 1"))
+        .hasMessageContaining("create the view");
+    assertThat(rows("SELECT max(k) FROM v")).isEqualTo("d");
+  }
+
+  @Test
+  void directoriesKeepTheirValues() throws IOException {
+    write("t/month=03/ts=2024-01-02%2010%3A30%3A00/v=1.1/zip=01234/a.csv", "1\n");
+    write("t/month=11/ts=2024-01-02%2010%3A30%3A00/v=1.10/zip=99/a.csv", "2\n");
+    for (String name : List.of("_SUCCESS", ".a.csv.crc", "_temporary/0/a.csv")) {
+      write("t/" + name, "3\n");
+    }
+    for (String path : List.of("t", "t/**", "t/**/*.csv")) {
+      assertThat(rows("SELECT month, toHour(ts), v, zip FROM file('DIR/" + path + "')"))
+          .isEqualTo("3 10 1.1 01234|11 10 1.10 99");
+    }
+    assertThat(rows("SELECT * FROM file('DIR/t/_temp*/**')")).isEqualTo("3");
+  }
+
+  @Test
+  void anAppendKeepsTheFormOfItsFileOrIsRefused() throws IOException {
+    String insert = "INSERT INTO FUNCTION file('DIR/a.csv') SELECT ";
+    Path file = write("a.csv", "a;b\r\nx;1");
+    run(insert + "'y', 2");
+    assertThat(Files.readString(file)).isEqualTo("a;b\r\nx;1\r\n\"y\";2\r\n");
+    for (String text : List.of("a,b\n1,2\n", "A,B\n1,2\n", "a,b\nx,y\n", "a,b")) {
+      write("a.csv", text);
+      refuses(ErrorCode.INCOMPATIBLE_COLUMNS, insert + "20 AS b, 10 AS a");
+      refuses(ErrorCode.INCOMPATIBLE_COLUMNS, insert + "10 AS a");
+    }
+    for (String text : List.of("a;b\nx;1,5\n", "a,b\rx,1\r", "\"a\",\"b\"\n\"x\",\"1\"\n")) {
+      write("a.csv", text);
+      refuses(ErrorCode.CANNOT_APPEND_TO_FILE, insert + "'y', 2.5");
+      assertThat(Files.readString(file)).isEqualTo(text);
+    }
+    Files.writeString(file, "a,b\n1,2\n", StandardCharsets.UTF_16);
+    refuses(ErrorCode.CANNOT_APPEND_TO_FILE, insert + "3, 4");
+    write("a.jsonl", "[{\"a\":1}]");
+    refuses(
+        ErrorCode.CANNOT_APPEND_TO_FILE, "INSERT INTO FUNCTION file('DIR/a.jsonl') SELECT 2 AS a");
+  }
+}
