@@ -59,7 +59,8 @@ interface ValueSetter {
     if (type.isDateTime64()) {
       TimeStampVector v = (TimeStampVector) vector;
       return element.getType() == Type.INT96
-          ? (row, from) -> v.setSafe(row, nanos(element, from.getBinary()))
+          ? (row, from) ->
+              v.setSafe(row, ticks(element, from.getBinary(), type.scale() == 9 ? 1 : 1000))
           : (row, from) -> v.setSafe(row, from.getLong());
     }
     if (element.getType() == Type.FIXED_LEN_BYTE_ARRAY && vector instanceof Float4Vector v) {
@@ -156,17 +157,24 @@ interface ValueSetter {
     BigInteger of(ColumnReader from);
   }
 
-  private static long nanos(SchemaElement element, Binary value) {
+  private static long ticks(SchemaElement element, Binary value, int tickNanos) {
     ByteBuffer bytes = value.toByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
     long nanosOfDay = bytes.getLong(bytes.position());
     long julianDay = bytes.getInt(bytes.position() + 8);
+    if (nanosOfDay % tickNanos != 0) {
+      throw EngineException.of(
+          ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+          "column %s has nanoseconds, which only DateTime64(9) keeps",
+          element.getName());
+    }
     // 2440588 is the Julian day of 1970-01-01.
     try {
       return Math.addExact(
-          Math.multiplyExact(julianDay - 2_440_588, 86_400_000_000_000L), nanosOfDay);
+          Math.multiplyExact(julianDay - 2_440_588, 86_400_000_000_000L / tickNanos),
+          nanosOfDay / tickNanos);
     } catch (ArithmeticException e) {
       throw Damage.unsupported(
-          "in column %s, an INT96 timestamp outside the years 1678 to 2261 of DateTime64(9)",
+          "in column %s, an INT96 timestamp outside the years 1678 to 2261 of DateTime64(9), unless a structure says DateTime64(6),",
           element.getName());
     }
   }

@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.zip.CRC32;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.TimeStampVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
@@ -53,7 +55,10 @@ class ParquetReaderTest {
     crc.update(page);
     // A page without values is valid.
     Util.writePageHeader(header(0, 0, 0), out);
-    Util.writePageHeader(header(2, VALUES.length, page.length).setCrc((int) crc.getValue()), out);
+    Util.writePageHeader(
+        header(2, codec == CompressionCodec.UNCOMPRESSED ? page.length : VALUES.length, page.length)
+            .setCrc((int) crc.getValue()),
+        out);
     out.write(page);
     int start = out.size();
     ColumnMetaData chunk =
@@ -190,6 +195,29 @@ class ParquetReaderTest {
       try (VectorSchemaRoot batch = reader.next().orElseThrow()) {
         assertThat(batch.getVector(0).getField().getMetadata()).containsValue("Time64(3)");
         assertThat(batch.getVector(0).getObject(1)).isEqualTo(300L);
+      }
+    }
+  }
+
+  @Test
+  void anInt96OfTheYear9999IsReadInMicroseconds() throws IOException {
+    ByteBuffer values = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
+    values.putLong(0).putInt(2_440_588).putLong(7000).putInt(5_373_484);
+    Path file =
+        file(
+            CompressionCodec.UNCOMPRESSED,
+            values.array(),
+            footer -> {
+              footer.getSchema().get(1).setType(Type.INT96);
+              footer.getRow_groups().get(0).getColumns().get(0).getMeta_data().setType(Type.INT96);
+            });
+    try (BufferAllocator allocator = new RootAllocator();
+        ParquetReader reader = ParquetReader.open(file, "x")) {
+      reader.read(
+          Map.of("x", new DataType.DateTime64Type(6, Optional.empty())), false, 2, allocator);
+      try (VectorSchemaRoot batch = reader.next().orElseThrow()) {
+        assertThat(((TimeStampVector) batch.getVector(0)).get(1))
+            .isEqualTo(253_402_214_400_000_007L);
       }
     }
   }

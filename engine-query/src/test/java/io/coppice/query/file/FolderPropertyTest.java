@@ -19,6 +19,7 @@ import java.util.Random;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -179,5 +180,20 @@ class FolderPropertyTest extends FileStatements {
       }
     }
     return rows.toString();
+  }
+
+  @Test
+  void logicalTypesKeepTheirMeaning() throws IOException, SQLException {
+    try (Connection connection = DriverManager.getConnection("jdbc:duckdb:");
+        Statement duck = connection.createStatement()) {
+      duck.execute(
+          filled("COPY (SELECT TIME '10:20:30' AS t, NULL AS s, [] AS a) TO 'DIR/1.parquet'"));
+      duck.execute(
+          filled("COPY (SELECT NULL::TIME AS t, 'x' AS s, ['y'] AS a) TO 'DIR/2.parquet'"));
+    }
+    assertThat(rows("SELECT * FROM file('DIR')")).isEqualTo("10:20:30.000000 \\N []|\\N x ['y']");
+    assertThat(rows("SELECT * FROM file('DIR/1.parquet')")).isEqualTo("10:20:30.000000 \\N []");
+    assertThat(rows("SELECT * FROM file('DIR', Parquet, 't Int64') WHERE t > 0"))
+        .isEqualTo("37230000000");
   }
 }
