@@ -9,11 +9,13 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.S3Error;
@@ -153,10 +155,18 @@ final class S3Bucket {
    */
   boolean list(
       S3Object prefix, Predicate<List<software.amazon.awssdk.services.s3.model.S3Object>> more) {
+    return list(prefix, request -> {}, more);
+  }
+
+  /** The same with further options for each request. */
+  boolean list(
+      S3Object prefix,
+      Consumer<ListObjectsV2Request.Builder> options,
+      Predicate<List<software.amazon.awssdk.services.s3.model.S3Object>> more) {
     Set<String> tokens = new HashSet<>();
     String token = null;
     while (true) {
-      ListObjectsV2Response page = page(prefix, token);
+      ListObjectsV2Response page = page(prefix, options, token);
       if (page.isTruncated() == null
           && page.name() == null
           && page.keyCount() == null
@@ -181,7 +191,8 @@ final class S3Bucket {
     }
   }
 
-  private ListObjectsV2Response page(S3Object prefix, String token) {
+  private ListObjectsV2Response page(
+      S3Object prefix, Consumer<ListObjectsV2Request.Builder> options, String token) {
     try {
       return send(
           s3 ->
@@ -191,7 +202,8 @@ final class S3Bucket {
                           .bucket(name())
                           .prefix(prefix.key())
                           .maxKeys(PAGE)
-                          .continuationToken(token)));
+                          .continuationToken(token)
+                          .applyMutation(options)));
     } catch (SdkException e) {
       throw prefix.failed("list", e);
     }

@@ -56,9 +56,20 @@ final class S3Files implements BucketFiles {
 
   @Override
   public void list(String prefix, Consumer<Entry> each) {
+    list(prefix, null, each);
+  }
+
+  @Override
+  public void listShallow(String prefix, Consumer<Entry> each) {
+    list(prefix, "/", each);
+  }
+
+  /** XML cannot hold every key, so the store escapes them, and the client decodes them. */
+  private void list(String prefix, String delimiter, Consumer<Entry> each) {
     S3Requests.checkCancellation();
     bucket.list(
         object(prefix),
+        request -> request.delimiter(delimiter).encodingType("url"),
         page -> {
           page.forEach(
               one -> each.accept(entry(one.key(), one.size(), one.lastModified(), one.eTag())));

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,15 @@ class S3FunctionTest {
                       + call(server.url("h/**.native"), "")
                       + " WHERE y = 2021"))
           .containsExactly("(1,'a b',2021)", "(3,'a b',2021)");
+      String root = call(server.url("odd"), ", Native, partition_strategy = 'hive'");
+      session.update(
+          "INSERT INTO FUNCTION " + root + " PARTITION BY s SELECT 1 AS n, 'a+b c/%41' AS s");
+      session.update(
+          "INSERT INTO FUNCTION "
+              + call(server.url("odd/_temporary/a"), ", Native")
+              + " SELECT 2 AS n");
+      assertThat(texts("SELECT s FROM " + root)).containsExactly("a+b c/%41");
+
       String insert =
           "INSERT INTO FUNCTION "
               + call(server.url("w%20{_partition_id}.csv.gz"), "")
@@ -158,6 +168,24 @@ class S3FunctionTest {
           "SELECT * FROM "
               + call(store.url("bucket/a.csv"), "")
               + " SETTINGS max_execution_time = 0.2");
+    }
+  }
+
+  @Test
+  void aPatternOfOneDirectoryListsNoOthers() throws IOException {
+    Files.createDirectories(directory.resolve("bucket"));
+    List<String> queries = new CopyOnWriteArrayList<>();
+    try (FileServer store = new FileServer(directory)) {
+      store.answerWith(exchange -> !queries.add(exchange.getRequestURI().getQuery()));
+      for (String pattern : List.of("*.csv", "*/a.csv")) {
+        assertThat(
+                texts(
+                    "SELECT * FROM "
+                        + call(store.url("bucket/top/" + pattern), ", CSV, 's String'")))
+            .isEmpty();
+      }
+      assertThat(queries.get(0)).contains("delimiter=/", "encoding-type=url");
+      assertThat(queries.get(1)).doesNotContain("delimiter");
     }
   }
 }

@@ -27,6 +27,11 @@ public interface BucketFiles extends Closeable {
   /** Passes each object whose key starts with a prefix. */
   void list(String prefix, Consumer<Entry> each);
 
+  /** As {@link #list}, but it may leave out the keys that have a slash after the prefix. */
+  default void listShallow(String prefix, Consumer<Entry> each) {
+    list(prefix, each);
+  }
+
   /** Fills a buffer from an offset on. Fails if the object has been replaced. */
   void read(Entry object, long offset, ByteBuffer target);
 

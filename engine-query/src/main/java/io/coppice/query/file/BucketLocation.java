@@ -25,11 +25,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -132,8 +135,12 @@ final class BucketLocation implements FileLocation {
   public List<FileEntry> list() {
     SortedMap<String, BucketFiles.Entry> found = new TreeMap<>();
     Map<String, List<PathPattern>> byPrefix = new TreeMap<>();
+    Set<String> deep = new HashSet<>();
     for (String one : PathPattern.alternatives(root ? pattern + "**" : pattern)) {
       if (PathPattern.isPattern(one)) {
+        if (one.contains("**") || one.indexOf('/', PathPattern.prefix(one).length()) >= 0) {
+          deep.add(PathPattern.prefix(one));
+        }
         byPrefix
             .computeIfAbsent(PathPattern.prefix(one), any -> new ArrayList<>())
             .add(new PathPattern(one));
@@ -148,8 +155,9 @@ final class BucketLocation implements FileLocation {
     }
     byPrefix.forEach(
         (prefix, patterns) ->
-            bucket.list(
+            list(
                 prefix,
+                deep.contains(prefix),
                 entry -> {
                   if (!entry.key().endsWith("/") // the marker of a directory
                       && patterns.stream().anyMatch(one -> one.matches(entry.key()))
@@ -165,6 +173,14 @@ final class BucketLocation implements FileLocation {
           ErrorCode.FILE_DOESNT_EXIST, "no object matches %s", bucket.describe(pattern));
     }
     return found.values().stream().<FileEntry>map(StoredObject::new).toList();
+  }
+
+  private void list(String prefix, boolean deep, Consumer<BucketFiles.Entry> each) {
+    if (deep) {
+      bucket.list(prefix, each);
+    } else {
+      bucket.listShallow(prefix, each);
+    }
   }
 
   /** One version of an object. */

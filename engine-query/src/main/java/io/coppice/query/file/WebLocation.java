@@ -2,12 +2,15 @@ package io.coppice.query.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.text.ByteText;
+import io.coppice.parts.text.FileCompression;
 import io.coppice.query.context.Context;
 import io.coppice.rowformat.columnar.ByteRanges;
 import java.io.IOException;
@@ -34,6 +37,7 @@ import java.util.regex.Pattern;
 /** The addresses of {@code url(…)}. Immutable. */
 final class WebLocation implements FileLocation {
   private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
+  private static final int OK = 200;
   private static final int PARTIAL = 206;
   private static final int NOT_FOUND = 404;
   private static final int UNSATISFIABLE = 416;
@@ -49,6 +53,16 @@ final class WebLocation implements FileLocation {
   private static final Pattern UNESCAPED =
       Pattern.compile("[^!-~]++|[\"<>\\\\^`{|}]|%(?!\\p{XDigit}{2})");
 
+  /** An address up to its path, and the path. */
+  private static final Pattern PATH = Pattern.compile("^((?:[A-Za-z]+:)?//[^/?#]*|)([^?#]*)");
+
+  private static final Set<Integer> REFUSED_RANGE = Set.of(400, UNSATISFIABLE, 501);
+  private static final Set<Integer> BUSY = Set.of(429, 502, 503, 504);
+  private static final int MAX_RETRIES = 3;
+  private static final int MAX_RETRY_SECONDS = 30;
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  private final TimeSource time;
   private final Map<String, Literal> settings;
   private final FileCall call;
   private final SourceAccess access;
@@ -56,6 +70,7 @@ final class WebLocation implements FileLocation {
   WebLocation(Context context, FileCall call, SourceAccess access) {
     this.settings = context.settings();
     this.call = call;
+    this.time = context.engine().config().time();
     this.access = access;
   }
 
@@ -85,9 +100,21 @@ final class WebLocation implements FileLocation {
             .matcher(text)
             .replaceAll(
                 found -> HexFormat.of().withPrefix("%").formatHex(ByteText.bytes(found.group())));
+    escaped =
+        PATH.matcher(escaped)
+            .replaceFirst(
+                parts ->
+                    Matcher.quoteReplacement(
+                        parts.group(1) + parts.group(2).replace("[", "%5B").replace("]", "%5D")));
     URI address;
     try {
-      address = base == null ? new URI(escaped) : base.resolve(new URI(escaped));
+      // For a query alone, URI.resolve drops the last name of the path, against RFC 3986.
+      address =
+          base == null
+              ? new URI(escaped)
+              : escaped.startsWith("?")
+                  ? new URI(shown(base) + escaped)
+                  : base.resolve(new URI(escaped));
     } catch (URISyntaxException e) {
       throw badUrl(base); // its message quotes the secrets of the address
     }
@@ -147,13 +174,11 @@ final class WebLocation implements FileLocation {
   }
 
   /** The response at the end of the redirects, whatever its status. The caller closes it. */
-  private WebResponse send(String method, URI first, Optional<String> range) {
+  private WebResponse send(String method, URI first, URI start, Optional<String> range) {
     long limit = Math.min(MAX_REDIRECTS, FileKeys.MAX_HTTP_GET_REDIRECTS.in(settings));
-    Duration timeout = ServerKeys.HTTP_RECEIVE_TIMEOUT.in(settings);
-    URI address = first;
+    URI address = start;
     for (int redirects = 0; ; redirects++) {
-      WebResponse response =
-          WebResponse.to(request(method, address, first, range), shown(first), timeout);
+      WebResponse response = retried(request(method, address, first, range), shown(first));
       Optional<String> next = response.header("Location");
       if (!REDIRECTS.contains(response.status()) || next.isEmpty()) {
         return response;
@@ -169,6 +194,41 @@ final class WebLocation implements FileLocation {
       }
       address = allowed(address, next.get());
     }
+  }
+
+  /** Repeats a request while the server says that it is busy. */
+  private WebResponse retried(HttpRequest request, String name) {
+    for (int retries = 0; ; retries++) {
+      WebResponse response =
+          WebResponse.to(request, name, ServerKeys.HTTP_RECEIVE_TIMEOUT.in(settings));
+      int seconds =
+          response
+              .header("Retry-After")
+              .filter(text -> text.matches("[0-9]{1,9}"))
+              .map(Integer::parseInt)
+              .orElse(0);
+      if (!BUSY.contains(response.status())
+          || retries == MAX_RETRIES
+          || seconds > MAX_RETRY_SECONDS) {
+        return response;
+      }
+      response.close();
+      for (long left = Math.max(1L << retries, Duration.ofSeconds(seconds).dividedBy(PAUSE));
+          left > 0;
+          left--) {
+        Cancellation.current().check();
+        time.pause(PAUSE);
+      }
+    }
+  }
+
+  /** The compression of a response's Content-Encoding. Servers also put other words there. */
+  private static String encoding(WebResponse response) {
+    return response
+        .header("Content-Encoding")
+        .map(name -> name.toLowerCase(Locale.ROOT))
+        .filter(name -> name.matches("gzip|deflate|br|zstd"))
+        .orElse("none");
   }
 
   private static EngineException refused(URI address, WebResponse response) {
@@ -233,7 +293,7 @@ final class WebLocation implements FileLocation {
         address = mirrors.get(i);
         WebResponse response;
         try {
-          response = send(method, address, range);
+          response = send(method, address, address, range);
         } catch (EngineException e) {
           if (last
               || (e.code() != ErrorCode.NETWORK_ERROR && e.code() != ErrorCode.SOCKET_TIMEOUT)) {
@@ -243,7 +303,7 @@ final class WebLocation implements FileLocation {
         }
         int status = response.status();
         if ((status / 100 == 2 && (status != PARTIAL || range.isPresent()))
-            || (status == UNSATISFIABLE && range.isPresent())) {
+            || (REFUSED_RANGE.contains(status) && range.isPresent())) {
           facts = new Facts(sizeBytes(response), modifiedMillis(response));
           return Optional.of(response);
         }
@@ -260,30 +320,42 @@ final class WebLocation implements FileLocation {
     @Override
     public Optional<InputStream> openStream(String compression) throws IOException {
       Optional<WebResponse> body = open("GET", Optional.empty());
+      // For a compressed file, servers state its own compression as the encoding.
+      boolean plain = FileCompression.of(compression, path()) == FileCompression.NONE;
       return body.isEmpty()
           ? Optional.empty()
-          : Optional.of(FileEntry.decompressed(body.get(), compression, path()));
+          : Optional.of(
+              FileEntry.decompressed(
+                  body.get(), plain ? encoding(body.get()) : compression, path()));
     }
 
     /** A server that does not take ranges sends the whole file, which is then copied. */
     @Override
     public Optional<ByteRanges> openRanges() throws IOException {
-      try (WebResponse tail = open("GET", Optional.of("-" + TAIL_BYTES)).orElse(null)) {
-        if (tail == null) {
-          return Optional.empty();
-        }
-        if (tail.status() != PARTIAL && tail.status() != UNSATISFIABLE) {
-          return Optional.of(FileEntry.copied(tail));
-        }
-        if (tail.status() == PARTIAL && facts.sizeBytes().isPresent()) {
-          WebRanges ranges = new WebRanges(address, facts.sizeBytes().getAsLong(), version(tail));
-          byte[] bytes = new byte[(int) Math.min(TAIL_BYTES, ranges.sizeBytes)];
-          ranges.take(tail, ranges.sizeBytes - bytes.length, bytes, 0, bytes.length);
-          return Optional.of(ranges.having(ranges.sizeBytes - bytes.length, bytes));
+      // Some servers refuse a tail, but tell the size with any other range.
+      for (String range : List.of("-" + TAIL_BYTES, "0-0")) {
+        try (WebResponse part = open("GET", Optional.of(range)).orElse(null)) {
+          if (part == null) {
+            return Optional.empty();
+          }
+          if (part.status() != PARTIAL && !REFUSED_RANGE.contains(part.status())) {
+            return Optional.of(
+                FileEntry.copied(FileEntry.decompressed(part, encoding(part), path())));
+          }
+          if (part.status() == PARTIAL
+              && facts.sizeBytes().isPresent()
+              && encoding(part).equals("none")) {
+            WebRanges ranges =
+                new WebRanges(address, part.address, facts.sizeBytes().getAsLong(), version(part));
+            byte[] bytes = new byte[(int) Math.min(TAIL_BYTES, ranges.sizeBytes)];
+            long from = ranges.sizeBytes - bytes.length;
+            int done = range.startsWith("-") ? ranges.take(part, from, bytes, 0, bytes.length) : 0;
+            ranges.read(from + done, bytes, done, bytes.length - done);
+            return Optional.of(ranges.having(from, bytes));
+          }
         }
       }
-      // Some servers refuse a tail that is longer than the file.
-      Optional<WebResponse> whole = open("GET", Optional.empty());
+      Optional<InputStream> whole = openStream("none");
       return whole.isEmpty() ? Optional.empty() : Optional.of(FileEntry.copied(whole.get()));
     }
   }
@@ -294,7 +366,7 @@ final class WebLocation implements FileLocation {
 
   private static OptionalLong sizeBytes(WebResponse response) {
     Optional<String> size =
-        response.status() == PARTIAL || response.status() == UNSATISFIABLE
+        response.status() == PARTIAL || REFUSED_RANGE.contains(response.status())
             ? range(response).map(range -> range.group(3))
             : response.header("Content-Length").filter(text -> text.matches("[0-9]{1,18}"));
     return size.stream().mapToLong(Long::parseLong).findAny();
@@ -321,7 +393,11 @@ final class WebLocation implements FileLocation {
     private final long sizeBytes;
     private final Optional<String> version;
 
-    WebRanges(URI address, long sizeBytes, Optional<String> version) {
+    /** Where the redirects have last led. */
+    private volatile URI target;
+
+    WebRanges(URI address, URI target, long sizeBytes, Optional<String> version) {
+      this.target = target;
       this.address = address;
       this.sizeBytes = sizeBytes;
       this.version = version;
@@ -334,29 +410,56 @@ final class WebLocation implements FileLocation {
 
     @Override
     public void read(long offset, byte[] to, int at, int count) throws IOException {
-      if (count > 0) {
+      for (int done = 0; done < count; ) {
         try (WebResponse response =
-            send("GET", address, Optional.of(offset + "-" + (offset + count - 1)))) {
-          take(response, offset, to, at, count);
+            fetch(Optional.of((offset + done) + "-" + (offset + count - 1)))) {
+          done += take(response, offset + done, to, at + done, count - done);
         }
       }
     }
 
-    void take(WebResponse response, long offset, byte[] to, int at, int count) throws IOException {
-      if (response.status() != PARTIAL) {
+    private WebResponse fetch(Optional<String> range) {
+      URI known = target;
+      WebResponse response = send("GET", address, known, range);
+      if (response.status() / 100 != 2 && !known.equals(address)) {
+        response.close(); // the signed address of a redirect may have expired
+        response = send("GET", address, address, range);
+      }
+      target = response.address;
+      return response;
+    }
+
+    /** Copies the start of a range from a part of it or from the whole file; returns its size. */
+    int take(WebResponse response, long offset, byte[] to, int at, int count) throws IOException {
+      boolean whole = response.status() == OK;
+      if (!whole && response.status() != PARTIAL) {
         throw refused(address, response);
       }
-      String asked = "bytes " + offset + "-" + (offset + count - 1) + "/" + sizeBytes;
-      if (!response.header("Content-Range").equals(Optional.of(asked))
-          || !version(response).equals(version)
-          || response.readNBytes(to, at, count) != count
-          || response.read() >= 0) {
-        throw EngineException.of(
-            ErrorCode.RECEIVED_ERROR_FROM_REMOTE_IO_SERVER,
-            "can't read %s: it was replaced during the read, or the server sent other than %s",
-            shown(address),
-            asked);
+      long size =
+          whole
+              ? count
+              : range(response)
+                  .filter(range -> Long.parseLong(range.group(1)) == offset)
+                  .map(range -> Long.parseLong(range.group(2)) + 1 - offset)
+                  .orElse(0L);
+      if (size > 0
+          && size <= count
+          && version(response).equals(version)
+          && encoding(response).equals("none")
+          && WebLocation.sizeBytes(response).orElse(version.isPresent() ? sizeBytes : -1)
+              == sizeBytes) {
+        response.skipNBytes(whole ? offset : 0);
+        if (response.readNBytes(to, at, (int) size) == size && (whole || response.read() < 0)) {
+          return (int) size;
+        }
       }
+      throw EngineException.of(
+          ErrorCode.RECEIVED_ERROR_FROM_REMOTE_IO_SERVER,
+          "can't read %s: it was replaced during the read, or the server sent other than bytes %d-%d/%d",
+          shown(address),
+          offset,
+          offset + count - 1,
+          sizeBytes);
     }
 
     @Override

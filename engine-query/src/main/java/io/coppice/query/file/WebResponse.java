@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.setting.ServerKeys;
 import java.net.ConnectException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -32,6 +33,7 @@ final class WebResponse extends BufferedParts {
   private static final HttpClient CLIENT =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+  final URI address;
   private final String name;
   private final Duration timeout;
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
@@ -51,6 +53,7 @@ final class WebResponse extends BufferedParts {
   private record End(Throwable failure) implements Event {}
 
   private WebResponse(HttpRequest request, String name, Duration timeout) {
+    this.address = request.uri();
     this.name = name;
     this.timeout = timeout;
     this.exchange =

@@ -187,4 +187,75 @@ class UrlTest extends FileStatements {
       refuses(ErrorCode.BAD_ARGUMENTS, query + 2);
     }
   }
+
+  @Test
+  void aBusyServerIsAskedAgainAndAnEncodingIsDecoded() throws IOException {
+    run("INSERT INTO FUNCTION file('DIR/d/x[1].csv', CSV, 'a Int8', 'deflate') VALUES (7)");
+    AtomicBoolean busy = new AtomicBoolean(true);
+    server.answerWith(
+        exchange -> {
+          if (busy.getAndSet(false)) {
+            exchange.getResponseHeaders().set("Retry-After", "0");
+            exchange.sendResponseHeaders(503, -1);
+            return true;
+          }
+          exchange.getResponseHeaders().set("Content-Encoding", "deflate");
+          return exchange.getRequestURI().getQuery() == null && redirect(exchange, "?v=2");
+        });
+    assertThat(
+            rows("SELECT * FROM url('http://WEB/d/x[1].csv') SETTINGS max_http_get_redirects = 1"))
+        .isEqualTo("7");
+  }
+
+  @Test
+  void rangesMayBeRefusedShortenedOrIgnored() throws IOException {
+    writeParquet(0);
+    byte[] file = Files.readAllBytes(directory.resolve("a.parquet"));
+    for (boolean ignores : List.of(false, true)) {
+      server.answerWith(
+          exchange -> {
+            String[] ends = exchange.getRequestHeaders().getFirst("Range").split("[=-]", -1);
+            if (ends[1].isEmpty()) {
+              exchange.sendResponseHeaders(400, -1);
+              return true;
+            }
+            boolean whole = ignores && !ends[1].equals("0");
+            int from = whole ? 0 : Integer.parseInt(ends[1]);
+            int size = whole ? file.length : Math.min(50_000, Integer.parseInt(ends[2]) + 1 - from);
+            if (!whole) {
+              exchange
+                  .getResponseHeaders()
+                  .set(
+                      "Content-Range",
+                      "bytes " + from + "-" + (from + size - 1) + "/" + file.length);
+            }
+            exchange.sendResponseHeaders(whole ? 200 : 206, size);
+            exchange.getResponseBody().write(file, from, size);
+            return true;
+          });
+      assertThat(rows("SELECT uniqExact(wide) FROM url('http://WEB/a.parquet')"))
+          .isEqualTo("50000");
+    }
+  }
+
+  @Test
+  void rangesGoStraightToTheTargetOfARedirect() throws IOException {
+    writeParquet(0);
+    server.answerWith(
+        exchange ->
+            exchange.getRequestURI().getPath().equals("/b.parquet")
+                && redirect(exchange, "a.parquet"));
+    assertThat(
+            rows(
+                "SELECT sum(small) FROM url('http://WEB/b.parquet') SETTINGS max_http_get_redirects = 1"))
+        .isEqualTo("225000");
+    assertThat(server.takeRequests()).containsOnlyOnce("GET /b.parquet");
+  }
+
+  @Test
+  void onlyASampleOfManyFilesIsOpenedForTheColumns() throws IOException {
+    write("a.csv", "1\n");
+    run("DESCRIBE url('http://WEB/a.csv?n={1..1000}')");
+    assertThat(server.takeRequests()).hasSize(17);
+  }
 }
