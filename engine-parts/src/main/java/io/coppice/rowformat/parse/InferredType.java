@@ -48,6 +48,11 @@ public final class InferredType {
             members.computeIfAbsent(name, any -> new InferredType(settings)).addAll(member));
   }
 
+  /** Whether it has seen no value. */
+  public boolean isUnknown() {
+    return shape.isEmpty() && element.isEmpty() && !object;
+  }
+
   /** Whether it has seen values that only a String keeps. */
   public boolean isText() {
     return shape.isPresent() && shape.get() == ValueShape.TEXT;

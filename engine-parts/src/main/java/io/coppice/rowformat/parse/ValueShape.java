@@ -92,6 +92,9 @@ public enum ValueShape {
     if (text.length() > MAX_SHAPED_NUMBER_CHARS) {
       return TEXT;
     }
+    if (numbers && isShortNatural(text) && settings.is(FormatSetting.INFER_INTEGERS)) {
+      return NATURAL;
+    }
     if (numbers && (text.equals("true") || text.equals("false"))) {
       return BOOL;
     }
@@ -103,6 +106,16 @@ public enum ValueShape {
     }
     Matcher iso = ISO.matcher(text);
     return iso.matches() ? moment(iso, settings) : TEXT;
+  }
+
+  /** The most frequent values need no pattern. A Float64 holds 15 digits. */
+  private static boolean isShortNatural(String text) {
+    boolean digits =
+        text.length() == 1 || (text.length() > 1 && text.length() <= 15 && text.charAt(0) != '0');
+    for (int i = 0; digits && i < text.length(); i++) {
+      digits = text.charAt(i) >= '0' && text.charAt(i) <= '9';
+    }
+    return digits;
   }
 
   private static ValueShape number(String text, boolean exponents, FormatSettings settings) {

@@ -105,7 +105,7 @@ public final class JsonCompactReader extends RowReader {
     for (int i = 0; i < types.size(); i++) {
       if (places.get(i).isPresent()) {
         ColumnDefinition column = columns.get(places.get(i).get());
-        if (!Parser.type(types.get(i)).equals(column.type())) {
+        if (!Parser.type(types.get(i)).equals(column.type()) && !options.settings().inferred()) {
           throw at(
               0,
               String.format(

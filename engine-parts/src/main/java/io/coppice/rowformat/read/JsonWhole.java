@@ -192,7 +192,7 @@ public final class JsonWhole {
    * @throws EngineException INCORRECT_DATA
    */
   static void check(RowReader reader, ColumnDefinition column, String type) {
-    if (!Parser.type(type).equals(column.type())) {
+    if (!Parser.type(type).equals(column.type()) && !reader.options.settings().inferred()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
           "%s: column %s has type %s, table %s has it as %s",

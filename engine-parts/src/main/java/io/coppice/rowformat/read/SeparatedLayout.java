@@ -415,7 +415,7 @@ final class SeparatedLayout {
       if (!name.text().isBlank()
           && !name.raw().equals("\\N")
           && !values.contains(name.text())
-          && !name.text().matches("NA|N/A|NULL|null|NaN|-?Infinity")
+          && !name.text().matches("NA|#?N/A|n/a|NULL|null|None|NaN|-?Infinity|[-?.]")
           && values.stream()
               .allMatch(text -> ValueShape.typed(text) || NO_VALUE.matcher(text).matches())
           && values.stream().anyMatch(ValueShape::typed)) {

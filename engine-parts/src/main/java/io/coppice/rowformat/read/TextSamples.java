@@ -102,7 +102,9 @@ public final class TextSamples {
             .collect(
                 Collectors.partitioningBy(
                     one ->
-                        one.names() == Names.GUESSED || sharesNames(one.named().keySet(), known)));
+                        one.names() == Names.GUESSED
+                            || sharesNames(one.named().keySet(), known)
+                            || isHeaderAlone(one, known)));
     List<Sample> bare = new ArrayList<>(headed.get(false));
     for (Sample sample : headed.get(true)) {
       if (isRefuted(sample, headed.get(false))) {
@@ -120,6 +122,12 @@ public final class TextSamples {
       }
     }
     undecided.clear();
+  }
+
+  /** Above no values, one known name is enough. */
+  private static boolean isHeaderAlone(Sample sample, Set<String> known) {
+    return sample.named().values().stream().allMatch(InferredType::isUnknown)
+        && sample.named().keySet().stream().anyMatch(name -> sharesNames(List.of(name), known));
   }
 
   /** Whether inputs without a header have texts wherever this one has a text above numbers. */

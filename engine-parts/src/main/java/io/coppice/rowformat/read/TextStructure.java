@@ -310,6 +310,9 @@ public final class TextStructure {
           boolean number = !field.quoted() || quotedNumbers || !plain.get().equals(field.text());
           type.add(
               ValueShape.of(ValueShape.respelled(plain.get(), settings), number, false, settings));
+          if (type.isText() && numbers == LocalNumbers.PLAIN) {
+            break;
+          }
         }
       }
     }

@@ -55,9 +55,9 @@ record FileColumns(
   /**
    * Refuses the file if reading some columns in their inferred types could change a value.
    *
-   * @param refusesNull whether the file's reader refuses a NULL that a type lacks
+   * @param exact whether the file's reader refuses NULLs and digits that a type lacks
    */
-  void requireFit(TableDefinition table, List<OutputColumn> read, boolean refusesNull) {
+  void requireFit(TableDefinition table, List<OutputColumn> read, boolean exact) {
     List<String> own = List.copyOf(types.keySet());
     List<String> matched =
         InputNames.matched(own, table.columns().stream().map(ColumnDefinition::name).toList());
@@ -68,7 +68,7 @@ record FileColumns(
       if (absent
           ? !FileTypes.orNull(type).equals(type)
           : !(text && type.bare() == PlainType.STRING)
-              && !FileTypes.fits(types.get(own.get(at)), type, refusesNull)) {
+              && !FileTypes.fits(types.get(own.get(at)), type, exact)) {
         throw EngineException.of(
             ErrorCode.TYPE_MISMATCH,
             "column %s is %s in %s, and %s in other files%s",

@@ -21,6 +21,7 @@ import io.coppice.parts.scan.ExtremesFilter;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Context;
@@ -249,7 +250,10 @@ final class FilePieces {
 
     private void requireFit() throws IOException {
       try {
-        file.columns(context, OpenFile.BUFFER_BYTES).requireFit(table, stored, false);
+        FileColumns own = file.columns(context, OpenFile.BUFFER_BYTES);
+        if (own.sample().isEmpty()) {
+          own.requireFit(table, stored, false);
+        }
       } catch (EngineException e) {
         if (e.code() != ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE) {
           throw e; // the reader tells an empty file from a broken one
@@ -260,7 +264,9 @@ final class FilePieces {
     @Override
     public Rows open(boolean alone) throws IOException {
       if (inferred
-          && (file.format.types() || !file.format.readable())
+          && (file.format.types()
+              || file.format.family() == DataFormat.Family.JSON_WHOLE
+              || !file.format.readable())
           && !fitting.contains(file.entry)) {
         requireFit();
       }

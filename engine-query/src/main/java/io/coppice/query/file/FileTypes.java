@@ -60,6 +60,9 @@ final class FileTypes {
     if (text && (a == PlainType.STRING || b == PlainType.STRING)) {
       return PlainType.STRING;
     }
+    if (a == PlainType.BOOL || b == PlainType.BOOL) {
+      return common(PlainType.UINT8, a == PlainType.BOOL ? b : a, text);
+    }
     if (a.isNumber() && b.isNumber() && (a.isFloat() || b.isFloat())) {
       return PlainType.FLOAT64;
     }
@@ -117,12 +120,12 @@ final class FileTypes {
   /**
    * Whether a reader's conversion either keeps the meaning of each value or refuses it.
    *
-   * @param refusesNull whether it refuses a NULL that the target lacks
+   * @param exact whether it refuses NULLs and digits that the target lacks
    */
-  static boolean fits(DataType source, DataType target, boolean refusesNull) {
+  static boolean fits(DataType source, DataType target, boolean exact) {
     DataType from = source.bare();
     DataType to = target.bare();
-    if (!refusesNull && source.holdsNull() && !orNull(target).equals(target)) {
+    if (!exact && source.holdsNull() && !orNull(target).equals(target)) {
       return false;
     }
     if (from.equals(to) || from == PlainType.NOTHING || to.isVariantOrDynamic()) {
@@ -136,18 +139,24 @@ final class FileTypes {
               .allMatch(
                   one ->
                       given.containsKey(one.getKey())
-                          ? fits(given.get(one.getKey()), one.getValue(), refusesNull)
+                          ? fits(given.get(one.getKey()), one.getValue(), exact)
                           : orNull(one.getValue()).equals(one.getValue()));
     }
     if (haveSameShape(from, to)) {
       return IntStream.range(0, to.children().size())
-          .allMatch(i -> fits(from.children().get(i), to.children().get(i), refusesNull));
+          .allMatch(i -> fits(from.children().get(i), to.children().get(i), exact));
     }
     if (to.isFloat() && from instanceof DataType.DecimalType decimal) {
       return to == PlainType.FLOAT64 && decimal.precision() <= FLOAT_DIGITS;
     }
     if (to.isFloat() && from.isFloat()) {
       return from.widthBytes() <= to.widthBytes();
+    }
+    if (!exact
+        && (from.scale() > to.scale()
+            || (from.isFloat() && to.isDecimal())
+            || (to.isDateOrDate32() && !from.isDateOrDate32()))) {
+      return false;
     }
     return (isNumeric(from) && isNumeric(to))
         || (from.isDateOrInstant() && to.isDateOrInstant())

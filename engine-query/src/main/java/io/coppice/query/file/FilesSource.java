@@ -53,7 +53,7 @@ public final class FilesSource implements Source {
   /** Those files share so many bytes of text, but each gets the minimum. */
   private static final int SAMPLE_BYTES = 4 << 20;
 
-  private static final int MIN_TEXT_BYTES = 8 << 10;
+  private static final int MIN_TEXT_BYTES = 4 << 10;
 
   private final Context context;
   private final FileCall call;

@@ -44,7 +44,17 @@ class FolderTest extends FileStatements {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"Parquet", "Arrow", "Native", "JSONEachRow"})
+  @ValueSource(
+      strings = {
+        "Parquet",
+        "Arrow",
+        "Native",
+        "JSONEachRow",
+        "JSON",
+        "JSONCompact",
+        "JSONCompactEachRowWithNamesAndTypes",
+        "RowBinaryWithNamesAndTypes"
+      })
   void typesWiden(String format) throws IOException {
     gives(
         "15 2", "avg(n), count(n)", format, "SELECT 10 AS n", "SELECT arrayJoin([NULL, 20]) AS n");
@@ -95,6 +105,9 @@ class FolderTest extends FileStatements {
 
   @Test
   void guessesKeepRowsAndNumbers() throws IOException {
+    gives("3", "count()", "CSV", "x,-/y,1/z,2");
+    gives("1", "count()", "CSV", "k,n/a,1", "k,x,y,z");
+    gives("3", "sum(a)", "Parquet", "SELECT true AS a", "SELECT 2 AS a");
     gives("4", "count()", "CSV", "ann,,/bob,,/cy,oslo,unknown/di,rome,4");
     gives("9.5", "min(x)", "CSV", "k,x/1,9.5/2,NaN/3,10.5/4,Infinity");
     gives("2024-11-02", "max(d)", "CSV", "d/15.03.2024/02.11.2024");
