@@ -118,7 +118,7 @@ final class LargeStatements {
         .map(
             format -> {
               String file =
-                  "file('%s', %s, 'id UInt64, k UInt16, s String')"
+                  "file('%s', '%s', 'id UInt64, k UInt16, s String')"
                       .formatted(
                           directory.resolve(format == DataFormat.PARQUET ? "#" : "#.zst"),
                           format.text());
