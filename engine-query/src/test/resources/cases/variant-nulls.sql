@@ -28,3 +28,27 @@ SELECT count(d) FROM t GROUP BY k;
 -- 1
 -- 2
 -- 1
+
+-- case elements: combinators and arrayReduce skip them in arrays and maps
+CREATE TABLE t (k UInt8, d Dynamic) ORDER BY k;
+INSERT INTO t VALUES (1, NULL), (2, 5), (3, 'a'), (4, NULL);
+SELECT countArray([d]), groupArrayArray([d]), uniqExactArray([k], [d]), countArrayArray([[d], [d]]), countArrayIf([d], k > 2), countIfArray([d], [k > 2]), groupArray([d]) FROM t;
+SELECT countForEach([d]), countForEachIf([d], k > 2), countIfForEach([d], [k > 2]), countMap(map(1, d)) FROM t;
+SELECT sum(arrayReduce('count', [d, d])), sumArray(arrayMap(x -> arrayReduce('count', [x]), [d])) FROM t;
+SELECT countArray([d]), sum(arrayReduce('count', [d])) FROM t SETTINGS coppice_function_rules = 'former';
+-- expect:
+-- 2	[5,'a']	2	4	1	1	[[NULL],[5],['a'],[NULL]]
+-- [2]	[1]	[1]	{1:2}
+-- 4	2
+-- 4	4
+
+-- case parameters: a new view with parameters has the current rules
+CREATE TABLE t (k UInt8, d Dynamic, PROJECTION p (SELECT k, count(d) GROUP BY k)) ORDER BY ();
+INSERT INTO t VALUES (1, NULL), (2, 5);
+CREATE VIEW of_zone AS SELECT count(d) FROM t WHERE toStartOfInterval(toDateTime(k, {z:String}), INTERVAL {n:UInt8} DAY) >= 0;
+CREATE VIEW of_text AS SELECT count(d) FROM t WHERE k < toUInt8({s:String});
+SELECT * FROM of_zone(z = 'UTC', n = 1);
+SELECT * FROM of_text(s = '9');
+-- expect:
+-- 1
+-- 1

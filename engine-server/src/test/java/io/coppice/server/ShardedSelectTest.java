@@ -610,4 +610,19 @@ class ShardedSelectTest {
                 "SELECT uniqExact(k), count() FROM cluster(self, dist.t) WHERE id GLOBAL IN (SELECT * FROM numbers(50))"))
         .isEqualTo("11\t50");
   }
+
+  @Test
+  void otherServersGetTheRulesOfAViewAndTheSettingThatLetsAveragesWrap() throws IOException {
+    String nulls = "SELECT count(CAST(nullIf(id, id), 'Dynamic')) FROM dist.t";
+    ask("CREATE VIEW former_rules AS " + nulls + " SETTINGS coppice_function_rules = 'former'");
+    String wraps = "SELECT ignore(avgState(toUInt64(id * 0 + 4611686018427387904))) FROM t";
+    assertThat(ask(nulls)).isEqualTo("0");
+    assertThat(
+            ask(
+                "SELECT countArray([CAST(nullIf(id, id), 'Dynamic')] AS a), countForEach(a) FROM t"))
+        .isEqualTo("0\t[0]");
+    assertThat(ask("SELECT * FROM former_rules")).isEqualTo(ask("SELECT count() FROM t"));
+    assertThatThrownBy(() -> ask(wraps)).hasMessageContaining("overflows");
+    assertThat(ask(wraps + " SETTINGS coppice_allow_value_loss = 1")).isEqualTo("0");
+  }
 }

@@ -38,6 +38,7 @@ import java.util.function.Predicate;
  *       none.
  *   <li>A choice between tuples and NULL is converted so that it fails where NULL is chosen.
  *   <li>A search for an element that gives a tuple or NULL becomes such a choice.
+ *   <li>{@code arrayReduce} gets its arrays without the NULLs of a Variant or Dynamic.
  * </ul>
  *
  * <p>Immutable.
@@ -123,10 +124,17 @@ public final class CorrectedCalls {
     return concernsTime(call)
         || choosesNull(call)
         || findsOrNull(call)
+        || reduces(call)
         || GIVING_TUPLES.contains(name)
         || (SCALING.contains(name)
             && call.arguments().size() == 2
             && call.arguments().stream().noneMatch(one -> one.bare() instanceof Literal));
+  }
+
+  private static boolean reduces(FunctionCall call) {
+    return call.name().equals("arrayReduce")
+        && call.arguments().size() > 1
+        && !operand(call).text().matches("(?i).*respect_?nulls.*");
   }
 
   private static boolean choosesNull(FunctionCall call) {
@@ -231,6 +239,13 @@ public final class CorrectedCalls {
     }
     if (choosesNull(call)) {
       return checkedChoice(call);
+    }
+    if (reduces(call)) {
+      List<Expression> arguments = new ArrayList<>(List.of(operand(call)));
+      arguments.addAll(
+          VariantElements.filtered(
+              call.arguments().subList(1, call.arguments().size()), 1, this::typeOf));
+      return with(call, arguments);
     }
     return castsToTime(call)
         ? withZone(call)

@@ -7,6 +7,7 @@ import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.setting.SettingKey;
@@ -84,6 +85,7 @@ final class FunctionRules {
     boolean matters =
         !plans(author, query, CorrectedCalls.THROW)
             && (has(query, CorrectedCalls::concernsTime)
+                || QueryTables.isParameterized(query)
                 || plans(author, query, CorrectedCalls.CURRENT));
     return matters ? setting(CorrectedCalls.CURRENT) : Map.of();
   }
