@@ -125,3 +125,12 @@ WITH rand64() AS r SELECT countIf(e = r), uniqExact(r), any(toTypeName(r)) FROM 
 -- expect:
 -- 5	9
 -- 5	9	UInt64
+
+-- case random_argument_beside_a_lambda: an aggregate or arrayJoin may use it too
+CREATE FUNCTION gathered AS x -> arrayMap(i -> x, groupArray(x));
+CREATE FUNCTION joined AS x -> arrayMap(i -> x - i, [arrayJoin([x, x])]);
+SELECT length(gathered(rand()) AS a), arrayUniq(a) FROM numbers(3);
+SELECT DISTINCT joined(rand()) FROM numbers(3);
+-- expect:
+-- 3	1
+-- [0]

@@ -13,6 +13,7 @@ import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
+import io.coppice.parts.aggregate.AggregateFunctions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,6 +28,8 @@ import java.util.function.UnaryOperator;
 /** Writes calls of SQL functions out. Used for one statement or call, by one thread. */
 @Internal
 public final class SqlFunctions {
+  private static final String ALIAS_PREFIX = "__argument_";
+
   private static final int MAX_ELEMENTS = 500_000;
 
   private final StoredObjects objects;
@@ -141,7 +144,7 @@ public final class SqlFunctions {
 
   /** Equal arguments get equal aliases, so the calls in one query cannot disagree. */
   private static String alias(Expression argument) {
-    return "__argument_"
+    return ALIAS_PREFIX
         + UUID.nameUUIDFromBytes(ByteText.bytes(argument.text())).toString().replace("-", "");
   }
 
@@ -168,7 +171,11 @@ public final class SqlFunctions {
     if (part instanceof FunctionCall call) {
       Optional<String> random = randomInLambda(call, values);
       if (random.isPresent()) {
-        return replaced(withOneValue(call, random.get()), values, depth);
+        // An aggregate or an arrayJoin cannot use a lambda's parameter, so it gets its argument
+        // first.
+        Map<String, Expression> more = new HashMap<>(values);
+        Expression rest = withStepsNamed(call, more, depth);
+        return replaced(withOneValue(rest, random.get()), more, depth);
       }
       FunctionCall made =
           new FunctionCall(
@@ -210,11 +217,25 @@ public final class SqlFunctions {
     }
     return ExpressionRewriter.freeNames(lambda).stream()
         .map(name -> name.parts().get(0))
+        .filter(name -> !name.startsWith(ALIAS_PREFIX))
         .filter(name -> values.containsKey(name) && Effects.variesByEvaluation(values.get(name)))
         .findFirst();
   }
 
-  private static Expression withOneValue(FunctionCall call, String parameter) {
+  private Expression withStepsNamed(Expression part, Map<String, Expression> values, int depth) {
+    if (part instanceof Expression.Over
+        || (part instanceof FunctionCall call
+            && (call.name().equals("arrayJoin") || AggregateFunctions.known(call.name())))) {
+      Expression value = replaced(part, values, depth + 1);
+      values.put(alias(value), value);
+      return Expression.Identifier.of(alias(value));
+    }
+    return part instanceof Expression.Lambda
+        ? part
+        : ExpressionRewriter.withChildren(part, child -> withStepsNamed(child, values, depth));
+  }
+
+  private static Expression withOneValue(Expression call, String parameter) {
     return FunctionCall.of(
         "arrayElement",
         FunctionCall.of(
