@@ -3,6 +3,7 @@ package io.coppice.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
@@ -95,6 +96,21 @@ class DriverTest {
       assertThat(second.unwrap(Engine.class)).isSameAs(first.unwrap(Engine.class));
       refused(ErrorCode.BAD_ARGUMENTS, () -> connect("?columns_cache_size=0"));
     }
+  }
+
+  @Test
+  void theUrlLimitsTheHeapUntilTheEngineCloses() throws Exception {
+    refused(ErrorCode.BAD_ARGUMENTS, () -> connect("?heap_bytes=-1"));
+    try (Connection first = connect("?heap_bytes=2000000");
+        Connection same = connect("?heap_bytes=2000000");
+        Connection silent = connect("")) {
+      assertThat(Heap.limitBytes()).isEqualTo(2_000_000);
+      assertThat(first.unwrap(Engine.class))
+          .isSameAs(same.unwrap(Engine.class))
+          .isSameAs(silent.unwrap(Engine.class));
+      refused(ErrorCode.BAD_ARGUMENTS, () -> connect("?heap_bytes=3000000"));
+    }
+    assertThat(Heap.limitBytes()).isGreaterThan(2_000_000);
   }
 
   @Test

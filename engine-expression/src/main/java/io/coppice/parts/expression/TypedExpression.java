@@ -208,7 +208,7 @@ public abstract sealed class TypedExpression {
 
   private FieldVector evaluate(Batch batch, Field field, BufferAllocator allocator) {
     int step = BatchSlices.rowsAtOnce(this, batch.root);
-    if (step < batch.rows()) {
+    if (step < batch.rows() && batch.added.isEmpty() && batch.rows() == batch.root.getRowCount()) {
       return BatchSlices.evaluate(this, batch.root, step, field, allocator);
     }
     return vectorOf(valuesOf(batch), batch.rows(), field, allocator);

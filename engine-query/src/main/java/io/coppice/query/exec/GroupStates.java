@@ -411,13 +411,15 @@ public final class GroupStates implements BatchSink {
   @Override
   public void close() {
     dropResults();
-    states.forEach(Aggregator::close);
-    // A caller may still refer to this object, whose memory no longer counts.
-    states.clear();
-    groups = null;
-
-    memory.close();
-    reserved.close();
-    allocator.close();
+    try {
+      states.forEach(Aggregator::close); // fails if a temporary file cannot be deleted
+    } finally {
+      // A caller may still refer to this object, whose memory no longer counts.
+      states.clear();
+      groups = null;
+      memory.close();
+      reserved.close();
+      allocator.close();
+    }
   }
 }

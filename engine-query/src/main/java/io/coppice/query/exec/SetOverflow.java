@@ -92,7 +92,16 @@ public final class SetOverflow implements ValueSet.Overflow, AutoCloseable {
   /** A file with a directory of its own, which goes with it. */
   static ValueSet.TemporaryFile loneFile(GroupResources resources) {
     SpillFiles own = resources.files().get();
-    return temporary(own.create(), own);
+    try {
+      return temporary(own.create(), own);
+    } catch (RuntimeException e) {
+      try {
+        own.close();
+      } catch (IOException also) {
+        e.addSuppressed(also);
+      }
+      throw e;
+    }
   }
 
   private static ValueSet.TemporaryFile temporary(SpillFile file, AutoCloseable owned) {
