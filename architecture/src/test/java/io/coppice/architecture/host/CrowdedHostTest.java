@@ -69,15 +69,16 @@ class CrowdedHostTest {
 
   private static void assertRight(List<Outcome> outcomes) {
     Map<String, String> right = new HashMap<>();
-    assertThat(outcomes)
-        .allSatisfy(
-            outcome ->
-                assertThat(outcome.result())
-                    .doesNotStartWith("error")
-                    .isEqualTo(
-                        right.computeIfAbsent(
-                            outcome.statement(),
-                            text -> CrowdedHost.outcome(url(), text.replace("#", "0")))));
+    List<String> wrong = new ArrayList<>();
+    for (Outcome outcome : outcomes) {
+      String expected =
+          right.computeIfAbsent(
+              outcome.statement(), text -> CrowdedHost.outcome(url(), text.replace("#", "0")));
+      if (outcome.result().startsWith("error") || !outcome.result().equals(expected)) {
+        wrong.add(outcome + ", expected " + expected);
+      }
+    }
+    assertThat(wrong).isEmpty();
   }
 
   @Test

@@ -182,7 +182,8 @@ public final class Heap {
     if (measured) {
       return ceilingBytes;
     }
-    double left = PLANNED_SHARE * (0.9 * MAX_BYTES - Shared.HEAP.hostBytes());
+    double left =
+        PLANNED_SHARE * (0.9 * MAX_BYTES - Shared.HEAP.hostBytes()) - Shared.HEAP.arrayRoomBytes();
     return Math.min(ceilingBytes, Math.max(MAX_BYTES / 16, (long) left));
   }
 

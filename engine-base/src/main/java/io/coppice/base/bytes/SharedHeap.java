@@ -21,6 +21,9 @@ final class SharedHeap {
   private volatile long collections = -1;
   private volatile long hostBytes;
 
+  /** The largest of the recent arrays. It fades with each collection. */
+  private volatile long largestBytes;
+
   // As of the last collection.
   private long survivedBytes;
   private long ownBytes;
@@ -91,6 +94,7 @@ final class SharedHeap {
     ownBytes = ownNow;
     largeBytes = lastLargeBytes; // it may have caused the collection
     lastLargeBytes = 0;
+    largestBytes = largestBytes * 7 / 8;
     collections = count;
   }
 
@@ -100,9 +104,15 @@ final class SharedHeap {
     return hostBytes;
   }
 
+  /** The room that the next large array will need, such as a granule of long strings. */
+  long arrayRoomBytes() {
+    return collector.isConcurrent() ? 3 * largestBytes : 0;
+  }
+
   /** Whether so many bytes stay free, by what is known now. A large array is counted if they do. */
   synchronized boolean admits(long arrayBytes, long marginBytes) {
     refresh();
+    largestBytes = Math.max(largestBytes, Math.min(arrayBytes, maxBytes / 24));
     long grown = own.getAsLong() - ownBytes;
     long used = collector.usedBytes();
     if (arrayBytes < maxBytes / 32) { // else the margin is too small for what is not known
