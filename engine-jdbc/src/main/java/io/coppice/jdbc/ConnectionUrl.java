@@ -4,6 +4,7 @@ import io.coppice.base.check.Check;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
 import io.coppice.language.setting.QueryKeys;
+import java.io.File;
 import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,7 +74,8 @@ record ConnectionUrl(
     }
     boolean standardTypeNames = takeFlag(options, "standard_type_names");
     boolean keep = takeFlag(options, "keep");
-    Check.argument(!keep || halves[0].startsWith("temp:"), "the option keep is for temp:NAME");
+    String location = location(halves[0]);
+    Check.argument(!keep || location.startsWith("temp:"), "the option keep is for temp:NAME");
     Map<String, String> engine = new LinkedHashMap<>(options);
     engine.keySet().retainAll(ENGINE_OPTIONS);
     options.keySet().removeAll(ENGINE_OPTIONS);
@@ -82,7 +84,25 @@ record ConnectionUrl(
         "%s names a host, but this driver opens a directory; reach a server with ClickHouse's"
             + " driver",
         halves[0].replaceFirst("//.*@", "//"));
-    return new ConnectionUrl(halves[0], engine, database, options, keep, login, standardTypeNames);
+    return new ConnectionUrl(location, engine, database, options, keep, login, standardTypeNames);
+  }
+
+  /**
+   * Translates the names that other drivers have. Earlier releases took them for directories, which
+   * stay in use.
+   */
+  private static String location(String given) {
+    String meant = given;
+    if (given.equals(":memory:") || given.equals("mem:")) {
+      meant = "";
+    } else if (given.startsWith("mem:") || given.startsWith(":memory:")) {
+      meant = "temp:" + given.substring(given.indexOf(':', 1) + 1);
+    } else if (given.equals("~")
+        || given.startsWith("~/")
+        || given.startsWith("~" + File.separator)) {
+      meant = System.getProperty("user.home") + given.substring(1);
+    }
+    return meant.equals(given) || new File(given, "metadata").isDirectory() ? given : meant;
   }
 
   private static boolean takeFlag(Map<String, String> options, String name) {

@@ -466,7 +466,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     }
     try {
       engine.requireOpen();
-      return !closed.get();
+      return !closed.get() && engine.breakage().isEmpty();
     } catch (IllegalStateException engineClosed) {
       return false;
     }

@@ -26,6 +26,8 @@ public final class CoppiceDriver implements Driver {
           CoppiceDriver.class.getPackage().getImplementationVersion(), "0.0-development");
 
   static {
+    // The one jar may be a module while Hibernate or Micrometer is on the class path.
+    CoppiceDriver.class.getModule().addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
     try {
       DriverManager.registerDriver(new CoppiceDriver());
     } catch (SQLException e) {
@@ -50,7 +52,7 @@ public final class CoppiceDriver implements Driver {
             () -> {
               try {
                 return parsed.login().open(shared.engine());
-              } catch (RuntimeException e) {
+              } catch (RuntimeException | Error e) {
                 shared.release();
                 throw e;
               }

@@ -1,6 +1,5 @@
 package io.coppice.jdbc;
 
-import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Template;
 import io.coppice.query.InsertBatch;
@@ -97,7 +96,7 @@ final class CoppicePreparedStatement extends ParameterSetters {
     }
     try {
       rows.add(values);
-    } catch (EngineException | IllegalStateException e) {
+    } catch (RuntimeException | Error e) {
       throw Errors.of(e);
     }
     batchSize++;

@@ -1,6 +1,5 @@
 package io.coppice.jdbc;
 
-import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.row.ColumnValues;
@@ -80,7 +79,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     }
     try {
       onRow = rowNumber < maxRows && cursor.next();
-    } catch (IOException | EngineException | IllegalStateException e) {
+    } catch (IOException | RuntimeException | Error e) {
       throw Errors.of(e);
     }
     if (onRow) {
@@ -112,7 +111,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   private <T> T get(int column, Class<T> type) throws SQLException {
     try {
       return isNull(column) ? null : cursor.get(column - 1, type);
-    } catch (EngineException | IllegalStateException e) {
+    } catch (RuntimeException | Error e) {
       throw Errors.of(e);
     }
   }
@@ -149,7 +148,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   public long getLong(int column) throws SQLException {
     try {
       return isNull(column) ? 0 : cursor.getLong(column - 1);
-    } catch (EngineException e) {
+    } catch (RuntimeException | Error e) {
       throw Errors.of(e);
     }
   }
@@ -183,7 +182,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   public double getDouble(int column) throws SQLException {
     try {
       return isNull(column) ? 0 : cursor.getDouble(column - 1);
-    } catch (EngineException e) {
+    } catch (RuntimeException | Error e) {
       throw Errors.of(e);
     }
   }
@@ -210,7 +209,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   public String getString(int column) throws SQLException {
     try {
       return isNull(column) ? null : cursor.getString(column - 1);
-    } catch (EngineException | IllegalStateException e) {
+    } catch (RuntimeException | Error e) {
       throw Errors.of(e);
     }
   }
@@ -471,7 +470,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     onRow = false;
     try (ArrowReader reader = arrow) {
       cursor.close();
-    } catch (IOException | EngineException e) {
+    } catch (IOException | RuntimeException | Error e) {
       throw Errors.of(e);
     }
     statement.resultClosed(this);

@@ -25,20 +25,25 @@ final class Errors {
   static <T> T translated(Call<T> call) throws SQLException {
     try {
       return call.run();
-    } catch (IOException
-        | UncheckedIOException
-        | EngineException
-        | IllegalStateException
-        | IllegalArgumentException e) {
+    } catch (IOException | RuntimeException | Error e) {
       throw of(e);
     }
   }
 
-  static SQLException of(Exception e) {
+  static SQLException of(Throwable e) {
     if (e instanceof EngineException engine) {
       return of(engine.code(), e.getMessage(), e);
     } else if (e instanceof IOException || e instanceof UncheckedIOException) {
       return of(ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, e.toString(), e);
+    } else if (e instanceof OutOfMemoryError) {
+      // Not transient, because a change may have been committed before it.
+      return new SQLException(
+          e + " (" + ErrorCode.MEMORY_LIMIT_EXCEEDED + ")",
+          "HY001",
+          ErrorCode.MEMORY_LIMIT_EXCEEDED.number(),
+          e);
+    } else if (!(e instanceof IllegalStateException || e instanceof IllegalArgumentException)) {
+      return of(ErrorCode.LOGICAL_ERROR, e.toString(), e);
     }
     return of(
         e instanceof IllegalStateException ? ErrorCode.ABORTED : ErrorCode.BAD_ARGUMENTS,
@@ -97,9 +102,14 @@ final class Errors {
     };
   }
 
+  /**
+   * For an optional part of JDBC, which frameworks probe. HikariCP would discard the connection for
+   * the state 0A000.
+   */
   static SQLFeatureNotSupportedException unsupported(String what) {
-    return (SQLFeatureNotSupportedException)
-        of(ErrorCode.NOT_IMPLEMENTED, what + " is not supported", null);
+    ErrorCode code = ErrorCode.NOT_IMPLEMENTED;
+    return new SQLFeatureNotSupportedException(
+        what + " is not supported (" + code + ")", "HYC00", code.number());
   }
 
   static SQLException noTransactions(String what) {

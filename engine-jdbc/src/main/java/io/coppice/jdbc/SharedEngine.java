@@ -60,6 +60,12 @@ final class SharedEngine {
     }
     if (engine == null) {
       open(url);
+    } else if (!kept && engine.breakage().isPresent()) {
+      // New connections would keep a pool from ever closing it.
+      throw EngineException.of(
+          ErrorCode.ABORTED,
+          "%s; close all its connections first",
+          engine.breakage().orElse("the engine is broken"));
     } else if (!url.applyTo(engine.config()).equals(engine.config())
         || (url.heapBytes().isPresent() && !url.heapBytes().equals(heapBytes))
         || url.columnCacheBytes()

@@ -3,6 +3,7 @@ package io.coppice.keeper;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.thread.Periodic;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.zookeeper.ZooKeeperEnsemble;
 import io.coppice.coordination.zookeeper.ZooKeeperSettings;
@@ -15,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -37,6 +39,7 @@ public final class Keeper implements AutoCloseable {
   private final CompletableFuture<Optional<EngineException>> stopped = new CompletableFuture<>();
   private final DirectoryClaim claim;
   private final Node node;
+  private final Periodic renewals = new Periodic("coppice-keeper-lock");
   private boolean closed;
 
   private Keeper(SettingsReader settings, ReplicaConfig.Tampering tampering, TimeSource time)
@@ -46,7 +49,8 @@ public final class Keeper implements AutoCloseable {
     ClientLimits limits = settings.clients();
     claim = new DirectoryClaim(settings.path());
     try {
-      node = new Node(settings.path(), replica, network, limits, time, failure::complete);
+      node =
+          new Node(settings.path(), claim.lock, replica, network, limits, time, failure::complete);
     } catch (IOException | RuntimeException | Error e) {
       claim.close();
       throw e;
@@ -95,6 +99,7 @@ public final class Keeper implements AutoCloseable {
       keeper.close();
       throw keeper.failure.join();
     }
+    keeper.renewals.start(Duration.ofSeconds(1), keeper.claim.lock::renew);
     keeper.failure.thenAcceptAsync(
         cause -> {
           LOG.log(System.Logger.Level.ERROR, cause.getMessage());
@@ -168,7 +173,8 @@ public final class Keeper implements AutoCloseable {
   private synchronized void closeOnce() {
     if (!closed) {
       closed = true;
-      try (claim) {
+      try (claim;
+          renewals) {
         node.close();
       } catch (IOException e) {
         throw new UncheckedIOException(e);

@@ -24,6 +24,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -237,6 +238,19 @@ class FilesTest {
     assertRefused(ErrorCode.CORRUPTED_DATA, "000000000002.log", "the file is missing");
     new LocalDisk(directory).deleteRecursively("changelog");
     assertRefused(ErrorCode.CORRUPTED_DATA, "has lost its changelog");
+  }
+
+  @Test
+  void aKeeperThatHasLostItsLockStopsAtItsNextWrite() throws Exception {
+    try (Keeper running = Keeper.start(settings());
+        RawClient client = RawClient.withSession(running.port())) {
+      Files.delete(directory.resolve(DirectoryClaim.FILE));
+      assertThatThrownBy(() -> client.call(OpCode.CREATE, Requests.create("/n", new byte[0], 0)))
+          .isInstanceOf(IOException.class);
+      assertThat(running.stopped().get(1, TimeUnit.MINUTES).orElseThrow())
+          .hasMessageContaining("keeper.lock was deleted");
+    }
+    Keeper.start(settings()).close();
   }
 
   @Test

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
+import io.coppice.base.thread.Periodic;
 import io.coppice.engine.Reconfiguration;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -14,22 +15,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /** Reads a running server's configuration again, when asked or when it has changed. Thread-safe. */
 final class Reloads implements Reconfiguration.Source, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Reloads.class.getName());
   private static final int MAX_NAMED_KEYS = 20;
 
-  private final ScheduledExecutorService watcher =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread made = new Thread(task, "coppice-config");
-            made.setDaemon(true);
-            return made;
-          });
+  private final Periodic watcher = new Periodic("coppice-config");
 
   /** Empty while the server starts, and once it stops. */
   @GuardedBy("this")
@@ -97,12 +89,10 @@ final class Reloads implements Reconfiguration.Source, AutoCloseable {
   }
 
   /** Reads from a source from now on, and looks at it at an interval unless that is 0. */
-  @SuppressWarnings("FutureReturnValueIgnored") // the task logs its failures
   synchronized void follow(ConfigSource other, Duration interval) {
     source = other;
     if (!interval.isZero()) {
-      watcher.scheduleWithFixedDelay(
-          this::look, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+      watcher.start(interval, this::look);
     }
   }
 
@@ -217,6 +207,6 @@ final class Reloads implements Reconfiguration.Source, AutoCloseable {
   @Override
   public synchronized void close() {
     server = Optional.empty();
-    watcher.shutdown();
+    watcher.stop();
   }
 }

@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.producer.ProducerInsert;
@@ -373,16 +374,16 @@ public final class Appender implements AutoCloseable {
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
       problem = e;
     }
-    lock.lock();
+    Lasting.lock(lock);
     try {
       failure = problem;
-      if (failure != null) {
-        LOG.log(System.Logger.Level.WARNING, failed().getMessage());
-        announce(writingDone, Optional.of(failed()));
-        announce(fillingDone, Optional.of(failed()));
-      }
       stopped = true;
       changed.signalAll();
+      if (failure != null) {
+        announce(writingDone, Optional.of(failed()));
+        announce(fillingDone, Optional.of(failed()));
+        LOG.log(System.Logger.Level.WARNING, failed().getMessage());
+      }
     } finally {
       lock.unlock();
       resources.appenders().remove(this);

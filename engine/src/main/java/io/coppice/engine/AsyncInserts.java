@@ -6,6 +6,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
+import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.batch.AsyncInsertBatch;
 import io.coppice.language.statement.TableName;
@@ -285,23 +286,36 @@ public final class AsyncInserts {
   @GuardedBy("lock")
   private void startWatch() {
     if (watch == null) {
-      watch = threads.apply(this::watch);
-      watch.start();
+      Thread started = threads.apply(Lasting.loop(this::watch));
+      started.start();
+      watch = started;
     }
   }
 
   private void watch() {
+    for (List<AsyncInsertBatch> due = beingWritten(); due != null; due = awaitDue()) {
+      due.forEach(this::begin);
+    }
+  }
+
+  /** An error of the watching thread may have left some of these without a writer. */
+  private List<AsyncInsertBatch> beingWritten() {
+    lock.lock();
+    try {
+      return List.copyOf(writing);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Null when it is closed. */
+  private List<AsyncInsertBatch> awaitDue() {
     lock.lock();
     try {
       while (!closed) {
         List<AsyncInsertBatch> due = takeDue();
         if (!due.isEmpty()) {
-          lock.unlock();
-          try {
-            due.forEach(this::begin);
-          } finally {
-            lock.lock();
-          }
+          return due;
         } else if (gathering.isEmpty()) {
           changed.await();
         } else {
@@ -310,8 +324,9 @@ public final class AsyncInserts {
           time.await(lock, changed, next);
         }
       }
+      return null;
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // what waits is written when the engine is closed
+      return List.of(); // only closing ends the thread
     } finally {
       lock.unlock();
     }
@@ -326,10 +341,10 @@ public final class AsyncInserts {
       AsyncInsertBatch one = all.next();
       if (one.dueNanos() - now <= 0) {
         due.add(one);
+        writing.add(one);
         all.remove();
       }
     }
-    writing.addAll(due);
     return due;
   }
 

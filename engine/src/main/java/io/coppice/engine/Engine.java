@@ -807,6 +807,12 @@ public final class Engine implements AutoCloseable {
     registry.requireOpen();
   }
 
+  /** Why the engine has to be closed and opened again, if it has to. */
+  @Internal
+  public Optional<String> breakage() {
+    return resources.breakage();
+  }
+
   /**
    * Closes the engine; tables and scans that are still held fail from now on.
    *

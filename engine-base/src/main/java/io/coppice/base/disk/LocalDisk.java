@@ -1,6 +1,7 @@
 package io.coppice.base.disk;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,13 +34,25 @@ public final class LocalDisk implements Disk {
   private final Path root;
   private final NameProbe names;
   private final boolean windows;
+  private final Fence fence;
+
+  /** Stops a writer that has lost its directory to another. */
+  @Internal
+  public interface Fence {
+    /** Throws if nothing may be changed any more. */
+    void check() throws IOException;
+  }
 
   /** The directory need not exist yet; {@link #createDirectories} of {@code ""} makes it. */
   public LocalDisk(Path root) {
-    this(root.toAbsolutePath().normalize(), new NameProbe(root.toAbsolutePath().normalize()));
+    this(
+        root.toAbsolutePath().normalize(),
+        new NameProbe(root.toAbsolutePath().normalize()),
+        () -> {});
   }
 
-  private LocalDisk(Path root, NameProbe names) {
+  private LocalDisk(Path root, NameProbe names, Fence fence) {
+    this.fence = fence;
     this.root = root;
     this.names = names;
     this.windows = WindowsFiles.holds(root);
@@ -48,6 +61,18 @@ public final class LocalDisk implements Disk {
   /** The directory that paths are relative to, absolute. */
   public Path root() {
     return root;
+  }
+
+  /** A local disk that checks a fence at each change. Any other disk is returned as it is. */
+  @Internal
+  public static Disk fenced(Disk disk, Fence fence) {
+    return disk instanceof LocalDisk local ? new LocalDisk(local.root, local.names, fence) : disk;
+  }
+
+  /** The same with the fence of another disk. */
+  @Internal
+  public static Disk fencedLike(Disk disk, Disk other) {
+    return other instanceof LocalDisk local ? fenced(disk, local.fence) : disk;
   }
 
   private Path at(String path) throws FileSystemException {
@@ -83,6 +108,7 @@ public final class LocalDisk implements Disk {
 
   @Override
   public WritableFile create(String path) throws IOException {
+    fence.check();
     Path file = below(path);
     return new Writing(
         file,
@@ -179,6 +205,7 @@ public final class LocalDisk implements Disk {
 
   @Override
   public void createDirectories(String directory) throws IOException {
+    fence.check();
     Files.createDirectories(at(directory));
   }
 
@@ -207,12 +234,15 @@ public final class LocalDisk implements Disk {
     move(source, target);
   }
 
-  private static void move(Path source, Path target) throws IOException {
+  private void move(Path source, Path target) throws IOException {
+    fence.check();
     WindowsFiles.retrying(source, () -> Files.move(source, target, StandardCopyOption.ATOMIC_MOVE));
+    fence.check(); // a writer that came meanwhile may have missed this commit
   }
 
   @Override
   public void link(String from, String to) throws IOException {
+    fence.check();
     Files.createLink(below(to), below(from));
   }
 
@@ -237,6 +267,7 @@ public final class LocalDisk implements Disk {
 
       @Override
       public void overwrite(byte[] content) throws IOException {
+        fence.check();
         ByteBuffer bytes = ByteBuffer.wrap(content);
         while (bytes.hasRemaining()) {
           channel.write(bytes, bytes.position());
@@ -257,11 +288,13 @@ public final class LocalDisk implements Disk {
 
   @Override
   public void delete(String path) throws IOException {
+    fence.check();
     WindowsFiles.delete(below(path));
   }
 
   @Override
   public void deleteRecursively(String directory) throws IOException {
+    fence.check();
     Path top = below(directory);
     if (isOfMachine(top) && deletedFlat(top) || !Files.exists(top, LinkOption.NOFOLLOW_LINKS)) {
       return;
@@ -326,6 +359,7 @@ public final class LocalDisk implements Disk {
 
   @Override
   public void syncDirectory(String directory) throws IOException {
+    fence.check();
     Path path = at(directory);
     if (!Files.isDirectory(path) && Files.exists(path)) {
       throw new FileSystemException(path.toString(), null, "is not a directory");
@@ -370,7 +404,7 @@ public final class LocalDisk implements Disk {
   public Disk within(String directory) {
     return objection(directory).isPresent()
         ? new SubDisk(this, directory) // fails when it is used
-        : new LocalDisk(resolve(directory), names);
+        : new LocalDisk(resolve(directory), names, fence);
   }
 
   @Override

@@ -101,7 +101,12 @@ public final class UninterruptibleFile implements Closeable {
    * locked range, so the range lies after the content.
    */
   public FileLock tryLock() throws IOException {
-    return channel.tryLock(LOCK_OFFSET, 1, false);
+    return tryLock(0);
+  }
+
+  /** Takes one of several independent locks, which count from 0. */
+  public FileLock tryLock(int number) throws IOException {
+    return channel.tryLock(LOCK_OFFSET + number, 1, false);
   }
 
   public boolean isOpen() {

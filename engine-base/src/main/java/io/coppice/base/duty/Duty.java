@@ -2,19 +2,26 @@ package io.coppice.base.duty;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Scheduler.Lane;
+import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Work that is done again whenever somebody asks for it, never twice at once. Many calls before it
- * begins make one run; a call while it runs makes one more. Thread-safe; no method waits.
+ * begins make one run; a call while it runs makes one more. Thread-safe; no method waits, unless
+ * the heap is full. Work that ends with an {@link Error} is repeated, because it could not ask for
+ * its next run.
  */
 public final class Duty {
+  private static final Duration AFTER_ERROR = Duration.ofSeconds(1);
+
   private final Scheduler scheduler;
   private final TimeSource time;
   private final Lane lane;
   private final Runnable work;
+  private final Consumer<Duration> submission;
 
   @GuardedBy("this")
   private boolean busy;
@@ -30,6 +37,7 @@ public final class Duty {
     this.time = time;
     this.lane = lane;
     this.work = work;
+    submission = delay -> scheduler.execute(lane, delay, this::run);
   }
 
   /** The scheduler that runs the work. */
@@ -46,7 +54,12 @@ public final class Duty {
       }
       busy = true;
     }
-    scheduler.execute(lane, Duration.ZERO, this::run);
+    scheduleRun(Duration.ZERO);
+  }
+
+  /** It must succeed, because a busy duty is not scheduled again. */
+  private void scheduleRun(Duration delay) {
+    Lasting.insist(submission, delay);
   }
 
   /** Has it done after a while. Of several such wishes only the earliest counts. */
@@ -58,12 +71,16 @@ public final class Duty {
       }
       alarmNanos = OptionalLong.of(at);
     }
-    scheduler.execute(lane, delay, () -> ring(at));
+    try {
+      scheduler.execute(lane, delay, () -> ring(at));
+    } catch (OutOfMemoryError e) {
+      ring(at); // early, or else the alarm would stay set for ever
+    }
   }
 
   private void ring(long at) {
     synchronized (this) {
-      if (!alarmNanos.equals(OptionalLong.of(at))) {
+      if (alarmNanos.isEmpty() || alarmNanos.getAsLong() != at) {
         return;
       }
       alarmNanos = OptionalLong.empty();
@@ -75,16 +92,20 @@ public final class Duty {
     synchronized (this) {
       wanted = false;
     }
+    boolean failed = false;
     try {
       work.run();
+    } catch (Error e) {
+      failed = true;
+      throw e;
     } finally {
       boolean again;
       synchronized (this) {
-        again = wanted;
+        again = wanted || failed;
         busy = again;
       }
       if (again) {
-        scheduler.execute(lane, Duration.ZERO, this::run);
+        scheduleRun(failed ? AFTER_ERROR : Duration.ZERO);
       }
     }
   }

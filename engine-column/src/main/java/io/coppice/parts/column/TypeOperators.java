@@ -1,6 +1,7 @@
 package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.thread.WeakThreadLocal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.MapType;
@@ -49,8 +50,8 @@ public final class TypeOperators {
     SEMI_STRUCTURED
   }
 
-  private static final ThreadLocal<ValueOrdering> ORDERINGS =
-      ThreadLocal.withInitial(ValueOrdering::new);
+  private static final WeakThreadLocal<ValueOrdering> ORDERINGS =
+      new WeakThreadLocal<>(ValueOrdering::new);
 
   private final Representation representation;
   private final int widthBytes;

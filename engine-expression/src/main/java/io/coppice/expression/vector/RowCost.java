@@ -18,7 +18,9 @@ public final class RowCost {
   private static final int MAX_PIECE_ROWS = 512;
 
   private static final RowCost ORDINARY = new RowCost(0);
-  private static final ThreadLocal<RowCost> CURRENT = ThreadLocal.withInitial(() -> ORDINARY);
+
+  /** Null for the ordinary cost, so that an idle thread holds no class of Coppice. */
+  private static final ThreadLocal<RowCost> CURRENT = new ThreadLocal<>();
 
   private final long constantBytes;
 
@@ -27,7 +29,8 @@ public final class RowCost {
   }
 
   static RowCost current() {
-    return CURRENT.get();
+    RowCost cost = CURRENT.get();
+    return cost == null ? ORDINARY : cost;
   }
 
   /** Runs a function on a batch, and counts the batch's size as its least work. */
@@ -43,7 +46,7 @@ public final class RowCost {
     }
     Cancellation.spend(rows + (constantBytes + varyingBytes) / Long.BYTES);
     RowCost outer = CURRENT.get();
-    RowCost own = constantBytes < MIN_BYTES || rows <= 1 ? ORDINARY : new RowCost(constantBytes);
+    RowCost own = constantBytes < MIN_BYTES || rows <= 1 ? null : new RowCost(constantBytes);
     if (own == outer) {
       return kernel.run(arguments, rows);
     }

@@ -2,6 +2,7 @@ package io.coppice.expression.vector;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
+import io.coppice.base.thread.WeakThreadLocal;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,7 @@ public final class ScratchArrays {
   private static final Kind<double[]> DOUBLES = new Kind<>(4, double[].class, 8, Heap::doubles);
   private static final int KINDS = 5;
 
-  private static final ThreadLocal<OfThread> THREAD = ThreadLocal.withInitial(OfThread::new);
+  private static final WeakThreadLocal<OfThread> THREAD = new WeakThreadLocal<>(OfThread::new);
 
   private final List<Loan> lent = new ArrayList<>();
   private long lentBytes;

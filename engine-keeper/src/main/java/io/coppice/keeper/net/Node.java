@@ -94,6 +94,19 @@ public final class Node {
       TimeSource time,
       Consumer<EngineException> onFailure)
       throws IOException {
+    this(directory, () -> {}, config, network, limits, time, onFailure);
+  }
+
+  /** The same for a member that stops when it has lost the lock of its directory. */
+  public Node(
+      Path directory,
+      LocalDisk.Fence fence,
+      ReplicaConfig config,
+      NetworkConfig network,
+      ClientLimits limits,
+      TimeSource time,
+      Consumer<EngineException> onFailure)
+      throws IOException {
     this.time = time;
     clients = new Clients(clientHost, limits, onFailure);
     Handoff handoff = new Handoff(host, clientHost, clients);
@@ -102,9 +115,10 @@ public final class Node {
       replica =
           new Replica(
               config,
-              new LocalDisk(directory),
+              LocalDisk.fenced(new LocalDisk(directory), fence),
               path ->
-                  new PreallocatedFile(directory.resolve(path), config.logLimits().aheadBytes()),
+                  new PreallocatedFile(
+                      directory.resolve(path), config.logLimits().aheadBytes(), fence),
               host,
               handoff);
       clients.serve(handoff);

@@ -1,5 +1,6 @@
 package io.coppice.keeper.store;
 
+import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.WritableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,6 +20,7 @@ public final class PreallocatedFile implements WritableFile {
 
   private final FileChannel channel;
   private final int aheadBytes;
+  private final LocalDisk.Fence fence;
   private long sizeBytes;
   private long allocatedBytes;
 
@@ -29,12 +31,20 @@ public final class PreallocatedFile implements WritableFile {
 
   /** The same with another number of zeros. */
   public PreallocatedFile(Path path, int aheadBytes) throws IOException {
+    this(path, aheadBytes, () -> {});
+  }
+
+  /** The same with a fence, which is checked before each write and after each sync. */
+  public PreallocatedFile(Path path, int aheadBytes, LocalDisk.Fence fence) throws IOException {
+    fence.check();
+    this.fence = fence;
     this.aheadBytes = aheadBytes;
     channel = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
   }
 
   @Override
   public void write(ByteBuffer bytes) throws IOException {
+    fence.check();
     boolean small = bytes.remaining() < SMALL_BYTES;
     sizeBytes = writeAt(sizeBytes, bytes);
     if (small && sizeBytes > allocatedBytes) {
@@ -53,6 +63,7 @@ public final class PreallocatedFile implements WritableFile {
   @Override
   public void sync() throws IOException {
     channel.force(false);
+    fence.check();
   }
 
   @Override

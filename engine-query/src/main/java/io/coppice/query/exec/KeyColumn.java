@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.sort.MultiKeySort;
 import io.coppice.base.sort.StringWords;
+import io.coppice.base.thread.WeakThreadLocal;
 import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.CodedValues;
@@ -46,8 +47,8 @@ final class KeyColumn implements MultiKeySort.Key {
   private static final VarHandle HIGH_BYTE_FIRST =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  private static final ThreadLocal<ValueOrdering> ORDERINGS =
-      ThreadLocal.withInitial(ValueOrdering::new);
+  private static final WeakThreadLocal<ValueOrdering> ORDERINGS =
+      new WeakThreadLocal<>(ValueOrdering::new);
 
   /** The kinds from LIST on have no words, and are only compared. */
   private enum Kind {

@@ -7,6 +7,7 @@ import java.util.Locale;
  * and needs a row in {@code docs/operations/monitoring.md}.
  */
 public enum FindingKind {
+  BROKEN_ENGINE("reasons to open the engine again"),
   DISKS("disks"),
   FAILING_STORES("S3 disks whose store fails"),
   LOST_OBJECTS("tables that have lost objects"),

@@ -95,6 +95,14 @@ final class Findings {
     return all;
   }
 
+  void ofBreakage(String reason) {
+    add(
+        FindingKind.BROKEN_ENGINE,
+        Fact.error(
+            "The engine is broken: " + reason + ".",
+            "Restart the server, or close the engine and open it again."));
+  }
+
   void ofDisk(DiskUsage usage) {
     String problem = "T" + usage.text().substring(1) + ".";
     String next = "Free space, for example with DROP PARTITION, TRUNCATE or DROP TABLE.";

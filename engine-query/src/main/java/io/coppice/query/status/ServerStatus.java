@@ -96,6 +96,7 @@ public final class ServerStatus {
    */
   private static Findings findings(Engine engine, List<TableFigures> tables, List<Fact> spools) {
     Findings findings = new Findings(engine.config().profile());
+    engine.breakage().ifPresent(findings::ofBreakage);
     findings.ofDisk(engine.diskUsage());
     findings.ofDatabases(engine.ddl().databases().statuses(), engine.ddl().gate().lags());
     engine.access().staleness().ifPresent(findings::ofStaleAccess);

@@ -37,6 +37,9 @@ final class Health {
    */
   static String complaints(Engine engine, Predicate<TableName> named) {
     StringBuilder out = new StringBuilder();
+    if (engine.breakage().isPresent()) {
+      out.append("The engine:\tis broken.\n");
+    }
     if (engine.access().staleness().isPresent()) {
       out.append("Users and grants:\tcannot be read from ZooKeeper.\n");
     }

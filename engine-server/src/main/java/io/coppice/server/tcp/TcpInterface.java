@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.thread.Lasting;
 import io.coppice.protocol.Endpoint;
 import io.coppice.server.admission.Admission;
 import io.coppice.server.listen.Permits;
@@ -68,7 +69,7 @@ public final class TcpInterface implements AutoCloseable {
     }
     acceptors.forEach(Thread::start);
     if (!ports.isEmpty()) {
-      daemon("coppice-tcp-watch", this::watch).start();
+      daemon("coppice-tcp-watch", Lasting.loop(this::watch)).start();
     }
   }
 
@@ -81,7 +82,7 @@ public final class TcpInterface implements AutoCloseable {
         URI.create(
             (port.tls().isPresent() ? "tcps://" : "tcp://")
                 + Endpoint.of(port.host(), channel.socket().getLocalPort())));
-    acceptors.add(daemon("coppice-tcp-accept", () -> accept(channel, port)));
+    acceptors.add(daemon("coppice-tcp-accept", Lasting.loop(() -> accept(channel, port))));
   }
 
   private static Thread daemon(String name, Runnable work) {
@@ -113,7 +114,7 @@ public final class TcpInterface implements AutoCloseable {
         room.acquire();
         try {
           serve(channel.accept(), port);
-        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+        } catch (IOException | RuntimeException | Error e) {
           room.release();
           if (channel.isOpen()) {
             LOG.log(Level.WARNING, "can't accept a connection on " + port + ": " + e);

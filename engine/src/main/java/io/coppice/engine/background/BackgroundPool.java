@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import io.coppice.merge.select.MergePool;
 import java.io.IOException;
@@ -38,18 +39,33 @@ public final class BackgroundPool implements AutoCloseable {
 
   private static final long TURN_NANOS = Duration.ofMillis(20).toNanos();
   private static final long LOOK_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long IDLE_NANOS = Duration.ofMillis(200).toNanos();
   private static final System.Logger LOG = System.getLogger(BackgroundPool.class.getName());
 
   private final TimeSource time;
   private final Supplier<? extends Collection<? extends WorkSource>> tables;
-  private final List<Thread> threads = new ArrayList<>();
+  private final Function<Runnable, Thread> threadFactory;
+  private final int maxThreads;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final AtomicLong endedCount = new AtomicLong();
 
+  private volatile NoClassDefFoundError unusableClass;
+
+  @GuardedBy("lock")
+  private final List<Thread> threads = new ArrayList<>();
+
+  /** The threads that have not decided to end. */
+  @GuardedBy("lock")
+  private int attending;
+
+  /** Whether any table has asked for a look. */
+  @GuardedBy("lock")
+  private boolean used;
+
   /** Works whose turn it is not. */
   @GuardedBy("lock")
-  private final Deque<BackgroundTask> waiting = new ArrayDeque<>();
+  private final Deque<BackgroundTask> waiting = new ArrayDeque<>(2 * PLACES);
 
   /** All works, those too whose turn it is and those that others carry out. */
   @GuardedBy("lock")
@@ -75,8 +91,8 @@ public final class BackgroundPool implements AutoCloseable {
 
   /**
    * @param tables all that there are now
-   * @param thread makes threads, which are started with the first table that has parts
-   * @param count how many
+   * @param thread makes threads, which are started when there is work, and end when there is none
+   * @param count how many at most
    */
   public BackgroundPool(
       TimeSource time,
@@ -85,9 +101,8 @@ public final class BackgroundPool implements AutoCloseable {
       int count) {
     this.time = time;
     this.tables = tables;
-    for (int i = 0; i < count; i++) {
-      threads.add(thread.apply(this::work));
-    }
+    threadFactory = thread;
+    maxThreads = count;
   }
 
   /** Looks at a table soon, because its parts have changed or it may do again what it might not. */
@@ -98,16 +113,74 @@ public final class BackgroundPool implements AutoCloseable {
         return;
       }
       toLookAt.add(table);
-      for (Thread thread : threads) {
-        if (thread.getState() == Thread.State.NEW) {
-          nextLookNanos = time.monotonicNanos() + LOOK_NANOS;
-          thread.start();
-        }
+      if (!used) {
+        used = true;
+        nextLookNanos = time.monotonicNanos() + LOOK_NANOS;
       }
-      changed.signal();
+      startThreads();
+      changed.signalAll();
     } finally {
       lock.unlock();
     }
+  }
+
+  /**
+   * Looks at all tables if it is time to. The owner calls it often, because an idle pool has no
+   * thread.
+   */
+  public void lookIfDue() {
+    lock.lock();
+    try {
+      if (used && !closed && maxThreads > 0) {
+        addAllIfDue();
+        startThreads();
+        changed.signalAll();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @GuardedBy("lock")
+  private void addAllIfDue() {
+    if (time.monotonicNanos() >= nextLookNanos) {
+      nextLookNanos = time.monotonicNanos() + LOOK_NANOS;
+      toLookAt.addAll(tables.get());
+    }
+  }
+
+  @GuardedBy("lock")
+  private void startThreads() {
+    try {
+      while (used
+          && !closed
+          && attending < Math.min(maxThreads, busy + waiting.size() + toLookAt.size())) {
+        threads.removeIf(thread -> !thread.isAlive());
+        Thread thread = threadFactory.apply(Lasting.loop(this::work));
+        threads.add(thread);
+        thread.start();
+        attending++;
+      }
+    } catch (OutOfMemoryError e) {
+      Lasting.log(e); // the next look tries again
+    }
+  }
+
+  /**
+   * Remembers a failure of background work if no retry can mend it. The JVM never initializes a
+   * class twice.
+   */
+  public void note(Throwable failure) {
+    if (failure instanceof NoClassDefFoundError error
+        && String.valueOf(error.getMessage()).startsWith("Could not initialize class")) {
+      unusableClass = error;
+    }
+  }
+
+  /** Why background work cannot go on, if it cannot. */
+  public Optional<String> breakage() {
+    return Optional.ofNullable(unusableClass)
+        .map(error -> "background work fails until the JVM is restarted: " + error);
   }
 
   /** Whether a task has ended because somebody wanted it to, which is no failure of its parts. */
@@ -173,7 +246,7 @@ public final class BackgroundPool implements AutoCloseable {
     try {
       work.close();
     } finally {
-      lock.lock();
+      Lasting.lock(lock);
       try {
         works.remove(work);
         endedCount.incrementAndGet();
@@ -225,26 +298,32 @@ public final class BackgroundPool implements AutoCloseable {
   }
 
   private void work() {
-    while (true) {
-      lock.lock();
-      try {
-        while (!closed && waiting.isEmpty() && toLookAt.isEmpty()) {
-          if (time.monotonicNanos() >= nextLookNanos) {
-            nextLookNanos = time.monotonicNanos() + LOOK_NANOS;
-            toLookAt.addAll(tables.get());
-          } else {
-            time.await(lock, changed, nextLookNanos);
-          }
-        }
-        if (closed && waiting.isEmpty()) {
-          return;
-        }
-      } catch (InterruptedException e) {
-        return; // nobody does so; what waits is cancelled when the pool is closed
-      } finally {
-        lock.unlock();
-      }
+    while (awaitWork()) {
       turn();
+    }
+  }
+
+  /** False if the thread is to end. */
+  private boolean awaitWork() {
+    lock.lock();
+    try {
+      long untilNanos = time.monotonicNanos() + IDLE_NANOS;
+      while (!closed && waiting.isEmpty() && toLookAt.isEmpty()) {
+        addAllIfDue();
+        if (!toLookAt.isEmpty() || time.monotonicNanos() >= untilNanos) {
+          break;
+        }
+        time.await(lock, changed, Math.min(untilNanos, nextLookNanos));
+      }
+      if (waiting.isEmpty() && (closed || toLookAt.isEmpty())) {
+        attending--;
+        return false;
+      }
+      return true;
+    } catch (InterruptedException e) {
+      return true; // only closing ends the work
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -259,22 +338,30 @@ public final class BackgroundPool implements AutoCloseable {
           !closed
               && works.size() < PLACES
               && !toLookAt.isEmpty()
-              && (!looked || waiting.isEmpty() || threads.isEmpty());
+              && (!looked || waiting.isEmpty() || maxThreads == 0);
       if (looked) {
         table = Optional.of(toLookAt.iterator().next());
         toLookAt.remove(table.get());
       } else {
-        work = Optional.ofNullable(waiting.pollFirst());
+        work = Optional.ofNullable(waiting.peekFirst());
+        waiting.pollFirst(); // only now, because the line above can run out of memory
       }
       busy++;
     } finally {
       lock.unlock();
     }
     try {
-      table.ifPresent(this::begin);
-      work.ifPresent(this::letWork);
+      if (table.isPresent()) {
+        begin(table.get());
+      }
+      if (work.isPresent()) {
+        letWork(work.get());
+      }
+    } catch (NoClassDefFoundError e) {
+      note(e);
+      throw e;
     } finally {
-      lock.lock();
+      Lasting.lock(lock);
       try {
         busy--;
         changed.signalAll();
@@ -296,14 +383,15 @@ public final class BackgroundPool implements AutoCloseable {
     if (found.isEmpty()) {
       return;
     }
-    lock.lock();
+    Lasting.lock(lock);
     try {
+      waiting.addLast(found.get()); // first, because it has room, and the work must be closed
       works.add(found.get());
-      waiting.addLast(found.get());
       if (closed) {
         found.get().cancel();
       } else {
         toLookAt.add(table); // there may be more
+        startThreads();
       }
       changed.signalAll();
     } finally {
@@ -313,17 +401,18 @@ public final class BackgroundPool implements AutoCloseable {
 
   private void letWork(BackgroundTask work) {
     boolean more = false;
-    long end = time.monotonicNanos() + TURN_NANOS;
     try {
+      long end = time.monotonicNanos() + TURN_NANOS;
       do {
         more = work.advance();
       } while (more && time.monotonicNanos() < end);
     } catch (IOException | RuntimeException | Error e) {
       more = false;
       work.failed(e);
+      note(e);
     } finally {
       if (more) {
-        lock.lock();
+        Lasting.lock(lock);
         try {
           waiting.addLast(work);
         } finally {
@@ -339,9 +428,11 @@ public final class BackgroundPool implements AutoCloseable {
   @Override
   public void close() {
     boolean interrupted = false;
+    List<Thread> started;
     lock.lock();
     try {
       closed = true;
+      started = List.copyOf(threads);
       toLookAt.clear();
       works.forEach(BackgroundTask::cancel);
       changed.signalAll();
@@ -361,7 +452,7 @@ public final class BackgroundPool implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    for (Thread thread : threads) {
+    for (Thread thread : started) {
       while (thread.isAlive()) {
         try {
           thread.join();

@@ -8,7 +8,6 @@ import io.coppice.engine.scan.LinkedParts;
 import io.coppice.engine.view.ManagedStorage;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /** Deletes old parts and dropped tables once a second, and repeats failed steps. Thread-safe. */
 public record Housekeeping(EngineResources resources, TableRegistry registry) {
@@ -24,12 +23,7 @@ public record Housekeeping(EngineResources resources, TableRegistry registry) {
       if (given.isPresent()) {
         cleanOn(given.get());
       } else {
-        // Ends with its executor, and logs its own failures.
-        var unused =
-            resources
-                .housekeeping()
-                .scheduleWithFixedDelay(
-                    this::cleanTables, CLEANING_MILLIS, CLEANING_MILLIS, TimeUnit.MILLISECONDS);
+        resources.housekeeping().start(Duration.ofMillis(CLEANING_MILLIS), this::cleanTables);
       }
     }
   }
@@ -38,8 +32,11 @@ public record Housekeeping(EngineResources resources, TableRegistry registry) {
   private void cleanOn(Scheduler scheduler) {
     Runnable round =
         () -> {
-          cleanTables();
-          cleanOn(scheduler);
+          try {
+            cleanTables();
+          } finally {
+            cleanOn(scheduler);
+          }
         };
     scheduler.execute(
         Scheduler.Lane.COORDINATION,
@@ -48,6 +45,20 @@ public record Housekeeping(EngineResources resources, TableRegistry registry) {
   }
 
   private void cleanTables() {
+    if (!resources.keepLock()) {
+      return; // what looks like garbage may belong to another writer
+    }
+    resources.background().lookIfDue();
+    resources.moves().lookIfDue();
+    try {
+      clean();
+    } catch (NoClassDefFoundError e) {
+      resources.background().note(e);
+      throw e;
+    }
+  }
+
+  private void clean() {
     resources.config().path().ifPresent(LinkedParts::removeAbandoned);
     resources
         .disks()

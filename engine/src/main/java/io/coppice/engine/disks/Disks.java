@@ -86,7 +86,11 @@ public final class Disks implements Closeable {
           config.disks().stream().filter(disk -> !open.containsKey(disk.name())).toList();
       for (DiskConfig disk : added) {
         if (disk instanceof DiskConfig.Plain plain) {
-          add(plain.name(), plain.disk(), readOnly, plain.keepFreeBytes());
+          add(
+              plain.name(),
+              LocalDisk.fencedLike(plain.disk(), data),
+              readOnly,
+              plain.keepFreeBytes());
         } else if (disk instanceof DiskConfig.S3 s3) {
           add(s3.name(), objectDisks.open(s3), readOnly, 0);
         }

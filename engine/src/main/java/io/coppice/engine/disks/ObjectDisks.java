@@ -50,7 +50,7 @@ final class ObjectDisks implements Closeable {
     Disk metadata =
         config
             .metadataPath()
-            .<Disk>map(LocalDisk::new)
+            .map(path -> LocalDisk.fencedLike(new LocalDisk(path), data))
             .orElseGet(() -> data.within("disks/" + config.name()));
     String id = id(metadata);
     Optional<Path> local =

@@ -2,9 +2,12 @@ package io.coppice.engine.resources;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.ReadOnlyDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
+import io.coppice.base.thread.Periodic;
 import io.coppice.engine.Appender;
 import io.coppice.engine.AsyncInserts;
 import io.coppice.engine.Distribution;
@@ -18,6 +21,7 @@ import io.coppice.engine.disks.Disks;
 import io.coppice.engine.runtime.BufferPool;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.DirectoryLock;
+import io.coppice.engine.runtime.RecordHandles;
 import io.coppice.engine.runtime.WorkerPool;
 import io.coppice.engine.store.RestoreFile;
 import io.coppice.engine.store.RestoreList;
@@ -35,8 +39,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -80,7 +84,7 @@ public final class EngineResources {
   private final AtomicReference<Runnable> endOfHeapLimit = new AtomicReference<>(() -> {});
   private final WorkerPool workers;
   private final ExecutorService syncs;
-  private final ScheduledExecutorService housekeeping;
+  private final Periodic housekeeping = new Periodic("coppice-housekeeping");
   private final EngineStatistics statistics;
   private final AsyncInserts asyncInserts;
   private final Set<Appender> appenders = ConcurrentHashMap.newKeySet();
@@ -105,12 +109,12 @@ public final class EngineResources {
       Function<EngineResources, Distribution> distributing)
       throws IOException {
     this.config = config;
-    disk = config.readOnly() ? new ReadOnlyDisk(config.disk()) : config.disk();
-    if (config.readOnly() && !disk.exists("")) {
+
+    if (config.readOnly() && !config.disk().exists("")) {
       throw EngineException.of(
           ErrorCode.FILE_DOESNT_EXIST,
           "the data directory %s does not exist; it is created only when it is opened for writing",
-          disk.describe(""));
+          config.disk().describe(""));
     }
     statistics = new EngineStatistics(config.time());
     if (config.path().isPresent() && !config.readOnly()) {
@@ -123,11 +127,16 @@ public final class EngineResources {
       directoryLock = Optional.empty();
     }
 
+    Disk data =
+        directoryLock
+            .map(held -> LocalDisk.fenced(config.disk(), held.file()))
+            .orElse(config.disk());
+    disk = config.readOnly() ? new ReadOnlyDisk(data) : data;
     try {
       creatingRestores = new RestoreFile(disk);
       spoolSenders = new SpoolSenders(disk, config.time().monotonicNanos());
-      disks = new Disks(config.storage(), config.disk(), config.readOnly(), config.time());
-    } catch (IOException | RuntimeException e) {
+      disks = new Disks(config.storage(), data, config.readOnly(), config.time());
+    } catch (IOException | RuntimeException | Error e) {
       if (directoryLock.isPresent()) {
         directoryLock.get().close();
       }
@@ -150,9 +159,14 @@ public final class EngineResources {
     workers =
         new WorkerPool(
             config.threads(), task -> thread(task, "coppice-work"), config.time()::monotonicNanos);
-    syncs = Executors.newCachedThreadPool(task -> thread(task, "coppice-sync"));
-    housekeeping =
-        Executors.newSingleThreadScheduledExecutor(task -> thread(task, "coppice-housekeeping"));
+    syncs =
+        new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            WorkerPool.IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            task -> thread(task, "coppice-sync"));
     asyncInserts =
         new AsyncInserts(
             config.time(), workers, task -> thread(task, "coppice-async-inserts"), statistics);
@@ -270,7 +284,7 @@ public final class EngineResources {
     return syncs;
   }
 
-  public ScheduledExecutorService housekeeping() {
+  public Periodic housekeeping() {
     return housekeeping;
   }
 
@@ -321,6 +335,25 @@ public final class EngineResources {
     return memory.getAllocatedMemory();
   }
 
+  /** Renews the lock of the directory; false if it is lost. */
+  public boolean keepLock() {
+    directoryLock.ifPresent(held -> held.file().renew());
+    return lossOfLock().isEmpty();
+  }
+
+  private Optional<String> lossOfLock() {
+    try {
+      return directoryLock.isPresent() ? directoryLock.get().file().loss() : Optional.empty();
+    } catch (IOException e) {
+      return Optional.of("the lock of the directory cannot be read: " + IoFailures.describe(e));
+    }
+  }
+
+  /** Why the engine cannot go on, if it cannot. */
+  public Optional<String> breakage() {
+    return lossOfLock().or(background::breakage).or(moves::breakage);
+  }
+
   public void refuseIfReadOnly(String what) {
     if (config.readOnly()) {
       throw EngineException.of(
@@ -352,9 +385,9 @@ public final class EngineResources {
     replication.ifPresent(Replication::close);
     moves.close();
     background.close();
-    housekeeping.shutdown();
+    housekeeping.stop();
     workers.shutdown();
-    awaitEnd(housekeeping);
+    housekeeping.close();
     awaitEnd(workers);
     syncs.shutdown();
     awaitEnd(syncs);
@@ -371,6 +404,7 @@ public final class EngineResources {
           e);
     } finally {
       pool.close();
+      RecordHandles.forgetLastTypes();
       directoryLock.ifPresent(
           held -> {
             try {

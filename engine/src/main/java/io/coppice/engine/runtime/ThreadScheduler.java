@@ -7,6 +7,7 @@ import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -127,7 +128,15 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
       try {
         if (!stopped) {
           pending.add(new Pending(dueNanos, added++, task));
-          attendFirst();
+          try {
+            attendFirst();
+          } catch (OutOfMemoryError e) {
+            if (threads.isEmpty()) {
+              pending.clear(); // only this task, which nobody would run
+              throw e;
+            }
+            Lasting.log(e);
+          }
         }
       } finally {
         lock.unlock();
@@ -140,7 +149,7 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
         return;
       }
       if (busy == threads.size() && busy < width) {
-        Thread thread = new Thread(this::work, name);
+        Thread thread = new Thread(Lasting.loop(this::work), name);
         thread.setDaemon(true);
         thread.start();
         threads.add(thread);
@@ -166,19 +175,24 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
     }
 
     private void sleepUntil(long nanos) {
-      alarms.add(nanos);
+      Long alarm = nanos; // boxed once, so that removing it takes no memory
+      alarms.add(alarm);
       try {
         time.await(lock, changed, nanos);
       } catch (InterruptedException e) {
         LOG.log(System.Logger.Level.DEBUG, "{0} was interrupted between tasks", name);
       } finally {
-        alarms.remove(nanos);
+        alarms.remove(alarm);
       }
     }
 
     private void runUnlocked(Runnable task) {
       busy++;
-      attendFirst();
+      try {
+        attendFirst();
+      } catch (OutOfMemoryError e) {
+        Lasting.log(e); // this thread takes the next task itself
+      }
       lock.unlock();
       try {
         task.run();
@@ -186,7 +200,7 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
         LOG.log(System.Logger.Level.ERROR, "a task of " + name + " failed", e);
       } finally {
         Thread.interrupted(); // was meant for that task, not for the next
-        lock.lock();
+        Lasting.lock(lock);
         busy--;
       }
     }

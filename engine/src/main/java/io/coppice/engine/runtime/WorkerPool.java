@@ -1,6 +1,7 @@
 package io.coppice.engine.runtime;
 
 import io.coppice.base.duty.SharedExecutor;
+import io.coppice.base.thread.Lasting;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.PriorityBlockingQueue;
@@ -27,6 +28,9 @@ public final class WorkerPool extends ThreadPoolExecutor {
   /** A statement does not wait for the tasks of one that is so many times older. */
   private static final int AGE_FACTOR = 4;
 
+  /** A thread ends after so long without work. */
+  public static final int IDLE_SECONDS = 5;
+
   private final LongSupplier clockNanos;
   private final AtomicLong submitted = new AtomicLong();
 
@@ -51,8 +55,9 @@ public final class WorkerPool extends ThreadPoolExecutor {
   }
 
   public WorkerPool(int threads, ThreadFactory factory, LongSupplier clockNanos) {
-    super(threads, threads, 0, TimeUnit.SECONDS, new PriorityBlockingQueue<>(), factory);
+    super(threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new PriorityBlockingQueue<>(), factory);
     this.clockNanos = clockNanos;
+    allowCoreThreadTimeOut(true);
   }
 
   /** Runs a task as the first one of a new statement. */
@@ -97,7 +102,11 @@ public final class WorkerPool extends ThreadPoolExecutor {
 
   @Override
   protected void beforeExecute(Thread thread, Runnable task) {
-    running.put(thread, (Task) task);
+    try {
+      running.put(thread, (Task) task);
+    } catch (OutOfMemoryError e) {
+      Lasting.log(e); // the task must run, because its statement waits for it
+    }
   }
 
   @Override

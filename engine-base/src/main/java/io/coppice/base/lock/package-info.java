@@ -1,0 +1,6 @@
+/**
+ * One writer for a directory of the machine.
+ *
+ * <p>Internal package.
+ */
+package io.coppice.base.lock;

@@ -1,0 +1,6 @@
+/**
+ * Threads that outlive any error.
+ *
+ * <p>Internal package.
+ */
+package io.coppice.base.thread;
