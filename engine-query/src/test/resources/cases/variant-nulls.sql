@@ -52,3 +52,8 @@ SELECT * FROM of_text(s = '9');
 -- expect:
 -- 1
 -- 1
+
+-- case one_row: a state that is made of a NULL is empty
+SELECT countMerge(s), any(toTypeName(s)) FROM (SELECT initializeAggregation('countState', arrayJoin(CAST([1, NULL], 'Array(Dynamic)'))) AS s);
+-- expect:
+-- 1	AggregateFunction(count, Dynamic)

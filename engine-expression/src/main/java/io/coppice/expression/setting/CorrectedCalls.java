@@ -38,7 +38,8 @@ import java.util.function.Predicate;
  *       none.
  *   <li>A choice between tuples and NULL is converted so that it fails where NULL is chosen.
  *   <li>A search for an element that gives a tuple or NULL becomes such a choice.
- *   <li>{@code arrayReduce} gets its arrays without the NULLs of a Variant or Dynamic.
+ *   <li>{@code arrayReduce} and {@code initializeAggregation} skip the NULLs of a Variant or
+ *       Dynamic.
  * </ul>
  *
  * <p>Immutable.
@@ -132,7 +133,7 @@ public final class CorrectedCalls {
   }
 
   private static boolean reduces(FunctionCall call) {
-    return call.name().equals("arrayReduce")
+    return (call.name().equals("arrayReduce") || call.name().equals("initializeAggregation"))
         && call.arguments().size() > 1
         && !operand(call).text().matches("(?i).*respect_?nulls.*");
   }
@@ -240,6 +241,9 @@ public final class CorrectedCalls {
     if (choosesNull(call)) {
       return checkedChoice(call);
     }
+    if (reduces(call) && !call.name().equals("arrayReduce")) {
+      return unlessNull(call);
+    }
     if (reduces(call)) {
       List<Expression> arguments = new ArrayList<>(List.of(operand(call)));
       arguments.addAll(
@@ -250,6 +254,24 @@ public final class CorrectedCalls {
     return castsToTime(call)
         ? withZone(call)
         : concernsTime(call) ? checkedSeconds(call) : refusingNull(call);
+  }
+
+  /** Gives the function of {@code initializeAggregation} the combinator If. */
+  private FunctionCall unlessNull(FunctionCall call) {
+    Optional<FunctionCall> test =
+        call.arguments().stream()
+            .filter(one -> typeOf(one).filter(DataType::isVariantOrDynamic).isPresent())
+            .map(one -> FunctionCall.of("isNotNull", one))
+            .reduce((one, other) -> FunctionCall.of("and", one, other));
+    if (test.isEmpty()
+        || call.arguments().contains(test.get())
+        || !(operand(call) instanceof Literal.StringLiteral name)) {
+      return call;
+    }
+    List<Expression> arguments = new ArrayList<>(call.arguments());
+    arguments.set(0, new Literal.StringLiteral(name.value().replaceFirst("\\w+", "$0If")));
+    arguments.add(test.get());
+    return with(call, arguments);
   }
 
   private CorrectedCalls inside(FunctionCall call, Expression.Lambda lambda) {
