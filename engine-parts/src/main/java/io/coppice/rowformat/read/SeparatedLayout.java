@@ -384,8 +384,11 @@ final class SeparatedLayout {
     if (!format.names()
         && belowRows
         && filled(lines.get(at - 1)) > 0
-        && lines.size() - at - 1 < at) {
-      return false; // more lines that may be rows would be dropped than kept
+        && lines.size() - at - 1 < at
+        && lines.stream()
+            .skip(at + 1L)
+            .allMatch(row -> row.stream().map(Text::text).filter(ValueShape::typed).count() < 2)) {
+      return false; // one column is too little evidence to drop more lines than are kept
     }
     return (format.names() || detects) && namesAbove(line, lines.subList(at + 1, lines.size()))
         || format.names() && !belowRows && line.size() > 2;

@@ -1,6 +1,7 @@
 package io.coppice.rowformat.read;
 
 import io.coppice.parts.table.InputNames;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.StructureReader;
 import io.coppice.rowformat.parse.InferredType;
@@ -87,6 +88,7 @@ public final class TextSamples {
   private boolean repeatFirstLine() {
     return undecided.stream().map(one -> one.named().keySet()).distinct().count() == 1
         && undecided.get(0).named().size() > 1
+        && undecided.stream().noneMatch(one -> one.rowsHash() == 0)
         && undecided.stream().map(Sample::rowsHash).distinct().count() > 1;
   }
 
@@ -106,8 +108,11 @@ public final class TextSamples {
                             || sharesNames(one.named().keySet(), known)
                             || isHeaderAlone(one, known)));
     List<Sample> bare = new ArrayList<>(headed.get(false));
+    Map<Set<String>, Long> headerCounts =
+        headed.get(true).stream()
+            .collect(Collectors.groupingBy(one -> one.named().keySet(), Collectors.counting()));
     for (Sample sample : headed.get(true)) {
-      if (isRefuted(sample, headed.get(false))) {
+      if (headerCounts.get(sample.named().keySet()) == 1 && isRefuted(sample, headed.get(false))) {
         bare.add(sample);
       } else {
         addNamed(sample);
@@ -115,7 +120,13 @@ public final class TextSamples {
       }
     }
     List<String> names = List.copyOf(columns.keySet());
+    boolean variable =
+        settings.is(FormatSetting.CSV_VARIABLE_COLUMNS)
+            || settings.is(FormatSetting.TSV_VARIABLE_COLUMNS);
     for (Sample sample : bare) {
+      if (!variable && !columns.isEmpty() && sample.unnamed().size() != columns.size()) {
+        continue; // reading reports such an input, unless the query skips it
+      }
       doubtful |= sample.named().size() > 1 && sample.rowsHash() != 0;
       for (int i = 0; i < sample.unnamed().size(); i++) {
         column(i < names.size() ? names.get(i) : "c" + (i + 1)).addAll(sample.unnamed().get(i));

@@ -194,10 +194,24 @@ public final class TextStructure {
             header ? found : detects ? possibleNames(first, below) : Map.of(),
             all,
             // Exports without a header have quotes, and may well begin with equal rows.
-            format.tabs() || first.get(0).quoted()
+            format.tabs() || first.get(0).quoted() || repeatsFirstLine(rows)
                 ? 0
                 : rows.subList(1, Math.min(rows.size(), 10)).hashCode()));
     return columns();
+  }
+
+  /** Whether a text of the first line is also a value of its column, as a name hardly is. */
+  private static boolean repeatsFirstLine(List<List<Text>> rows) {
+    List<Text> first = rows.get(0);
+    for (List<Text> row : rows.subList(1, rows.size())) {
+      for (int i = 0; i < Math.min(row.size(), first.size()); i++) {
+        String text = first.get(i).text();
+        if (!text.isBlank() && text.equals(row.get(i).text())) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** The columns below a line if it can be a header; else none. */
@@ -206,6 +220,9 @@ public final class TextStructure {
     Map<String, InferredType> named = new LinkedHashMap<>();
     for (int i = 0; i < line.size(); i++) {
       String text = line.get(i).text();
+      if (text.isBlank() && below.get(i).isUnknown()) {
+        continue; // a spreadsheet's empty column
+      }
       if (ValueShape.typed(text)
           || named.put(text.isBlank() ? "c" + (i + 1) : text, below.get(i)) != null) {
         return Map.of();

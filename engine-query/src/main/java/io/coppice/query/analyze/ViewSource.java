@@ -16,6 +16,7 @@ import io.coppice.query.plan.PlanNode;
 import io.coppice.query.source.DeclaredColumns;
 import io.coppice.query.source.RowsWithResource;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -108,18 +109,42 @@ final class ViewSource extends QuerySource {
       return value;
     }
     DataType declared = types().get(column.name());
-    Expression back =
-        ExpressionCompiler.stored(ExpressionCompiler.stored(value, declared), column.type());
+    DataType shown = withFieldsOf(declared, column.type());
+    Expression back = ExpressionCompiler.stored(ExpressionCompiler.stored(value, declared), shown);
     String message =
         "column %s is %s in the files, and the view's %s would change a value; create the view again, or convert the column in its query"
             .formatted(column.name(), column.type().text(), declared.text());
     Expression check =
         Expression.FunctionCall.of(
             "throwIf",
-            Expression.FunctionCall.of("notEquals", printed(value), printed(back)),
+            Expression.FunctionCall.of(
+                "notEquals", printed(ExpressionCompiler.stored(value, shown)), printed(back)),
             new Literal.StringLiteral(message));
     return ExpressionCompiler.stored(
-        Expression.FunctionCall.of("if", check, back, value), column.type());
+        Expression.FunctionCall.of(
+            "if", check, ExpressionCompiler.stored(back, column.type()), value),
+        column.type());
+  }
+
+  /** A type without the new fields of its tuples, which a view leaves out like new columns. */
+  private static DataType withFieldsOf(DataType declared, DataType type) {
+    if (declared instanceof DataType.ArrayType known && type instanceof DataType.ArrayType array) {
+      return new DataType.ArrayType(withFieldsOf(known.element(), array.element()));
+    }
+    if (!(declared instanceof DataType.TupleType known
+        && type instanceof DataType.TupleType tuple)) {
+      return type;
+    }
+    List<DataType.Element> kept = new ArrayList<>();
+    for (DataType.Element field : known.elements()) {
+      tuple.elements().stream()
+          .filter(own -> own.name().isPresent() && own.name().equals(field.name()))
+          .forEach(
+              own ->
+                  kept.add(
+                      new DataType.Element(own.name(), withFieldsOf(field.type(), own.type()))));
+    }
+    return kept.size() == known.elements().size() ? new DataType.TupleType(kept) : type;
   }
 
   /** As texts, NULL and NaN equal themselves. */

@@ -3,7 +3,6 @@ package io.coppice.query.file;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
@@ -67,8 +66,7 @@ record FileColumns(
       DataType type = column.type();
       if (absent
           ? !FileTypes.orNull(type).equals(type)
-          : !(text && type.bare() == PlainType.STRING)
-              && !FileTypes.fits(types.get(own.get(at)), type, exact)) {
+          : !FileTypes.fits(types.get(own.get(at)), type, exact, text)) {
         throw EngineException.of(
             ErrorCode.TYPE_MISMATCH,
             "column %s is %s in %s, and %s in other files%s",

@@ -121,8 +121,9 @@ final class FileTypes {
    * Whether a reader's conversion either keeps the meaning of each value or refuses it.
    *
    * @param exact whether it refuses NULLs and digits that the target lacks
+   * @param text whether it parses the values as the target
    */
-  static boolean fits(DataType source, DataType target, boolean exact) {
+  static boolean fits(DataType source, DataType target, boolean exact, boolean text) {
     DataType from = source.bare();
     DataType to = target.bare();
     if (!exact && source.holdsNull() && !orNull(target).equals(target)) {
@@ -130,6 +131,12 @@ final class FileTypes {
     }
     if (from.equals(to) || from == PlainType.NOTHING || to.isVariantOrDynamic()) {
       return true;
+    }
+    if (text && to == PlainType.STRING) {
+      return true;
+    }
+    if (text && to.isFloat() && from.isInteger()) {
+      return from.widthBytes() < to.widthBytes();
     }
     Map<String, DataType> wanted = elements(to);
     if (!wanted.isEmpty() && !elements(from).isEmpty()) {
@@ -139,12 +146,12 @@ final class FileTypes {
               .allMatch(
                   one ->
                       given.containsKey(one.getKey())
-                          ? fits(given.get(one.getKey()), one.getValue(), exact)
+                          ? fits(given.get(one.getKey()), one.getValue(), exact, text)
                           : orNull(one.getValue()).equals(one.getValue()));
     }
     if (haveSameShape(from, to)) {
       return IntStream.range(0, to.children().size())
-          .allMatch(i -> fits(from.children().get(i), to.children().get(i), exact));
+          .allMatch(i -> fits(from.children().get(i), to.children().get(i), exact, text));
     }
     if (to.isFloat() && from instanceof DataType.DecimalType decimal) {
       return to == PlainType.FLOAT64 && decimal.precision() <= FLOAT_DIGITS;

@@ -284,7 +284,7 @@ public final class FileWriters implements AutoCloseable {
         context.engine().config().time().wallMillis() << 22
             | context.surroundings().random().nextInt(1 << 22);
     return name
-        + Long.toUnsignedString(id)
+        + HiveNames.fileName(name.toString(), id)
         + "."
         + format.text().toLowerCase(Locale.ROOT)
         + compression.ending();

@@ -145,10 +145,11 @@ public final class FilesSource implements Source {
       }
     }
     String structure = all.structure();
+    fitting.add(first.entry);
     if (all.hasConflicts()) {
       fitting.clear();
     }
-    fitting.add(first.entry);
+
     return structure;
   }
 

@@ -28,7 +28,15 @@ final class HiveNames {
           "_(SUCCESS|temporary|(common_|spark_)?metadata|(started|committed)_[^.=]*)"
               + "|\\.(.*\\.crc|(spark|hive)-staging.*|.*\\.inprogress.*|_.*|DS_Store|ipynb_checkpoints)");
 
+  /** ClickHouse and earlier releases name a file by a Snowflake ID alone, and escape nothing. */
+  private static final Pattern UNESCAPED_EXPORT = Pattern.compile("/[7-9][0-9]{18}(\\.\\w+)+\\z");
+
   private HiveNames() {}
+
+  /** The name of a new file, without its ending. It tells whether its directory has escapes. */
+  static String fileName(String directory, long id) {
+    return Long.toUnsignedString(id) + (directory.contains("%") ? "-escaped" : "");
+  }
 
   /** Whether a name is that of a writer's marker, checksum or unfinished work. */
   static boolean isAuxiliary(String name) {
@@ -76,7 +84,9 @@ final class HiveNames {
   /** The values of a file's directories, by key; empty for NULL. */
   static SortedMap<String, Optional<String>> partitions(FileEntry file) {
     SortedMap<String, Optional<String>> values = new TreeMap<>();
-    String[] names = file.escapedPath().split("/", -1);
+    boolean literal = UNESCAPED_EXPORT.matcher(file.path()).find();
+    String[] names =
+        (literal ? file.path().replace("%", "%25") : file.escapedPath()).split("/", -1);
     for (int i = 0; i < names.length - 1; i++) {
       int equals = names[i].indexOf('=');
       if (equals > 0) {

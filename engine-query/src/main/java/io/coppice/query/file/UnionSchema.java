@@ -57,7 +57,11 @@ final class UnionSchema {
         continue;
       }
       try {
-        column.type = FileTypes.common(column.type, type, file.text());
+        DataType common = FileTypes.common(column.type, type, file.text());
+        conflicts |=
+            !FileTypes.fits(column.type, common, false, file.text())
+                || !FileTypes.fits(type, common, false, file.text());
+        column.type = common;
       } catch (EngineException e) {
         conflicts = true;
         if (strict) {
@@ -71,7 +75,7 @@ final class UnionSchema {
     }
   }
 
-  /** Whether some column has types that do not go together. */
+  /** Whether some column has no type that is sure to keep the values of all files. */
   boolean hasConflicts() {
     return conflicts;
   }

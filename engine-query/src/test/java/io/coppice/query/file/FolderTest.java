@@ -211,4 +211,58 @@ class FolderTest extends FileStatements {
     refuses(
         ErrorCode.CANNOT_APPEND_TO_FILE, "INSERT INTO FUNCTION file('DIR/a.jsonl') SELECT 2 AS a");
   }
+
+  @Test
+  void anExportWithoutEscapesKeepsItsValuesBesideNewOnes() throws IOException {
+    write("t/s=a%41/7544633000000000000.csv", "1\n");
+    run(
+        "INSERT INTO FUNCTION file('DIR/t', CSV, partition_strategy = 'hive') PARTITION BY s SELECT 'a%41' AS s, 2 AS n");
+    assertThat(rows("SELECT s, sum(c1) FROM file('DIR/t') GROUP BY s")).isEqualTo("a%41 3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Parquet", "Arrow", "Native", "JSON", "CSVWithNamesAndTypes"})
+  void floatsDoNotRoundTheNumbersOfOtherFiles(String format) throws IOException {
+    String insert = "INSERT INTO FUNCTION file('DIR/%s', %s) SELECT %s AS x";
+    run("SET engine_file_truncate_on_insert = 1", insert.formatted("floats", format, "1.5"));
+    for (String value : List.of("9007199254740993", "toDecimal128('1.00000000000000000001', 20)")) {
+      run(insert.formatted("digits", format, value));
+      for (String files : List.of("'DIR/floats', 'DIR/digits'", "'DIR/digits', 'DIR/floats'")) {
+        String from = " FROM file([" + files + "], " + format + ")";
+        assertThatThrownBy(() -> rows("SELECT x" + from), value)
+            .hasMessageContainingAll("digits", "column x");
+      }
+    }
+  }
+
+  @Test
+  void aStrayFileDoesNotRetypeTheOthers() throws IOException {
+    write("1.csv", "a,b\n9,1\n10,2\n");
+    for (String stray : List.of("<html>\noops\n", "x,1,2\n")) {
+      write("2.csv", stray);
+      assertThat(rows("SELECT * FROM file('DIR/*.csv') WHERE _file = '1.csv' ORDER BY a"))
+          .isEqualTo("9 1|10 2");
+      refuses(ErrorCode.INCORRECT_DATA, "SELECT count() FROM file('DIR/*.csv')");
+    }
+  }
+
+  @Test
+  void headersAndRowsAreNotMistakenForEachOther() throws IOException {
+    gives("4", "count(c1)", "CSV", "INFO,start/INFO,a", "INFO,start/WARN,b");
+    gives("3", "count(a)", "CSV", "a,b/1,2", "a,b/3,4", "x,y");
+    gives("1 2", "*", "CSV", "a,b,/1,2,", "a,b,");
+    gives("x 2 3", "*", "CSV", "Report,,/by ann,,/a,b,c/x,2,3");
+  }
+
+  @Test
+  void aViewLeavesOutTheNewFieldsOfAStruct() throws IOException {
+    String insert = "INSERT INTO FUNCTION file('DIR/%d.parquet') SELECT %s AS s, [s] AS a";
+    run(
+        insert.formatted(1, "tuple(1)::Tuple(p Int8)"),
+        "CREATE VIEW v AS SELECT * FROM file('DIR/*.parquet')",
+        insert.formatted(2, "(7, 2)::Tuple(q Int8, p Int8)"));
+    assertThat(rows("SELECT sum(s.p), sum(a[1].1) FROM v")).isEqualTo("3 3");
+    run(insert.formatted(3, "tuple(1.5)::Tuple(p Float64)"));
+    assertThatThrownBy(() -> rows("SELECT s FROM v")).hasMessageContaining("create the view");
+  }
 }
