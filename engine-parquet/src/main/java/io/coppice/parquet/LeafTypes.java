@@ -29,10 +29,7 @@ final class LeafTypes {
   static DataType of(SchemaElement element) throws IOException {
     return switch (element.getType()) {
       case BOOLEAN -> PlainType.BOOL;
-      case INT32, INT64 ->
-          timeScale(element).isPresent()
-              ? new DataType.Time64Type(timeScale(element).get())
-              : integer(element);
+      case INT32, INT64 -> integer(element);
       case INT96 -> new DateTime64Type(9, Optional.empty());
       case FLOAT -> PlainType.FLOAT32;
       case DOUBLE -> PlainType.FLOAT64;
@@ -78,7 +75,7 @@ final class LeafTypes {
     return Optional.of(new DecimalType(precision, scale));
   }
 
-  /** The digits after the second of a time of day. */
+  /** The digits after the second of a time of day, which is otherwise read as its integer. */
   static Optional<Integer> timeScale(SchemaElement element) {
     if (element.isSetLogicalType() && element.getLogicalType().isSetTIME()) {
       return Optional.of(scale(element.getLogicalType().getTIME().getUnit()));
@@ -186,10 +183,11 @@ final class LeafTypes {
       }
       return new TupleType(elements);
     }
-    Type physical = node.leaf().map(leaf -> leaf.element().getType()).orElse(null);
-    if (file.isTimeOrTime64() && !bare.isTimeOrTime64() && !bare.isStringOrFixedString()) {
-      return physical == Type.INT64 ? PlainType.INT64 : PlainType.INT32;
+    Optional<Integer> time = node.leaf().flatMap(leaf -> timeScale(leaf.element()));
+    if (time.isPresent() && bare.isTimeOrTime64()) {
+      return new DataType.Time64Type(time.get());
     }
+    Type physical = node.leaf().map(leaf -> leaf.element().getType()).orElse(null);
     if (physical == Type.INT96 && bare.isDateTime64() && bare.scale() <= 6) {
       return new DateTime64Type(6, Optional.empty());
     }

@@ -99,13 +99,13 @@ final class InferenceGuard {
   }
 
   private boolean changes(String text) {
-    String standard = ValueShape.respelled(text, FormatSettings.DEFAULT);
+    String standard = ValueShape.respelled(text);
     ValueShape shape = ValueShape.of(standard, true, true, FormatSettings.DEFAULT);
     return switch (kind) {
       case INTEGER -> shape == ValueShape.TEXT;
       case FLOAT ->
           shape == ValueShape.TEXT || shape != ValueShape.FLOAT && !ValueShape.survivesFloat(text);
-      case DATE -> standard.equals(text) || shape == ValueShape.TEXT;
+      case DATE -> true;
       case TIME -> shape != ValueShape.DATE;
       default -> shape == ValueShape.TEXT || shape.compareTo(ValueShape.DATE) < 0;
     };

@@ -325,8 +325,7 @@ public final class TextStructure {
           }
           // A number with a comma needs its quotes where commas separate the fields.
           boolean number = !field.quoted() || quotedNumbers || !plain.get().equals(field.text());
-          type.add(
-              ValueShape.of(ValueShape.respelled(plain.get(), settings), number, false, settings));
+          type.add(ValueShape.of(ValueShape.respelled(plain.get()), number, false, settings));
           if (type.isText() && numbers == LocalNumbers.PLAIN) {
             break;
           }

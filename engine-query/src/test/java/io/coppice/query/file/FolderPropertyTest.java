@@ -191,9 +191,13 @@ class FolderPropertyTest extends FileStatements {
       duck.execute(
           filled("COPY (SELECT NULL::TIME AS t, 'x' AS s, ['y'] AS a) TO 'DIR/2.parquet'"));
     }
-    assertThat(rows("SELECT * FROM file('DIR')")).isEqualTo("10:20:30.000000 \\N []|\\N x ['y']");
-    assertThat(rows("SELECT * FROM file('DIR/1.parquet')")).isEqualTo("10:20:30.000000 \\N []");
+    assertThat(rows("SELECT * FROM file('DIR')")).isEqualTo("37230000000 \\N []|\\N x ['y']");
+    assertThat(rows("SELECT * FROM file('DIR/1.parquet')")).isEqualTo("37230000000 \\N []");
     assertThat(rows("SELECT * FROM file('DIR', Parquet, 't Int64') WHERE t > 0"))
         .isEqualTo("37230000000");
+    assertThat(rows("SELECT * FROM file('DIR/1.parquet', Parquet, 't Time64(6)')"))
+        .isEqualTo("10:20:30.000000");
+    run("INSERT INTO FUNCTION file('DIR/copy.parquet') SELECT * FROM file('DIR/1.parquet')");
+    assertThat(rows("SELECT t FROM file('DIR/copy.parquet')")).isEqualTo("37230000000");
   }
 }

@@ -110,7 +110,11 @@ class FolderTest extends FileStatements {
     gives("3", "sum(a)", "Parquet", "SELECT true AS a", "SELECT 2 AS a");
     gives("4", "count()", "CSV", "ann,,/bob,,/cy,oslo,unknown/di,rome,4");
     gives("9.5", "min(x)", "CSV", "k,x/1,9.5/2,NaN/3,10.5/4,Infinity");
-    gives("2024-11-02", "max(d)", "CSV", "d/15.03.2024/02.11.2024");
+    gives(
+        "2024-11-02",
+        "toDate(max(parseDateTime(d, '%d.%m.%Y')))",
+        "CSV",
+        "d/15.03.2024/02.11.2024");
     gives("2 NA", "count(), max(b)", "CSV", "a,b/x,1/y,NA");
   }
 
