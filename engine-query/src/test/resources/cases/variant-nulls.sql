@@ -57,3 +57,8 @@ SELECT * FROM of_text(s = '9');
 SELECT countMerge(s), any(toTypeName(s)) FROM (SELECT initializeAggregation('countState', arrayJoin(CAST([1, NULL], 'Array(Dynamic)'))) AS s);
 -- expect:
 -- 1	AggregateFunction(count, Dynamic)
+
+-- case one_row_computed: the same for a computed name, and beside a test for NULL
+SELECT countMerge(initializeAggregation(concat('count', 'State'), d)), sum(initializeAggregation('uniqExact', d, isNotNull(d))) FROM (SELECT arrayJoin(CAST([1, NULL], 'Array(Dynamic)')) AS d);
+-- expect:
+-- 1	1

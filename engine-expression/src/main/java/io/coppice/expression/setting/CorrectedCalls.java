@@ -264,12 +264,19 @@ public final class CorrectedCalls {
             .map(one -> FunctionCall.of("isNotNull", one))
             .reduce((one, other) -> FunctionCall.of("and", one, other));
     if (test.isEmpty()
-        || call.arguments().contains(test.get())
-        || !(operand(call) instanceof Literal.StringLiteral name)) {
+        || (call.arguments().contains(test.get()) && operand(call).text().contains("If"))) {
       return call;
     }
     List<Expression> arguments = new ArrayList<>(call.arguments());
-    arguments.set(0, new Literal.StringLiteral(name.value().replaceFirst("\\w+", "$0If")));
+    arguments.set(
+        0,
+        operand(call) instanceof Literal.StringLiteral name
+            ? new Literal.StringLiteral(name.value().replaceFirst("\\w+", "$0If"))
+            : FunctionCall.of(
+                "replaceRegexpOne",
+                operand(call),
+                new Literal.StringLiteral("\\w+"),
+                new Literal.StringLiteral("\\0If")));
     arguments.add(test.get());
     return with(call, arguments);
   }
