@@ -1,7 +1,5 @@
 import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.lang.module.ModuleFinder;
-import java.lang.module.ModuleReference;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
@@ -20,14 +18,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.zip.CRC32;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassWriter;
-import org.objectweb.asm.ModuleVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.tree.AbstractInsnNode;
 import org.objectweb.asm.tree.ClassNode;
@@ -40,8 +36,8 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
- * Makes the shaded jar a module, and shortens the time to its first answer. Its arguments are the
- * jar and a directory for scratch files.
+ * Shortens the time to the first answer of the shaded jar. Its arguments are the jar and a
+ * directory for scratch files.
  *
  * <ul>
  *   <li>Arrow's {@code Schema} sets up Jackson when JSON is first asked of it, not when it is
@@ -65,11 +61,6 @@ public final class FinishJar {
           "INSERT INTO t VALUES (1, 'a', '2020-01-01'), (2, 'b', '2020-01-02')",
           "SELECT name, count(), sum(id) FROM t WHERE id > 0 GROUP BY name ORDER BY name LIMIT 5");
 
-  private static final String SERVICES = "META-INF/services/";
-
-  /** The modules of the JDK that only unused parts of the libraries name. */
-  private static final Set<String> OPTIONAL = Set.of("java.desktop", "java.compiler");
-
   private FinishJar() {}
 
   public static void main(String[] arguments) throws Exception {
@@ -82,87 +73,10 @@ public final class FinishJar {
       write(in, Set.of(), changed, false, patched);
       Set<String> classes = loadedClasses(patched, jar);
       changed.put(LIST, String.join("\n", classes).getBytes(StandardCharsets.UTF_8));
-      changed.put("module-info.class", descriptor(in));
       write(in, classes, changed, true, patched);
     }
     Files.move(patched, jar, StandardCopyOption.REPLACE_EXISTING);
     Files.delete(scratch);
-  }
-
-  /**
-   * An open module that requires what its classes name. An automatic module could not require
-   * {@code jdk.unsupported}.
-   */
-  private static byte[] descriptor(ZipFile in) throws IOException {
-    ClassWriter out = new ClassWriter(0);
-    out.visit(Opcodes.V17, Opcodes.ACC_MODULE, "module-info", null, null, null);
-    ModuleVisitor module = out.visitModule("io.coppice.driver", Opcodes.ACC_OPEN, null);
-    Set<String> packages = new TreeSet<>();
-    Set<String> named = new TreeSet<>();
-    Set<String> services = new TreeSet<>();
-    for (String name : in.stream().map(ZipEntry::getName).toList()) {
-      if (name.endsWith(".class")) {
-        packages.add(packageOf(name));
-        Set<String> classes = namedClasses(read(in, name));
-        classes.forEach(type -> named.add(packageOf(type).replace('/', '.')));
-        if (classes.contains("java/util/ServiceLoader")) {
-          // A service that has no provider in the jar is among these.
-          for (String type : classes) {
-            if (in.getEntry(type + ".class") != null
-                && (new ClassReader(read(in, type + ".class")).getAccess() & Opcodes.ACC_ABSTRACT)
-                    != 0) {
-              services.add(type);
-            }
-          }
-        }
-      } else if (name.startsWith(SERVICES + "io.coppice.") || name.startsWith(SERVICES + "java.")) {
-        // A module cannot provide the service of a framework that may be absent.
-        String service = name.substring(SERVICES.length()).replace('.', '/');
-        services.add(service);
-        module.visitProvide(
-            service,
-            new String(read(in, name), StandardCharsets.UTF_8)
-                .lines()
-                .map(line -> line.replaceAll("#.*", "").strip().replace('.', '/'))
-                .filter(line -> !line.isEmpty())
-                .toArray(String[]::new));
-      }
-    }
-    services.forEach(module::visitUse);
-    packages.forEach(name -> module.visitExport(name, 0));
-    ModuleFinder.ofSystem().findAll().stream()
-        .map(ModuleReference::descriptor)
-        .filter(jdk -> !Collections.disjoint(jdk.packages(), named))
-        .map(jdk -> jdk.name())
-        .sorted()
-        .forEach(
-            name ->
-                module.visitRequire(
-                    name, OPTIONAL.contains(name) ? Opcodes.ACC_STATIC_PHASE : 0, null));
-    for (String framework :
-        List.of("org.hibernate.orm.core", "jakarta.persistence", "micrometer.core")) {
-      module.visitRequire(framework, Opcodes.ACC_STATIC_PHASE, null);
-    }
-    return out.toByteArray();
-  }
-
-  private static String packageOf(String name) {
-    return name.substring(0, Math.max(0, name.lastIndexOf('/')));
-  }
-
-  /** The classes in the constant pool of a class. */
-  private static Set<String> namedClasses(byte[] type) {
-    int classTag = 7;
-    ClassReader reader = new ClassReader(type);
-    char[] buffer = new char[reader.getMaxStringLength()];
-    Set<String> names = new TreeSet<>();
-    for (int i = 1; i < reader.getItemCount(); i++) {
-      int offset = reader.getItem(i);
-      if (offset > 0 && reader.readByte(offset - 1) == classTag) {
-        names.add(reader.readUTF8(offset, buffer));
-      }
-    }
-    return names;
   }
 
   private static byte[] read(ZipFile in, String name) throws IOException {

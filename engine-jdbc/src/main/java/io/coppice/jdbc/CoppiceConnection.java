@@ -426,7 +426,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public Clob createClob() throws SQLException {
-    throw Errors.unsupported("a Clob, instead of a String,");
+    throw Errors.probed("a Clob, instead of a String,");
   }
 
   @Override

@@ -26,8 +26,6 @@ public final class CoppiceDriver implements Driver {
           CoppiceDriver.class.getPackage().getImplementationVersion(), "0.0-development");
 
   static {
-    // The one jar may be a module while Hibernate or Micrometer is on the class path.
-    CoppiceDriver.class.getModule().addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
     try {
       DriverManager.registerDriver(new CoppiceDriver());
     } catch (SQLException e) {

@@ -102,11 +102,13 @@ final class Errors {
     };
   }
 
-  /**
-   * For an optional part of JDBC, which frameworks probe. HikariCP would discard the connection for
-   * the state 0A000.
-   */
   static SQLFeatureNotSupportedException unsupported(String what) {
+    return (SQLFeatureNotSupportedException)
+        of(ErrorCode.NOT_IMPLEMENTED, what + " is not supported", null);
+  }
+
+  /** For what Hibernate tries at its start. HikariCP discards a connection for the state 0A000. */
+  static SQLFeatureNotSupportedException probed(String what) {
     ErrorCode code = ErrorCode.NOT_IMPLEMENTED;
     return new SQLFeatureNotSupportedException(
         what + " is not supported (" + code + ")", "HYC00", code.number());

@@ -26,6 +26,8 @@ import java.sql.Statement;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -122,6 +124,30 @@ class OneWriterTest {
       try (Connection next = connect()) {
         assertThat(next.isValid(0)).isTrue();
       }
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aProcessIdThatIsNowOneOfOurThreadsLocksNobodyOut() throws Exception {
+    Files.createDirectories(data());
+    Files.writeString(lock(), "pid: " + Path.of("/proc/thread-self").toRealPath().getFileName());
+    connect().close();
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aDirectoryThatWasAwayOrUnreadableIsNotLost() throws Exception {
+    try (DirectoryLock held = DirectoryLock.take(Files.createDirectory(data()), Instant.EPOCH)) {
+      Path away = Files.move(data(), root.resolve("away"));
+      assertThatThrownBy(held.file()::check).hasMessageContaining("was moved");
+      Files.createSymbolicLink(data(), data()); // a loop, so that each look fails
+      assertThatThrownBy(held.file()::check).isInstanceOf(IOException.class);
+      assertThat(held.file().knownLoss()).isEmpty();
+      held.file().confirm();
+      Files.delete(data());
+      Files.move(away, data());
+      held.file().check();
     }
   }
 

@@ -41,6 +41,11 @@ public final class LocalDisk implements Disk {
   public interface Fence {
     /** Throws if nothing may be changed any more. */
     void check() throws IOException;
+
+    /** The same after a change. It throws only for a certain loss, because the change is made. */
+    default void confirm() throws IOException {
+      check();
+    }
   }
 
   /** The directory need not exist yet; {@link #createDirectories} of {@code ""} makes it. */
@@ -237,7 +242,7 @@ public final class LocalDisk implements Disk {
   private void move(Path source, Path target) throws IOException {
     fence.check();
     WindowsFiles.retrying(source, () -> Files.move(source, target, StandardCopyOption.ATOMIC_MOVE));
-    fence.check(); // a writer that came meanwhile may have missed this commit
+    fence.confirm(); // a writer that came meanwhile may have missed this commit
   }
 
   @Override

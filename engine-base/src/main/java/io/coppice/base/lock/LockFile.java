@@ -150,12 +150,26 @@ public final class LockFile implements Closeable, LocalDisk.Fence {
 
   /**
    * Why the lock is lost, if it is. A loss is final, because another writer may have come and gone.
+   * A directory that is away may come back, because the file has gone with it.
    */
   public synchronized Optional<String> loss() throws IOException {
     if (loss.isEmpty() && channel.isOpen()) {
-      loss = change().map(how -> "the lock of the directory is lost, because " + file + " " + how);
+      Optional<String> how = change();
+      if (how.isPresent() && !Files.exists(file.getParent())) {
+        return Optional.of("the directory " + file.getParent() + " was moved or deleted");
+      }
+      loss = how.map(text -> "the lock of the directory is lost, because " + file + " " + text);
     }
     return loss;
+  }
+
+  /** The same, but a file that cannot be read at the moment is no loss. */
+  public Optional<String> knownLoss() {
+    try {
+      return loss();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
   }
 
   private Optional<String> change() throws IOException {
@@ -174,7 +188,21 @@ public final class LockFile implements Closeable, LocalDisk.Fence {
 
   @Override
   public void check() throws IOException {
-    Optional<String> lost = loss();
+    refuse(loss());
+  }
+
+  @Override
+  public void confirm() throws IOException {
+    Optional<String> lost;
+    try {
+      lost = knownLoss();
+    } catch (OutOfMemoryError e) {
+      return;
+    }
+    refuse(lost);
+  }
+
+  private static void refuse(Optional<String> lost) throws IOException {
     if (lost.isPresent()) {
       throw new IOException(lost.get() + "; nothing is written until it is opened again");
     }

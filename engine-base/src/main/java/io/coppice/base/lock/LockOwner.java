@@ -64,6 +64,8 @@ record LockOwner(String text) {
             .filter(pid -> pid.matches("\\d{1,9}"))
             .map(Long::valueOf)
             .filter(pid -> pid != ProcessHandle.current().pid())
+            // Linux gives threads the same kind of id, and shows them as processes.
+            .filter(pid -> !Files.exists(Path.of("/proc/self/task/" + pid)))
             .flatMap(ProcessHandle::of);
     if (process.isEmpty()) {
       return false;

@@ -6,7 +6,6 @@ import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.ReadOnlyDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.error.IoFailures;
 import io.coppice.base.thread.Periodic;
 import io.coppice.engine.Appender;
 import io.coppice.engine.AsyncInserts;
@@ -109,6 +108,11 @@ public final class EngineResources {
       Function<EngineResources, Distribution> distributing)
       throws IOException {
     this.config = config;
+    if (ModuleLayer.boot().findModule("jdk.unsupported").isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "Coppice needs the module jdk.unsupported; add 'requires jdk.unsupported;' to your module-info.java");
+    }
 
     if (config.readOnly() && !config.disk().exists("")) {
       throw EngineException.of(
@@ -335,23 +339,22 @@ public final class EngineResources {
     return memory.getAllocatedMemory();
   }
 
-  /** Renews the lock of the directory; false if it is lost. */
+  /** Renews the lock of the directory; false if it is lost or cannot be read now. */
   public boolean keepLock() {
     directoryLock.ifPresent(held -> held.file().renew());
-    return lossOfLock().isEmpty();
-  }
-
-  private Optional<String> lossOfLock() {
     try {
-      return directoryLock.isPresent() ? directoryLock.get().file().loss() : Optional.empty();
+      return directoryLock.isEmpty() || directoryLock.get().file().loss().isEmpty();
     } catch (IOException e) {
-      return Optional.of("the lock of the directory cannot be read: " + IoFailures.describe(e));
+      return false;
     }
   }
 
   /** Why the engine cannot go on, if it cannot. */
   public Optional<String> breakage() {
-    return lossOfLock().or(background::breakage).or(moves::breakage);
+    return directoryLock
+        .flatMap(held -> held.file().knownLoss())
+        .or(background::breakage)
+        .or(moves::breakage);
   }
 
   public void refuseIfReadOnly(String what) {
