@@ -1,5 +1,6 @@
 package io.coppice.base.lock;
 
+import io.coppice.base.time.TimeSource;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -25,7 +26,7 @@ record LockOwner(String text) {
             "version: 1",
             "process started: " + start(process),
             "directory: " + identity(directory),
-            "opening: " + System.nanoTime(),
+            "opening: " + TimeSource.system().monotonicNanos(),
             ""));
   }
 

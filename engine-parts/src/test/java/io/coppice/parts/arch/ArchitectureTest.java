@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.coppice.base.thread.Periodic;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -135,7 +136,12 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideOutsideOfPackages(
-              BASE, "java..", "sun.misc..", "com.google.errorprone.annotations..", "")
+              BASE,
+              "java..",
+              "sun.misc..",
+              "com.sun.management..",
+              "com.google.errorprone.annotations..",
+              "")
           .because("engine-base touches no third party");
 
   @ArchTest
@@ -168,8 +174,13 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(BASE, LANGUAGE, PARTS)
+          .and()
+          .doNotBelongToAnyOf(Periodic.class)
           .should()
           .callMethod(Thread.class, "sleep", long.class)
+          .orShould()
+          .dependOnClassesThat()
+          .areAssignableTo(Periodic.class)
           .orShould()
           .callMethod(Thread.class, "sleep", long.class, int.class)
           .orShould()

@@ -148,7 +148,8 @@ class UserLimitsTest {
     try (QueryResult again = db.login("ann").execute(large)) {
       assertThat(again.next()).isTrue();
     }
-    db.annFails(ErrorCode.MEMORY_LIMIT_EXCEEDED, "SELECT uniqExact(number) FROM numbers(10000000)");
+    db.annFails(
+        ErrorCode.MEMORY_LIMIT_EXCEEDED, "SELECT quantileExact(number) FROM numbers(10000000)");
   }
 
   @Test
