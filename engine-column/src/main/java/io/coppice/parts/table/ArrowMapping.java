@@ -337,7 +337,9 @@ public final class ArrowMapping {
     switch (arrow.getTypeID()) {
       case Int -> {
         ArrowType.Int t = (ArrowType.Int) arrow;
-        type = PlainType.named((t.getIsSigned() ? "Int" : "UInt") + t.getBitWidth()).orElseThrow();
+        type =
+            PlainType.named((t.getIsSigned() ? "Int" : "UInt") + t.getBitWidth())
+                .orElseThrow(() -> unsupported(field));
       }
       case FloatingPoint ->
           type =

@@ -437,5 +437,12 @@ public final class FormatKeys {
           33554432,
           "The size up to which the sample of a text grows, if this or the number of rows is set. At most 128 MiB count.");
 
+  public static final SettingKey<Boolean> COPPICE_FORMER_SCHEMA_INFERENCE =
+      KEYS.flag(
+              "coppice_former_schema_inference",
+              false,
+              "Headers are guessed from the first file alone, strings of later files are parsed as its numbers, and a directory id=007 gives a number. It is on in a stored view that does not name it.")
+          .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
+
   private FormatKeys() {}
 }

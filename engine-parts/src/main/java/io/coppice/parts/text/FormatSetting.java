@@ -1,5 +1,6 @@
 package io.coppice.parts.text;
 
+import io.coppice.base.check.Internal;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.SettingKey;
 import java.util.Arrays;
@@ -89,7 +90,9 @@ public enum FormatSetting {
   CUSTOM_RESULT_BEFORE(FormatKeys.FORMAT_CUSTOM_RESULT_BEFORE_DELIMITER),
   CUSTOM_RESULT_AFTER(FormatKeys.FORMAT_CUSTOM_RESULT_AFTER_DELIMITER),
   INFERENCE_ROWS(FormatKeys.INPUT_FORMAT_MAX_ROWS_TO_READ_FOR_SCHEMA_INFERENCE),
-  INFERENCE_BYTES(FormatKeys.INPUT_FORMAT_MAX_BYTES_TO_READ_FOR_SCHEMA_INFERENCE);
+  INFERENCE_BYTES(FormatKeys.INPUT_FORMAT_MAX_BYTES_TO_READ_FOR_SCHEMA_INFERENCE),
+  @Internal
+  FORMER_INFERENCE(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE);
 
   /** What values a setting has. */
   public enum Kind {

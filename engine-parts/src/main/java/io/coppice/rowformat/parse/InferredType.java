@@ -58,6 +58,19 @@ public final class InferredType {
     return shape.isPresent() && shape.get() == ValueShape.TEXT;
   }
 
+  /** Whether a type that has taken in these values has a String where this has another type. */
+  public boolean becomesStringIn(InferredType wider) {
+    return !isString()
+        && (wider.isString()
+            || (element.isPresent() && element.get().becomesStringIn(wider.element.orElseThrow()))
+            || members.entrySet().stream()
+                .anyMatch(one -> one.getValue().becomesStringIn(wider.members.get(one.getKey()))));
+  }
+
+  private boolean isString() {
+    return text().equals("Nullable(String)");
+  }
+
   /** Takes in the JSON value that stands next. */
   public void addJson(TextCursor cursor, int depth) {
     cursor.skipSpace();

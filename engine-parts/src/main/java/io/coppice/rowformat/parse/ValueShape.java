@@ -56,16 +56,6 @@ public enum ValueShape {
     return type;
   }
 
-  /** A field of CSV or TSV, with {@code NaN} and {@code Infinity} respelled. */
-  public static String respelled(String text) {
-    return switch (text) {
-      case "NaN" -> "nan";
-      case "Infinity", "+Infinity", "Inf", "+Inf" -> "inf";
-      case "-Infinity", "-Inf" -> "-inf";
-      default -> text;
-    };
-  }
-
   /** Whether a text looks like a number, date or truth value, also one that is kept as a String. */
   public static boolean typed(String text) {
     return text.length() <= MAX_SHAPED_NUMBER_CHARS

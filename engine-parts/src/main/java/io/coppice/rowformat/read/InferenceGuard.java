@@ -99,8 +99,7 @@ final class InferenceGuard {
   }
 
   private boolean changes(String text) {
-    String standard = ValueShape.respelled(text);
-    ValueShape shape = ValueShape.of(standard, true, true, FormatSettings.DEFAULT);
+    ValueShape shape = ValueShape.of(text, true, true, FormatSettings.DEFAULT);
     return switch (kind) {
       case INTEGER -> shape == ValueShape.TEXT;
       case FLOAT ->

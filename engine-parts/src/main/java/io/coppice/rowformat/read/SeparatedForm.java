@@ -41,7 +41,8 @@ public record SeparatedForm(
     boolean crlf =
         !opened.plain() && !first.isEmpty() && fields.next > 1 && input.at(fields.next - 2) == '\r';
     boolean header =
-        format.names() || SeparatedLayout.namesAbove(first, lines.stream().skip(1).toList());
+        format.names()
+            || SeparatedLayout.namesAbove(first, lines.stream().skip(1).toList(), settings);
     LocalNumbers numbers = TextStructure.numbers(format, settings, opened, first.size(), header);
     return new SeparatedForm(
         opened.separator(),

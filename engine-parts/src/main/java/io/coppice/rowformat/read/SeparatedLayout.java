@@ -235,7 +235,8 @@ final class SeparatedLayout {
     boolean mayBeHeader =
         format.names() || first.size() > 1 && settings.is(FormatSetting.TSV_DETECT_HEADER);
     if (wanted.isEmpty()) {
-      return format.names() || mayBeHeader && namesAbove(first, lines.subList(1, lines.size()));
+      return format.names()
+          || mayBeHeader && namesAbove(first, lines.subList(1, lines.size()), settings);
     }
     if (plain.lines().stream()
         .limit(title(unquoted) + 1L)
@@ -383,6 +384,7 @@ final class SeparatedLayout {
     }
     if (!format.names()
         && belowRows
+        && !settings.is(FormatSetting.FORMER_INFERENCE)
         && filled(lines.get(at - 1)) > 0
         && lines.size() - at - 1 < at
         && lines.stream()
@@ -390,7 +392,8 @@ final class SeparatedLayout {
             .allMatch(row -> row.stream().map(Text::text).filter(ValueShape::typed).count() < 2)) {
       return false; // one column is too little evidence to drop more lines than are kept
     }
-    return (format.names() || detects) && namesAbove(line, lines.subList(at + 1, lines.size()))
+    return (format.names() || detects)
+            && namesAbove(line, lines.subList(at + 1, lines.size()), settings)
         || format.names() && !belowRows && line.size() > 2;
   }
 
@@ -401,7 +404,8 @@ final class SeparatedLayout {
   /**
    * Whether a line has only texts, and some column below it has only numbers, dates or the like.
    */
-  static boolean namesAbove(List<Text> line, List<List<Text>> rows) {
+  static boolean namesAbove(List<Text> line, List<List<Text>> rows, FormatSettings settings) {
+    boolean former = settings.is(FormatSetting.FORMER_INFERENCE);
     if (line.stream().anyMatch(field -> ValueShape.typed(field.text()))) {
       return false;
     }
@@ -418,9 +422,10 @@ final class SeparatedLayout {
       if (!name.text().isBlank()
           && !name.raw().equals("\\N")
           && !values.contains(name.text())
-          && !name.text().matches("NA|#?N/A|n/a|NULL|null|None|NaN|-?Infinity|[-?.]")
+          && (former || !name.text().matches("NA|#?N/A|n/a|NULL|null|None|NaN|-?Infinity|[-?.]"))
           && values.stream()
-              .allMatch(text -> ValueShape.typed(text) || NO_VALUE.matcher(text).matches())
+              .allMatch(
+                  text -> ValueShape.typed(text) || (!former && NO_VALUE.matcher(text).matches()))
           && values.stream().anyMatch(ValueShape::typed)) {
         return true;
       }

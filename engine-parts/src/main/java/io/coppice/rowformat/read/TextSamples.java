@@ -7,6 +7,7 @@ import io.coppice.parts.text.StructureReader;
 import io.coppice.rowformat.parse.InferredType;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,11 +49,23 @@ public final class TextSamples {
   private boolean guessed;
   private boolean doubtful;
 
-  public TextSamples(FormatSettings settings) {
+  private boolean conflicts;
+
+  /** Whether other inputs may turn a column of the first into a String. */
+  private boolean widensToString;
+
+  /** The first input, or null; and its own columns. */
+  private Sample first;
+
+  private final Map<String, InferredType> firstColumns = new HashMap<>();
+
+  public TextSamples(FormatSettings settings, boolean widensToString) {
+    this.widensToString = widensToString;
     this.settings = settings;
   }
 
   public void add(Sample sample) {
+    first = first == null ? sample : first;
     objects |= sample.names() == Names.EXACT;
     if (sample.unnamed().isEmpty()) {
       addNamed(sample);
@@ -61,8 +74,16 @@ public final class TextSamples {
     }
   }
 
-  private InferredType column(String name) {
-    return columns.computeIfAbsent(name, any -> new InferredType(settings));
+  @SuppressWarnings("ReferenceEquality") // two inputs may have equal samples
+  private boolean isFirst(Sample sample) {
+    return sample == first;
+  }
+
+  private void addColumn(Sample sample, String name, InferredType values) {
+    columns.computeIfAbsent(name, any -> new InferredType(settings)).addAll(values);
+    if (isFirst(sample)) {
+      firstColumns.put(name, values);
+    }
   }
 
   private void addNamed(Sample sample) {
@@ -70,7 +91,7 @@ public final class TextSamples {
     List<String> names =
         sample.names() == Names.EXACT ? own : InputNames.matched(own, columns.keySet());
     for (int i = 0; i < own.size(); i++) {
-      column(names.get(i)).addAll(sample.named().get(own.get(i)));
+      addColumn(sample, names.get(i), sample.named().get(own.get(i)));
     }
   }
 
@@ -96,6 +117,10 @@ public final class TextSamples {
     Set<String> known = new HashSet<>();
     columns.keySet().forEach(name -> known.add(InputNames.folded(name)));
     boolean repeated = repeatFirstLine();
+    boolean headless =
+        settings.is(FormatSetting.FORMER_INFERENCE)
+            && first != null
+            && first.names() == Names.NOT_SEEN;
     undecided.stream()
         .filter(one -> repeated || one.names() == Names.GUESSED)
         .forEach(one -> one.named().keySet().forEach(name -> known.add(InputNames.folded(name))));
@@ -104,21 +129,26 @@ public final class TextSamples {
             .collect(
                 Collectors.partitioningBy(
                     one ->
-                        one.names() == Names.GUESSED
-                            || sharesNames(one.named().keySet(), known)
-                            || isHeaderAlone(one, known)));
+                        !headless
+                            && (one.names() == Names.GUESSED
+                                || sharesNames(one.named().keySet(), known)
+                                || isHeaderAlone(one, known))));
     List<Sample> bare = new ArrayList<>(headed.get(false));
     Map<Set<String>, Long> headerCounts =
         headed.get(true).stream()
             .collect(Collectors.groupingBy(one -> one.named().keySet(), Collectors.counting()));
     for (Sample sample : headed.get(true)) {
-      if (headerCounts.get(sample.named().keySet()) == 1 && isRefuted(sample, headed.get(false))) {
+      if (!isFirst(sample)
+          && headerCounts.get(sample.named().keySet()) == 1
+          && isRefuted(sample, headed.get(false))) {
         bare.add(sample);
       } else {
         addNamed(sample);
         guessed = true;
       }
     }
+    // The texts of an input without the first one's header may be another header.
+    widensToString &= bare.isEmpty() || firstColumns.isEmpty();
     List<String> names = List.copyOf(columns.keySet());
     boolean variable =
         settings.is(FormatSetting.CSV_VARIABLE_COLUMNS)
@@ -129,7 +159,7 @@ public final class TextSamples {
       }
       doubtful |= sample.named().size() > 1 && sample.rowsHash() != 0;
       for (int i = 0; i < sample.unnamed().size(); i++) {
-        column(i < names.size() ? names.get(i) : "c" + (i + 1)).addAll(sample.unnamed().get(i));
+        addColumn(sample, i < names.size() ? names.get(i) : "c" + (i + 1), sample.unnamed().get(i));
       }
     }
     undecided.clear();
@@ -172,12 +202,23 @@ public final class TextSamples {
           name, "the first line was taken for a row; if it is a header, use CSVWithNames ");
     }
     Map<String, String> types = new LinkedHashMap<>();
-    columns.forEach((column, type) -> types.put(column, type.columnText()));
+    columns.forEach(
+        (column, type) -> {
+          InferredType own = firstColumns.getOrDefault(column, type);
+          boolean kept = !widensToString && own.becomesStringIn(type);
+          conflicts |= kept;
+          types.put(column, (kept ? own : type).columnText());
+        });
     if (types.isEmpty()) {
       return Optional.empty();
     }
     TextStructure.hints(settings).forEach(objects ? types::put : types::replace);
     return Optional.of(
         StructureReader.columns(List.copyOf(types.keySet()), List.copyOf(types.values())));
+  }
+
+  /** Whether {@link #structure} kept a type of the first input that another contradicts. */
+  public boolean hasConflicts() {
+    return conflicts;
   }
 }

@@ -146,7 +146,7 @@ public final class TextStructure {
     }
     boolean header =
         format.names()
-            || detects && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()));
+            || detects && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()), settings);
     List<List<Text>> data = rows.subList(header ? 1 : 0, rows.size());
     int count =
         header || !variable() ? first.size() : data.stream().mapToInt(List::size).max().orElse(0);
@@ -325,7 +325,7 @@ public final class TextStructure {
           }
           // A number with a comma needs its quotes where commas separate the fields.
           boolean number = !field.quoted() || quotedNumbers || !plain.get().equals(field.text());
-          type.add(ValueShape.of(ValueShape.respelled(plain.get()), number, false, settings));
+          type.add(ValueShape.of(plain.get(), number, false, settings));
           if (type.isText() && numbers == LocalNumbers.PLAIN) {
             break;
           }

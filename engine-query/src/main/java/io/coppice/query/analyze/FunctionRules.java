@@ -10,6 +10,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
+import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Query;
@@ -103,6 +104,7 @@ final class FunctionRules {
   private static Map<String, Literal> without(Context context) {
     Map<String, Literal> rest = new HashMap<>(context.settings());
     rest.remove(KEY.name());
+    rest.remove(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name());
     return rest;
   }
 

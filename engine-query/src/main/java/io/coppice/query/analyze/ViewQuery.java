@@ -5,6 +5,7 @@ import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.SettingKey;
@@ -42,6 +43,8 @@ public record ViewQuery(Context context, Query.Body body) {
   /** The functions that find an object in the current database when they are compiled. */
   private static final Pattern LOOKUP = Pattern.compile("(?i)\\b(dict|joinGet)\\w*\\(");
 
+  private static final Pattern FILES = Pattern.compile("(?i)\\b(file|s3|url)\\(");
+
   /** A set operator is stored with its mode instead. */
   private static final Set<SettingKey<?>> SET_MODES =
       Set.of(
@@ -70,6 +73,7 @@ public record ViewQuery(Context context, Query.Body body) {
             ? unstated(author.engine(), definer(author, view.get()))
             : Map.of();
     Map<String, Literal> stated = new TreeMap<>(FunctionRules.ofNewView(author, query));
+    stated.putAll(inference(query, false));
     for (SettingKey<?> key : SettingsRegistry.queryKeys(SettingKey::isPartOfMeaning)) {
       boolean needed =
           !key.agrees(author.settings(), Map.of())
@@ -88,6 +92,16 @@ public record ViewQuery(Context context, Query.Body body) {
         });
   }
 
+  /** The setting by which a view keeps the guesses that gave its columns, if it may read files. */
+  private static Map<String, Literal> inference(Query.Body query, boolean former) {
+    return FILES.matcher(query.text(0)).find()
+        ? Settings.parse(
+            Map.of(
+                FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(),
+                new Literal.StringLiteral(former ? "1" : "0")))
+        : Map.of();
+  }
+
   private static Optional<UserAccess> definer(Context author, CreateTable.Source.View view) {
     ViewSecurity security = ViewSecurity.of(view);
     return !security.kind().equals(ViewSecurity.DEFINER)
@@ -99,6 +113,7 @@ public record ViewQuery(Context context, Query.Body body) {
   public static ViewQuery of(Context context, Query.Body query) {
     Map<String, Literal> stated = stated(query);
     FunctionRules.ofStoredView(query).forEach(stated::putIfAbsent);
+    inference(query, true).forEach(stated::putIfAbsent);
     Map<String, Literal> all = new LinkedHashMap<>(context.settings());
     all.putAll(stated);
     return new ViewQuery(stated.isEmpty() ? context : context.under(all), without(query, stated));

@@ -3,9 +3,12 @@ package io.coppice.query.file;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.InputNames;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.source.ReaderRows;
 import io.coppice.rowformat.columnar.ColumnarFile;
@@ -51,12 +54,20 @@ record FileColumns(
     return new FileColumns(name, types, Set.of(), text, Optional.empty());
   }
 
+  /** Whether the former inference parses a file's strings as the type of the files before. */
+  static boolean isParsed(DataType own, DataType known, FormatSettings settings) {
+    return settings.is(FormatSetting.FORMER_INFERENCE)
+        && own.bare() == PlainType.STRING
+        && FileTypes.isPrintable(known.bare());
+  }
+
   /**
    * Refuses the file if reading some columns in their inferred types could change a value.
    *
    * @param exact whether the file's reader refuses NULLs and digits that a type lacks
    */
-  void requireFit(TableDefinition table, List<OutputColumn> read, boolean exact) {
+  void requireFit(
+      TableDefinition table, List<OutputColumn> read, boolean exact, FormatSettings settings) {
     List<String> own = List.copyOf(types.keySet());
     List<String> matched =
         InputNames.matched(own, table.columns().stream().map(ColumnDefinition::name).toList());
@@ -66,7 +77,8 @@ record FileColumns(
       DataType type = column.type();
       if (absent
           ? !FileTypes.orNull(type).equals(type)
-          : !FileTypes.fits(types.get(own.get(at)), type, exact, text)) {
+          : !FileTypes.fits(types.get(own.get(at)), type, exact, text)
+              && !isParsed(types.get(own.get(at)), type, settings)) {
         throw EngineException.of(
             ErrorCode.TYPE_MISMATCH,
             "column %s is %s in %s, and %s in other files%s",

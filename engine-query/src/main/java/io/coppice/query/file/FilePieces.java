@@ -108,6 +108,7 @@ final class FilePieces {
 
   /**
    * @param inferred whether the table's columns are those that a file has shown
+   * @param strayTexts whether some file is known to have texts that an inferred type refuses
    * @param fitting the files whose types are known to fit inferred columns
    * @param columns to give, of the table and of the paths
    */
@@ -115,6 +116,7 @@ final class FilePieces {
       Context context,
       TableDefinition table,
       boolean inferred,
+      boolean strayTexts,
       Set<FileEntry> fitting,
       PathColumns paths,
       List<FileEntry> files,
@@ -130,6 +132,9 @@ final class FilePieces {
     Set<String> unread = new HashSet<>();
     table.columns().forEach(column -> unread.add(column.name()));
     columns.forEach(column -> unread.remove(column.name()));
+    if (strayTexts) {
+      unread.clear(); // only parsing tells an unknown header from a row
+    }
     this.formats =
         inferred ? context.formats().withInferredColumns().withUnread(unread) : context.formats();
     this.severalFiles = files.size() > 1;
@@ -172,7 +177,7 @@ final class FilePieces {
           .allMatch(group -> file.columnar.rowCount(group) == 0)) {
         return List.of();
       }
-      FileColumns.of(file.entry.name(), file.columnar).requireFit(table, stored, true);
+      FileColumns.of(file.entry.name(), file.columnar).requireFit(table, stored, true, formats);
     }
     Groups groups = new Groups(file, own);
     List<Piece> pieces = new ArrayList<>();
@@ -252,7 +257,7 @@ final class FilePieces {
       try {
         FileColumns own = file.columns(context, OpenFile.BUFFER_BYTES);
         if (own.sample().isEmpty()) {
-          own.requireFit(table, stored, false);
+          own.requireFit(table, stored, false, formats);
         }
       } catch (EngineException e) {
         if (e.code() != ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE) {

@@ -60,6 +60,10 @@ final class FileTypes {
     if (text && (a == PlainType.STRING || b == PlainType.STRING)) {
       return PlainType.STRING;
     }
+    if ((a.bare() == PlainType.STRING && isPrintable(b.bare()))
+        || (b.bare() == PlainType.STRING && isPrintable(a.bare()))) {
+      return a.holdsNull() || b.holdsNull() ? orNull(PlainType.STRING) : PlainType.STRING;
+    }
     if (a == PlainType.BOOL || b == PlainType.BOOL) {
       return common(PlainType.UINT8, a == PlainType.BOOL ? b : a, text);
     }
@@ -132,7 +136,7 @@ final class FileTypes {
     if (from.equals(to) || from == PlainType.NOTHING || to.isVariantOrDynamic()) {
       return true;
     }
-    if (text && to == PlainType.STRING) {
+    if (to == PlainType.STRING && (text || isPrintable(from))) {
       return true;
     }
     if (text && to.isFloat() && from.isInteger()) {
@@ -170,6 +174,11 @@ final class FileTypes {
         || (from.isTimeOrTime64() && to.isTimeOrTime64())
         || (from.isEnum() && to.isEnum())
         || ((from.isFixedString() || from.isEnum()) && to == PlainType.STRING);
+  }
+
+  /** Whether a column of strings takes the values as their text. */
+  static boolean isPrintable(DataType type) {
+    return isNumeric(type) || type.isDateOrInstant();
   }
 
   private static boolean isNumeric(DataType type) {

@@ -70,6 +70,7 @@ public final class FilesSource implements Source {
 
   private OptionalLong estimatedRows = OptionalLong.empty();
   private boolean opened;
+  private boolean strayTexts;
 
   /** The files that are known to fit the inferred columns, or that state no types. */
   private final Set<FileEntry> fitting = new HashSet<>();
@@ -145,6 +146,7 @@ public final class FilesSource implements Source {
       }
     }
     String structure = all.structure();
+    strayTexts = all.hasStrayTexts();
     fitting.add(first.entry);
     if (all.hasConflicts()) {
       fitting.clear();
@@ -268,6 +270,7 @@ public final class FilesSource implements Source {
             context,
             table,
             isInferred(),
+            strayTexts,
             fitting,
             pathColumns,
             passing,

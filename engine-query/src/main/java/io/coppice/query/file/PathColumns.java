@@ -13,6 +13,7 @@ import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.setting.FileKeys;
+import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -142,6 +143,7 @@ final class PathColumns {
           && all.stream().allMatch(guess.getKey().asMatchPredicate())
           && (guess.getValue() == PlainType.BOOL
               || !guess.getValue().isNumber()
+              || FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.in(context.settings())
               || keepsNumbers(key, all, guess.getValue()))) {
         try {
           converted(key, List.copyOf(all), guess.getValue());

@@ -15,6 +15,7 @@ import java.util.Map;
 /** The columns of several files as those of one table. Confined to one thread. */
 final class UnionSchema {
   private final Map<String, Column> columns = new LinkedHashMap<>();
+  private final FormatSettings settings;
   private final TextSamples texts;
   private final boolean strict;
   private String firstText = "";
@@ -27,6 +28,7 @@ final class UnionSchema {
 
     DataType declared = PlainType.NOTHING;
     boolean nullable;
+    boolean noted;
     int fileCount;
   }
 
@@ -34,7 +36,8 @@ final class UnionSchema {
    * @param strict whether types that do not go together are refused here, or by reading them
    */
   UnionSchema(FormatSettings settings, boolean strict) {
-    this.texts = new TextSamples(settings);
+    this.settings = settings;
+    this.texts = new TextSamples(settings, strict);
     this.strict = strict;
   }
 
@@ -56,11 +59,25 @@ final class UnionSchema {
         column.declared = column.declared.bare() == PlainType.NOTHING ? type : column.declared;
         continue;
       }
+      if (!strict && FileColumns.isParsed(type, column.type, settings)) {
+        column.nullable |= type.holdsNull();
+        continue;
+      }
       try {
         DataType common = FileTypes.common(column.type, type, file.text());
         conflicts |=
             !FileTypes.fits(column.type, common, false, file.text())
                 || !FileTypes.fits(type, common, false, file.text());
+        if (!column.noted
+            && common.bare() == PlainType.STRING
+            && column.type.bare() != PlainType.NOTHING
+            && !column.type.bare().equals(type.bare())) {
+          column.noted = true;
+          settings.note(
+              file.name(),
+              "column %s is %s here and %s in the files before, so it is read as String; a structure gives another type"
+                  .formatted(names.get(i), type.text(), column.type.text()));
+        }
         column.type = common;
       } catch (EngineException e) {
         conflicts = true;
@@ -78,6 +95,11 @@ final class UnionSchema {
   /** Whether some column has no type that is sure to keep the values of all files. */
   boolean hasConflicts() {
     return conflicts;
+  }
+
+  /** Whether some file has texts where the first has other values. */
+  boolean hasStrayTexts() {
+    return texts.hasConflicts();
   }
 
   /** The columns as a CREATE TABLE has them. It is called once, after the last file. */

@@ -87,7 +87,12 @@ class FolderPropertyTest extends FileStatements {
         for (int i = 0; i < 4; i++) {
           Collections.shuffle(files, random);
           String from = i == 0 ? whole : "file(" + files + ", " + input + ")";
-          run("SET schema_inference_mode = '" + pick(List.of("default", "union")) + "'");
+          // The first file may have only strings that look like numbers or dates.
+          run(
+              pick(
+                  List.of(
+                      "SET schema_inference_mode = 'default', schema_inference_hints = 's Nullable(String)'",
+                      "SET schema_inference_mode = 'union', schema_inference_hints = ''")));
           assertThat(rows(SELECT.formatted(from)).replace("\\'", "'"))
               .as("seed %d", seed)
               .isEqualTo(expected);

@@ -100,7 +100,9 @@ class FolderTest extends FileStatements {
     gives("2 rome", "count(), max(city)", "CSV", "name,city/ann,oslo", "name,city/bob,rome");
     gives("3", "sum(n)", "CSV", "k,n/a,1", "b,2");
     gives("3", "sum(toInt8(COLUMNS('(?i)^n$')))", "CSV", "k,n/a,1", "K,N/b,2");
-    gives("4", "count(c1)", "CSV", "a,low/b,high", "c,odd/d,4");
+    write("0.csv", "a,low\nb,high\n");
+    write("1.csv", "c,odd\nd,4\n");
+    assertThat(rows("SELECT count(c1) FROM file('DIR/*.csv')")).isEqualTo("4");
   }
 
   @Test
@@ -109,7 +111,7 @@ class FolderTest extends FileStatements {
     gives("1", "count()", "CSV", "k,n/a,1", "k,x,y,z");
     gives("3", "sum(a)", "Parquet", "SELECT true AS a", "SELECT 2 AS a");
     gives("4", "count()", "CSV", "ann,,/bob,,/cy,oslo,unknown/di,rome,4");
-    gives("9.5", "min(x)", "CSV", "k,x/1,9.5/2,NaN/3,10.5/4,Infinity");
+    gives("1.50|NaN|Infinity", "x", "CSV", "k,x/1,1.50/2,NaN/3,Infinity");
     gives(
         "2024-11-02",
         "toDate(max(parseDateTime(d, '%d.%m.%Y')))",
@@ -253,7 +255,10 @@ class FolderTest extends FileStatements {
   @Test
   void headersAndRowsAreNotMistakenForEachOther() throws IOException {
     gives("4", "count(c1)", "CSV", "INFO,start/INFO,a", "INFO,start/WARN,b");
-    gives("3", "count(a)", "CSV", "a,b/1,2", "a,b/3,4", "x,y");
+    write("0.csv", "x,y\n");
+    write("1.csv", "a,b\n1,2\n");
+    write("2.csv", "a,b\n3,4\n");
+    assertThat(rows("SELECT count(a) FROM file('DIR/*.csv')")).isEqualTo("3");
     gives("1 2", "*", "CSV", "a,b,/1,2,", "a,b,");
     gives("x 2 3", "*", "CSV", "Report,,/by ann,,/a,b,c/x,2,3");
   }
@@ -268,5 +273,67 @@ class FolderTest extends FileStatements {
     assertThat(rows("SELECT sum(s.p), sum(a[1].1) FROM v")).isEqualTo("3 3");
     run(insert.formatted(3, "tuple(1.5)::Tuple(p Float64)"));
     assertThatThrownBy(() -> rows("SELECT s FROM v")).hasMessageContaining("create the view");
+  }
+
+  @Test
+  void aViewKeepsTheGuessesThatGaveItsColumns() throws IOException {
+    write("t/id=007/a.csv", "name,city\nann,oslo\n");
+    write("t/id=010/a.csv", "name,city\nbob,rome\n");
+    write("nan.csv", "k,x\na,1.50\nb,NaN\n");
+    run(
+        "CREATE VIEW fresh AS SELECT name, id FROM file('DIR/t/*/*')",
+        "ATTACH VIEW ids UUID '00000000-0000-4000-8000-000000000001' (c1 Nullable(String), id Int64, s String) AS SELECT c1, id, toString(id) AS s FROM file('DIR/t/*/*')",
+        "ATTACH VIEW texts UUID '00000000-0000-4000-8000-000000000002' (c1 Nullable(String), c2 Nullable(String)) AS SELECT * FROM file('DIR/nan.csv')");
+    assertThat(rows("SELECT * FROM ids")).isEqualTo("name 7 7|ann 7 7|name 10 10|bob 10 10");
+    assertThat(rows("SELECT c2 FROM texts")).isEqualTo("x|1.50|NaN");
+    assertThat(rows("SELECT * FROM fresh")).isEqualTo("ann 007|bob 010");
+    run(
+        "INSERT INTO FUNCTION file('DIR/0.parquet') SELECT 10 AS a",
+        "INSERT INTO FUNCTION file('DIR/1.parquet') SELECT '9' AS a",
+        "ATTACH VIEW most UUID '00000000-0000-4000-8000-000000000003' (m UInt8) AS SELECT max(a) AS m FROM file('DIR/*.parquet')");
+    assertThat(rows("SELECT m FROM most")).isEqualTo("10");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Parquet", "Arrow", "Native", "RowBinaryWithNamesAndTypes"})
+  void stringsTakeTheValuesOfOtherFiles(String format) throws IOException {
+    gives(
+        "['1.5','10','x']",
+        "arraySort(groupArray(a))",
+        format,
+        "SELECT 'x' AS a",
+        "SELECT arrayJoin([10, NULL]) AS a",
+        "SELECT 1.5 AS a");
+    gives("2024-01-02", "min(a)", format, "SELECT 'x' AS a", "SELECT toDate32('2024-01-02') AS a");
+    String insert = "INSERT INTO FUNCTION file('DIR/t/%d', %s) SELECT %s AS a";
+    run(insert.formatted(0, format, "arrayJoin([1, 9, 10])"), insert.formatted(1, format, "'x'"));
+    assertThat(rows("SELECT a FROM file('DIR/t', " + format + ") WHERE a = '9'")).isEqualTo("9");
+  }
+
+  @Test
+  void laterTextsDoNotTurnNumbersIntoStrings() throws IOException {
+    write("0.csv", "a,b\n10,4\n9,1\n");
+    write("1.csv", "a,b\nx,y\n");
+    String select = "SELECT max(a) FROM file('DIR/*.csv')";
+    assertThat(rows(select + " WHERE _file = '0.csv'")).isEqualTo("10");
+    assertThatThrownBy(() -> rows(select))
+        .hasMessageContainingAll("1.csv", "a Nullable(Int64)", "'union'");
+    assertThat(rows(select + " SETTINGS schema_inference_mode = 'union'")).isEqualTo("x");
+    write("0.jsonl", "{\"t\":{\"a\":[10,9]}}");
+    write("1.jsonl", "{\"t\":{\"a\":[\"x\"]}}");
+    assertThat(rows("SELECT arrayMax(t.a) FROM file('DIR/*.jsonl') WHERE _file = '0.jsonl'"))
+        .isEqualTo("10");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"default", "union"})
+  void anotherHeaderIsNotARow(String mode) throws IOException {
+    write("0.csv", "a,b\n1,2\n");
+    write("1.csv", "x,y\np,q\n");
+    run("SET schema_inference_mode = '" + mode + "'");
+    for (String select : List.of("*", "count()")) {
+      assertThatThrownBy(() -> rows("SELECT " + select + " FROM file('DIR/*.csv')"))
+          .hasMessageContaining("1.csv");
+    }
   }
 }
