@@ -29,6 +29,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @Tag("sweep")
 class CrowdedHostTest {
+  /** A statement that waits for a mutation reports its lack of memory as 341. */
+  private static final String REFUSED =
+      "error 241:.*|error 341:.*(raise -Xmx|more memory is needed).*";
+
   @TempDir static Path directory;
 
   private static String url() {
@@ -129,7 +133,7 @@ class CrowdedHostTest {
     }
     assertRight(
         run(connections, drawn).stream()
-            .filter(outcome -> !outcome.result().startsWith("error 241:"))
+            .filter(outcome -> !outcome.result().matches(REFUSED))
             .toList());
   }
 }

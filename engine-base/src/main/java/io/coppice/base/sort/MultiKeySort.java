@@ -1,5 +1,6 @@
 package io.coppice.base.sort;
 
+import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
 
 /**
@@ -57,12 +58,12 @@ public final class MultiKeySort {
   private MultiKeySort(Key[] keys, int[] order) {
     this.keys = keys;
     this.order = order;
-    this.words = new long[order.length];
+    this.words = Heap.longs(order.length);
   }
 
   /** The numbers of so many rows, in the order of the keys. */
   public static int[] permutation(Key[] keys, int rows) {
-    int[] order = new int[rows];
+    int[] order = Heap.ints(rows);
     Arrays.setAll(order, row -> row);
     sort(keys, order);
     return order;

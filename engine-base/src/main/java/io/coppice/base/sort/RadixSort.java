@@ -40,7 +40,7 @@ public final class RadixSort {
       return;
     }
     if (gathered.length < to - from) {
-      gathered = new long[to - from];
+      gathered = Heap.longs(to - from);
     }
     long[] words = gathered;
     for (int i = from; i < to; i++) {
@@ -77,7 +77,7 @@ public final class RadixSort {
         Math.min(MAX_DIGIT_BITS, Integer.SIZE - Integer.numberOfLeadingZeros(to - from));
 
     if (spareWords.length < to - from) {
-      spareWords = new long[(int) Math.min(words.length, 2L * (to - from))];
+      spareWords = Heap.longs((int) Math.min(words.length, 2L * (to - from)));
     }
     if (high - low <= Integer.SIZE && Threshold.SORT_PACKED_ROWS.isReachedBy(to - from)) {
       int passes = (high - low + digitBits - 1) / digitBits;
@@ -124,7 +124,7 @@ public final class RadixSort {
   private void distribute(
       long[] words, int from, int to, int[] rows, int offset, long min, int shift, int[] ends) {
     if (spareRows.length < to - from) {
-      spareRows = new int[spareWords.length];
+      spareRows = Heap.ints(spareWords.length);
     }
     long[] movedWords = spareWords;
     int[] movedRows = spareRows;

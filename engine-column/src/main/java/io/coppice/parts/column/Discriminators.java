@@ -271,7 +271,7 @@ final class Discriminators {
     if (counts[member] == count) {
       return rows;
     }
-    int[] found = new int[counts[member]];
+    int[] found = Heap.ints(counts[member]);
     for (int i = 0, n = 0; i < count; i++) {
       if (members[i] == member) {
         found[n++] = rows[i];

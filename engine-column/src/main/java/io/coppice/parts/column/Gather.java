@@ -1,5 +1,6 @@
 package io.coppice.parts.column;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -317,7 +318,7 @@ public final class Gather {
     long total = end;
     Memory.putInt(targetOffsets + at * 4L, (int) end);
     // Rows lie far apart, so each costs cache misses. Its offsets are read once, here.
-    int[] begins = new int[count];
+    int[] begins = Heap.ints(count);
     long ends = targetOffsets + (at + 1) * 4L;
     for (int i = 0; i < count; i++) {
       long place = sourceOffsets + indexes[start + i] * 4L;
@@ -366,7 +367,7 @@ public final class Gather {
     int first = at == 0 ? 0 : Memory.getInt(targetOffsets + at * 4L);
     long end = first;
     Memory.putInt(targetOffsets + at * 4L, first);
-    int[] begins = new int[count];
+    int[] begins = Heap.ints(count);
     for (int i = 0; i < count; i++) {
       long place = sourceOffsets + indexes[start + i] * 4L;
       begins[i] = Memory.getInt(place);
@@ -380,7 +381,7 @@ public final class Gather {
       }
       Memory.putInt(targetOffsets + (at + i + 1) * 4L, (int) end);
     }
-    int[] elements = new int[(int) (end - first)];
+    int[] elements = Heap.ints((int) (end - first));
     int n = 0;
     for (int i = 0; i < count; i++) {
       int stop = Memory.getInt(targetOffsets + (at + i + 1) * 4L) - first;

@@ -1,5 +1,6 @@
 package io.coppice.parts.column;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -149,13 +150,13 @@ final class LowCardinality extends Encoding {
       return;
     }
     FieldVector vector = column.vector();
-    int[] firsts = column.places() == null ? null : new int[vector.getValueCount()]; // plus one
+    int[] firsts = column.places() == null ? null : Heap.ints(vector.getValueCount()); // plus one
     boolean own = mode != Mode.WIDE;
     boolean fresh = shared == null;
     BytesTable table = own || fresh ? newTable() : shared;
     BytesTable overflow = null;
     int rows = to - from;
-    int[] positions = new int[rows];
+    int[] positions = Heap.ints(rows);
     boolean nulls = nullable && vector.getNullCount() > 0;
     int most = own ? Integer.MAX_VALUE : MAX_KEYS;
     Values values = new Values(vector);
@@ -519,7 +520,7 @@ final class LowCardinality extends Encoding {
       int first = base.getValueCount();
       FieldVector both = newKeys.get();
       chunkKeys = Optional.of(both);
-      int[] all = new int[Math.max(first, own.getValueCount())];
+      int[] all = Heap.ints(Math.max(first, own.getValueCount()));
       for (int i = 0; i < all.length; i++) {
         all[i] = i;
       }

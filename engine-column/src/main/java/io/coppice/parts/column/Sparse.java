@@ -1,5 +1,6 @@
 package io.coppice.parts.column;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.stream.Sink;
@@ -70,7 +71,7 @@ final class Sparse extends Encoding {
     Sink sink = sinks.at(positions);
     int before = 0;
     int count = 0;
-    int[] rows = new int[to - from];
+    int[] rows = Heap.ints(to - from);
     for (int row = from; row < to; row++) {
       if (defaults.isDefault(vector, row)) {
         before++;

@@ -1,6 +1,7 @@
 package io.coppice.parts.column;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
@@ -208,8 +209,8 @@ public final class Subcolumns {
 
   private static void ofMember(HeapStrings from, Subcolumn.OfMember step, FieldVector to, int at) {
     ValueType member = ValueType.of(step.member());
-    int[] places = new int[from.rows];
-    int[] starts = new int[from.rows];
+    int[] places = Heap.ints(from.rows);
+    int[] starts = Heap.ints(from.rows);
     int found = 0;
     for (int row = 0; row < from.rows; row++) {
       if (member.heads(from.bytes, from.offsets[row], from.offsets[row + 1])) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.column;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.thread.WeakThreadLocal;
 import io.coppice.language.type.DataType;
@@ -278,7 +279,7 @@ public final class TypeOperators {
 
   /** The {@link #sortKey} of each of the first rows. */
   public long[] sortKeys(FieldVector vector, int rows) {
-    long[] keys = new long[rows];
+    long[] keys = Heap.longs(rows);
     long data = Vectors.data(vector);
     boolean unsigned = representation == Representation.UNSIGNED;
     boolean integer = unsigned || representation == Representation.SIGNED;

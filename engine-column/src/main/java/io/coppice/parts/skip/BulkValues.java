@@ -2,6 +2,7 @@ package io.coppice.parts.skip;
 
 import io.coppice.base.bytes.ByteReader;
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -137,7 +138,7 @@ final class BulkValues {
       size += list.getElementEndIndex(row) - list.getElementStartIndex(row);
       out.u64(size);
     }
-    int[] all = new int[size];
+    int[] all = Heap.ints(size);
     int at = 0;
     for (int row : rows) {
       for (int i = list.getElementStartIndex(row); i < list.getElementEndIndex(row); i++) {
@@ -158,7 +159,7 @@ final class BulkValues {
     byte[] zero = type.widthBytes() > 0 ? new byte[type.widthBytes()] : new byte[] {0};
     Map<ByteBuffer, Integer> indexes = new LinkedHashMap<>();
     indexes.put(ByteBuffer.wrap(zero), nullable ? 1 : 0);
-    int[] index = new int[rows.length];
+    int[] index = Heap.ints(rows.length);
     ByteWriter key = new ByteWriter();
     for (int i = 0; i < rows.length; i++) {
       if (vector.isNull(rows[i])) {

@@ -1,5 +1,6 @@
 package io.coppice.distributed.insert;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -95,7 +96,7 @@ final class SeededShards {
             surroundings.zone(),
             surroundings.settings(),
             surroundings.objects());
-    int[] shards = new int[order.length];
+    int[] shards = Heap.ints(order.length);
     // Some random values, such as a UUID of version 7, contain the time.
     try (VectorSchemaRoot rows = draw(order, seeded.at(0))) {
       int[] inOrder = shards(rows, seeded);
@@ -112,7 +113,7 @@ final class SeededShards {
   /** Appends values that lead to each row's shard to the block, and then puts them in its place. */
   private void redraw(int[] shards) {
     List<String> names = drawn.stream().filter(block::containsKey).toList();
-    int[] places = new int[shards.length];
+    int[] places = Heap.ints(shards.length);
     int[] open = IntStream.range(0, shards.length).toArray();
     for (int draws = 0, end = shards.length; open.length > 0; draws++) {
       Cancellation.current().check();

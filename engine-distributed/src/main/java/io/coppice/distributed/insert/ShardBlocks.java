@@ -1,5 +1,6 @@
 package io.coppice.distributed.insert;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.Hash128;
 import io.coppice.distributed.spool.EncodedBlock;
 import io.coppice.parts.column.Gather;
@@ -61,7 +62,7 @@ final class ShardBlocks implements AutoCloseable {
       starts[shard + 1] += starts[shard];
     }
     int[] next = starts.clone();
-    int[] byShard = new int[shards.length];
+    int[] byShard = Heap.ints(shards.length);
     for (int row = 0; row < shards.length; row++) {
       byShard[next[shards[row]]++] = row;
     }

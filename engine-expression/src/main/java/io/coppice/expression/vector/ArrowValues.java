@@ -108,7 +108,7 @@ public final class ArrowValues {
   }
 
   private static int[] offsets(FieldVector vector, int rows) {
-    int[] offsets = new int[rows + 1];
+    int[] offsets = Heap.ints(rows + 1);
     if (rows > 0) {
       vector.getOffsetBuffer().checkBytes(0, 4L * offsets.length);
       Memory.copy(Vectors.offsets(vector), offsets, offsets.length);
@@ -147,7 +147,7 @@ public final class ArrowValues {
     if (Types.bytes(type)) {
       byte[] bytes = Heap.bytes(Math.multiplyExact(rows, stride));
       Memory.copy(address, bytes, 0, bytes.length);
-      int[] offsets = new int[rows + 1];
+      int[] offsets = Heap.ints(rows + 1);
       for (int i = 0; i <= rows; i++) {
         offsets[i] = i * stride;
       }

@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.Objects;
@@ -105,13 +106,13 @@ public final class NumberBuffer {
 
   private static Object newArray(int layout, int size) {
     return switch (layout) {
-      case INT8, UINT8 -> new byte[size];
+      case INT8, UINT8 -> Heap.bytes(size);
       case INT16, UINT16 -> new short[size];
-      case INT32, UINT32 -> new int[size];
+      case INT32, UINT32 -> Heap.ints(size);
       case FLOAT32 -> new float[size];
-      case FLOAT64 -> new double[size];
+      case FLOAT64 -> Heap.doubles(size);
       case FLAGS -> new boolean[size];
-      default -> new long[size];
+      default -> Heap.longs(size);
     };
   }
 

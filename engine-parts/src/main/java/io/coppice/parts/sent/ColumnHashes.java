@@ -1,5 +1,6 @@
 package io.coppice.parts.sent;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.hash.Hash128;
 import io.coppice.base.hash.SipHash;
 import io.coppice.language.type.DataType;
@@ -39,7 +40,7 @@ public final class ColumnHashes {
 
   /** A hash of the values of each row. */
   public static long[] ofEachRow(List<FieldVector> columns, int rows) {
-    long[] hashes = new long[rows];
+    long[] hashes = Heap.longs(rows);
     RowBytes bytes = new RowBytes();
     for (int row = 0; row < rows; row++) {
       bytes.clear();

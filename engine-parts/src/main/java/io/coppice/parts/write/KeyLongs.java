@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.TypeOperators;
 import org.apache.arrow.vector.FieldVector;
@@ -30,7 +31,7 @@ public record KeyLongs(long[] values, boolean exact) {
           case FLOAT -> new KeyLongs(operators.sortKeys(vector, rows), !operators.nullable());
           case BYTES -> new KeyLongs(SortOrder.prefixes(vector, rows, false), false);
           case WIDE_SIGNED, WIDE_UNSIGNED, LIST, TUPLE, NONE, SEMI_STRUCTURED ->
-              new KeyLongs(new long[rows], false);
+              new KeyLongs(Heap.longs(rows), false);
         };
     long[] values = keys.values;
     if (operators.nullable()) {

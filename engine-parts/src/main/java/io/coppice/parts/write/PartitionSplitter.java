@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.table.BytesTable;
 import io.coppice.parts.column.RowBytes;
@@ -24,22 +25,22 @@ final class PartitionSplitter {
     if (rows == 0) {
       return List.of();
     }
-    int[] partitionOf = new int[rows];
+    int[] partitionOf = Heap.ints(rows);
     int count = key.isEmpty() ? 1 : number(key, rows, partitionOf);
     if (count == 1) {
-      int[] all = new int[rows];
+      int[] all = Heap.ints(rows);
       for (int i = 0; i < rows; i++) {
         all[i] = i;
       }
       return List.of(all);
     }
-    int[] sizes = new int[count];
+    int[] sizes = Heap.ints(count);
     for (int partition : partitionOf) {
       sizes[partition]++;
     }
     List<int[]> lists = new ArrayList<>();
     for (int size : sizes) {
-      lists.add(new int[size]);
+      lists.add(Heap.ints(size));
     }
     Arrays.fill(sizes, 0);
     for (int row = 0; row < rows; row++) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.sort.MultiKeySort;
@@ -230,7 +231,7 @@ public final class SortOrder {
     }
     List<Level> levels = new ArrayList<>();
     if (type.nullable() && vector.getNullCount() > 0) {
-      long[] flags = new long[rows];
+      long[] flags = Heap.longs(rows);
       for (int row = 0; row < rows; row++) {
         flags[row] = vector.isNull(row) ? 1 : 0;
       }
@@ -277,7 +278,7 @@ public final class SortOrder {
     long data = Vectors.data(vector);
     for (int at = type.widthBytes() - 8; at >= 0; at -= 8) {
       long flip = signed && levels.isEmpty() ? 0 : Long.MIN_VALUE;
-      long[] words = new long[rows];
+      long[] words = Heap.longs(rows);
       for (int row = 0; row < rows; row++) {
         words[row] = Memory.getLong(data + (long) row * stride + at) ^ flip;
       }
@@ -325,7 +326,7 @@ public final class SortOrder {
    *     apart what differs in zero bytes at its end
    */
   static long[] prefixes(FieldVector vector, int rows, boolean whole) {
-    long[] prefixes = new long[rows];
+    long[] prefixes = Heap.longs(rows);
     boolean nulls = vector.getField().isNullable() && vector.getNullCount() > 0;
     long end = Vectors.data(vector) + vector.getDataBuffer().capacity();
     for (int row = 0; row < rows; row++) {

@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
@@ -97,7 +98,7 @@ public final class TtlExpression {
       TypedExpression time, VectorSchemaRoot batch, BufferAllocator allocator) {
     FieldVector vector = time.evaluate(batch, allocator);
     try {
-      long[] seconds = new long[batch.getRowCount()];
+      long[] seconds = Heap.longs(batch.getRowCount());
       for (int row = 0; row < seconds.length; row++) {
         seconds[row] = seconds(vector, time.type(), row);
       }

@@ -104,7 +104,7 @@ public final class ArrayJoinRows extends ColumnRows {
       }
       count = list();
     }
-    int[] rows = new int[offsets.length - 1];
+    int[] rows = Heap.ints(offsets.length - 1);
     Arrays.setAll(rows, i -> firstRow + i);
     Selection owners =
         Selection.ascending(memory.lendingTo(() -> Offsets.sequences(rows, 0, offsets)), count);
@@ -217,7 +217,7 @@ public final class ArrayJoinRows extends ColumnRows {
         // A vector of elements may have another field than the column, so it is not handed on.
         return all.isVector() ? all.part(all.values(type), type, count) : all;
       }
-      int[] starts = new int[offsets.length - 1];
+      int[] starts = Heap.ints(offsets.length - 1);
       int absent = all.rows();
       for (int i = 0; i < starts.length; i++) {
         starts[i] = bounds.length(firstRow + i) == 0 ? absent : bounds.from(firstRow + i);

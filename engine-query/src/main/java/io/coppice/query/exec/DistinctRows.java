@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -56,7 +57,7 @@ public final class DistinctRows extends ColumnRows {
     /** Adds values; how many are new, whose rows are then in {@link #fresh}. */
     int add(List<BatchColumn> values, int rows, BatchMemory lender) {
       if (fresh.length <= rows) {
-        fresh = new int[rows + 1];
+        fresh = Heap.ints(rows + 1);
       }
       int before = groups.count();
       int[] of = groups.of(values, rows, lender);

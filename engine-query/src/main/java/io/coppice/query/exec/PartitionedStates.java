@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
@@ -99,7 +100,7 @@ final class PartitionedStates implements AutoCloseable {
     headKeys = first.keys();
     headStarts = maker.sort(headKeys);
     headOrder = maker.order();
-    headMapping = new int[first.count()];
+    headMapping = Heap.ints(first.count());
     Arrays.fill(headMapping, -1);
     stateBytes.addAndGet(first.sizeBytes());
     heapBytes.addAndGet(first.heapBytes());
