@@ -28,9 +28,7 @@ public final class RadixSort {
 
   /** Sorts the first row numbers, which may be none, and announces the memory that it takes. */
   public void sortAll(int[] order, int count, long[] values) {
-    if (count > gathered.length) {
-      Heap.taking((long) ROW_BYTES * count);
-    }
+
     sort(order, 0, count, values);
   }
 

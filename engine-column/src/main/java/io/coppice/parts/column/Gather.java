@@ -2,8 +2,10 @@ package io.coppice.parts.column;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseFixedWidthVector;
@@ -390,5 +392,19 @@ public final class Gather {
       }
     }
     append(from.getDataVector(), elements, 0, n, to.getDataVector(), first);
+  }
+
+  /** The same rows of several vectors. The caller closes the copies; a failure leaves none. */
+  @Internal
+  public static List<FieldVector> takeOfEach(
+      List<FieldVector> from, int[] rows, BufferAllocator allocator) {
+    List<FieldVector> copies = new ArrayList<>();
+    try {
+      from.forEach(vector -> copies.add(take(vector, rows, rows.length, allocator)));
+      return copies;
+    } catch (RuntimeException | Error e) {
+      Vectors.close(copies);
+      throw e;
+    }
   }
 }

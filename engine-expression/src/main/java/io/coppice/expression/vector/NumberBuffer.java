@@ -109,7 +109,7 @@ public final class NumberBuffer {
       case INT8, UINT8 -> Heap.bytes(size);
       case INT16, UINT16 -> new short[size];
       case INT32, UINT32 -> Heap.ints(size);
-      case FLOAT32 -> new float[size];
+      case FLOAT32 -> Heap.floats(size);
       case FLOAT64 -> Heap.doubles(size);
       case FLAGS -> new boolean[size];
       default -> Heap.longs(size);

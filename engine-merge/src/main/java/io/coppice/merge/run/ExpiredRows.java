@@ -2,7 +2,6 @@ package io.coppice.merge.run;
 
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.write.TtlExpression;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -64,10 +63,10 @@ final class ExpiredRows implements ExpiryRule {
         passes = true;
         return block;
       }
-      List<FieldVector> left = new ArrayList<>();
-      for (FieldVector column : count == 0 ? List.<FieldVector>of() : block.columns()) {
-        left.add(Gather.take(column, Arrays.copyOf(kept, count), count, allocator));
-      }
+      List<FieldVector> left =
+          count == 0
+              ? List.of()
+              : Gather.takeOfEach(block.columns(), Arrays.copyOf(kept, count), allocator);
       return new MergedBlock(left, count);
     } finally {
       if (!passes) {

@@ -238,11 +238,7 @@ final class RolledUpExpiry implements ExpiryRule {
   private void rememberKey(List<FieldVector> here, int row) {
     Vectors.close(lastKey);
     lastKey = List.of();
-    List<FieldVector> copies = new ArrayList<>();
-    for (FieldVector key : here) {
-      copies.add(Gather.take(key, new int[] {row}, 1, allocator));
-    }
-    lastKey = copies;
+    lastKey = Gather.takeOfEach(here, new int[] {row}, allocator);
   }
 
   private void take(VectorSchemaRoot rows, int[] groups) {

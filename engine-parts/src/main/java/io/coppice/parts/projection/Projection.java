@@ -1,5 +1,6 @@
 package io.coppice.parts.projection;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -83,6 +84,7 @@ public record Projection(
       try {
         supported.add(of(declared, table));
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         System.getLogger(Projection.class.getName())
             .log(System.Logger.Level.DEBUG, "table {0}: {1}", table.name(), e.getMessage());
       }

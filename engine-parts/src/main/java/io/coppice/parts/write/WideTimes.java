@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -45,6 +46,7 @@ final class WideTimes {
     try {
       return Optional.of(compiler.compile(widened(expression, compiler)));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty(); // the expression as it was written decides alone
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.expression.function.lookup;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.scalar.Types;
@@ -128,6 +129,7 @@ public record KeyConversion(Expression value, Optional<Expression> exact) {
       compiler.typeOf(test);
       return true;
     } catch (EngineException notComparable) {
+      Heap.rethrowIfFull(notComparable);
       return false;
     }
   }
