@@ -156,7 +156,9 @@ public final class ResultVectors {
       Values values, DataType type, BaseFixedWidthVector vector, int at, int rows) {
     if (vector instanceof BitVector) {
       long bits = ArrowValues.address(vector.getDataBuffer(), (at + 7L + rows) / 8);
-      NullFlags.appendBits(Choices.truths(values, rows), bits, at, rows, false);
+      // As for other numbers, the values under NULL stay: parts hold them.
+      Values bare = values instanceof Values.Longs ? values.withNulls(null) : values;
+      NullFlags.appendBits(Choices.truths(bare, rows), bits, at, rows, false);
       return;
     }
     int stride = vector.getTypeWidth();
