@@ -36,14 +36,15 @@ class InnerLoopsTest {
               .split("\\s+"));
 
   /**
-   * The methods of those classes that no query runs for each row. Most loop over groups or blocks.
+   * The methods of those classes that no query runs for each row. Most loop over groups or blocks,
+   * and some over temporary files.
    */
   private static final Pattern NOT_OVER_ROWS =
       Pattern.compile(
           """
           (Counts|Long.*|Double.*)\\.(absorb|results)|NumberWidths\\.copy|NumberMemory\\.(read|store|loadLowWords)\
           |SizeStreams\\.read|DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
-          |LongTable\\.(rebuild|finish)|PairSet\\.merge|RadixSort\\.sortPacked|PackedKeys\\.(of|pack|widen|share|bounds)\
+          |LongTable\\.(rebuild|finish)|PairSet\\.(merge|beginWithFiles|addSpilled|releaseFiles)|RadixSort\\.sortPacked|PackedKeys\\.(of|pack|widen|share|bounds)\
           """);
 
   /** Runs the warm-up. It is loaded beside the classes that count. */

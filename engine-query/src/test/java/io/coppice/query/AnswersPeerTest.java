@@ -133,7 +133,7 @@ class AnswersPeerTest {
           }
           continue;
         }
-        ChdbPeer.Answer answer = peer.ask(statement, FORMAT.text());
+        ChdbPeer.Answer answer = peer.ask(skippingNulls(statement), FORMAT.text());
         String theirs =
             answer.ok()
                 ? new String(answer.bytes(), StandardCharsets.UTF_8).stripTrailing()
@@ -151,6 +151,13 @@ class AnswersPeerTest {
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }
     assertThat(unlike).as("of %d statements", statements.size()).isEmpty();
+  }
+
+  /** 26.7 counts the NULL of a Variant or Dynamic, so it gets a condition that leaves it out. */
+  private static String skippingNulls(String statement) {
+    return statement.replaceFirst(
+        "count\\((.+)\\) AS counted, uniqExact\\((.+)\\) AS different",
+        "countIf($1, isNotNull($1)) AS counted, uniqExactIf($2, isNotNull($2)) AS different");
   }
 
   /** In 26.7 accurateCastOrNull fails on a FixedString that is no number, where NULL is right. */

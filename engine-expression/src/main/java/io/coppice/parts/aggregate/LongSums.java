@@ -28,7 +28,7 @@ final class LongSums extends BlockAggregator {
   private static final Bounds SMALL_UNSIGNED = new Bounds(0, 1L << 32);
 
   /** After so many rows, the rough sums take in the small values too. */
-  private static final long MOST_UNCOUNTED_ROWS = 1L << 29;
+  private static final long MAX_UNCOUNTED_ROWS = 1L << 29;
 
   private final DataType argument;
   private final boolean signed;
@@ -90,7 +90,7 @@ final class LongSums extends BlockAggregator {
   /** Keeps each rough sum within 2^62 of the true one. */
   private void countRows(long rows) {
     rowsSinceRoughSums += rows;
-    if (average && rowsSinceRoughSums > MOST_UNCOUNTED_ROWS) {
+    if (average && rowsSinceRoughSums > MAX_UNCOUNTED_ROWS) {
       Arrays.setAll(roughSums(), this::wholeSum);
       rowsSinceRoughSums = 0;
     }

@@ -272,6 +272,18 @@ final class PairSet {
     }
   }
 
+  private void beginWithFiles(
+      Distinct distinct, int partition, int heldCount, List<Spilled> files) {
+    int most = heldCount;
+    for (Spilled one : files) {
+      most = Math.addExact(most, one.file.count(partition));
+    }
+    distinct.begin(most);
+    for (Spilled one : files) {
+      addSpilled(one, partition, distinct);
+    }
+  }
+
   private void addSpilled(Spilled from, int partition, Distinct to) {
     int count = from.file.count(partition);
     Pairs pairs = Pairs.of(count, wide);
@@ -307,13 +319,7 @@ final class PairSet {
             for (Block block : blocks) {
               most = Math.addExact(most, block.starts[p + 1] - block.starts[p]);
             }
-            for (Spilled one : files) {
-              most = Math.addExact(most, one.file.count(p));
-            }
-            distinct.begin(most);
-            for (Spilled one : files) {
-              addSpilled(one, p, distinct);
-            }
+            beginWithFiles(distinct, p, most, files);
             for (Block block : blocks) {
               distinct.add(block.pairs, block.starts[p], block.starts[p + 1]);
             }

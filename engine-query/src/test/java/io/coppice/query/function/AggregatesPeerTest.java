@@ -140,6 +140,9 @@ class AggregatesPeerTest {
    */
   private static String withoutTies(String sql) {
     return sql.replace(
-        "(3, 'strict_increase')(intDiv(id, 2),", "(30)(toUInt32(intDiv(id, 2) * 10 + 4 - x),");
+            "(3, 'strict_increase')(intDiv(id, 2),", "(30)(toUInt32(intDiv(id, 2) * 10 + 4 - x),")
+        .replace(
+            "(6, 'strict_increase')(id, x = 0, x IN (1, 2), x > 1)",
+            "Array(60)(arrayMap(step -> toUInt32(id * 10 + 4 - step), [0, 1, 2]), [x = 0, 0, 0], [0, x IN (1, 2), 0], [0, 0, x > 1])");
   }
 }
