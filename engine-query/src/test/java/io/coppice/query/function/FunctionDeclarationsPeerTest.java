@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.fixtures.SampleColumns.Call;
 import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration;
 import java.io.IOException;
@@ -196,7 +197,14 @@ class FunctionDeclarationsPeerTest {
       for (Call plain : function.deterministic() ? DeclaredCalls.of(function) : List.<Call>of()) {
         for (Call call : DeclaredCalls.semiStructured(plain)) {
           String query = DeclaredCalls.query(function, call, true);
-          String ours = calls.answer(query);
+          // 26.7 aggregates these NULLs, as stored definitions do. variant-nulls.sql has the
+          // current rules.
+          boolean aggregates =
+              AggregateFunctions.known(function.name())
+                  || function.name().matches("arrayReduce|initializeAggregation");
+          String ours =
+              calls.answer(
+                  aggregates ? query + " SETTINGS coppice_function_rules = 'former'" : query);
           String theirs = theirs(query, "TSV");
           if (ours.contains("LOGICAL_ERROR")
               || !(ours.equals(theirs)
