@@ -124,6 +124,29 @@ class ReplicaChangesTest {
   }
 
   @Test
+  void noMutationOfAReplicaStoresWrappedSeconds() throws IOException {
+    try (TestReplica a = open("a", REPLICATED)) {
+      a.run(
+          "ALTER TABLE t ADD COLUMN at DateTime64(3), ADD COLUMN u UInt32 MATERIALIZED toUnixTimestamp(at)",
+          "INSERT INTO t (k, at) VALUES (1, 100), (2, 200)");
+      String early = " at = '1969-07-20 20:17:00' WHERE k = 1";
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, "ALTER TABLE t UPDATE" + early);
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, "UPDATE t SET" + early);
+      a.run(
+          "ALTER TABLE t UPDATE"
+              + early
+              + " SETTINGS coppice_function_rules = 'former', mutations_sync = 1",
+          "ALTER TABLE t UPDATE at = '1970-01-01 00:05:00' WHERE k = 2 SETTINGS mutations_sync = 1");
+      assertThat(a.tsv("SELECT arraySort(groupArray(u)) FROM t")).isEqualTo("[300,4280784316]");
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, "ALTER TABLE t MATERIALIZE COLUMN u");
+      String back =
+          "ALTER TABLE t UPDATE at = at - INTERVAL 200 SECOND WHERE k = 2 SETTINGS mutations_sync = 0";
+      a.run("SYSTEM STOP MERGES t", back);
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, back);
+    }
+  }
+
+  @Test
   void aReplicaWithAStoppedLogTakesInsertsAfterAConversion() throws IOException {
     try (TestReplica a = open("a", REPLICATED)) {
       a.run(

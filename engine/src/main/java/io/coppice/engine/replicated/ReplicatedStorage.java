@@ -28,6 +28,7 @@ import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.ChangedRows;
+import io.coppice.engine.table.CheckedDefaults;
 import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.RestoredParts;
@@ -37,6 +38,7 @@ import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
@@ -80,6 +82,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -691,22 +694,21 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     }
     Tenure.Work check =
         () -> {
-          fetchForCheck(limit);
+          fetchForCheck(limit, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
           preflight.checkAlter(alteration, settings);
         };
     check.run(); // leaves little to do while inserts wait
     return Optional.of(check);
   }
 
-  private void fetchForCheck(Duration limit) {
+  private void fetchForCheck(Duration limit, String forcing) {
     try {
       protocol.sync(SyncMode.LIGHTWEIGHT, Collections.min(List.of(limit, FETCH_TIMEOUT)));
     } catch (EngineException e) {
       throw e.code() == ErrorCode.TIMEOUT_EXCEEDED
           ? e.within(
               "can't check the values of parts that this replica lacks; run SYSTEM SYNC REPLICA first, or set "
-                  + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS
-                  + " = 1")
+                  + forcing)
           : e;
     }
   }
@@ -733,6 +735,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         .run(
             unfinished -> {
               checkRows(commands);
+              if (CheckedDefaults.concern(table.definition(), commands, settings)) {
+                fetchForCheck(awaited.limit(), TypeKeys.COPPICE_FUNCTION_RULES + " = 'former'");
+                new AlterPreflight(table)
+                    .checkDefaults(new TreeMap<>(unfinished).values(), commands, settings);
+              }
               if (changed.wanted() && sync.in(settings) != 0) {
                 // The commit fails if another mutation comes after these, and this runs again.
                 protocol.alters().finish(mutation -> true, awaited.limit());

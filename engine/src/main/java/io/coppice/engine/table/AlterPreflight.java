@@ -18,7 +18,9 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
+import io.coppice.merge.mutate.TrialMutation;
 import io.coppice.parts.expression.ColumnExpression;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
@@ -33,7 +35,10 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.NestedSizes;
 import io.coppice.parts.write.PartChange;
+import io.coppice.replicated.log.MutationEntry;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -69,6 +74,41 @@ public final class AlterPreflight {
         if (!part.name().patch()) {
           requireSupported(seen(part, List.of(), before), concerning(commands, part), before);
         }
+      }
+    }
+  }
+
+  /**
+   * Refuses a replica's mutation that fails with the checks of {@link CheckedDefaults}.
+   *
+   * @param earlier the unfinished mutations, in order
+   */
+  public void checkDefaults(
+      Collection<MutationEntry> earlier, List<Command> commands, Map<String, Literal> settings)
+      throws IOException {
+    TableDefinition checking = CheckedDefaults.of(before, settings);
+    try (PartSnapshot snapshot = table.partSet().snapshot()) {
+      for (Part part : withRows(snapshot)) {
+        if (part.name().patch() || concerning(commands, part).isEmpty()) {
+          continue;
+        }
+        List<Command> all = new ArrayList<>();
+        for (MutationEntry one : earlier) {
+          if (one.blockNumbers().getOrDefault(part.name().partition(), -1L)
+              > part.name().dataVersion()) {
+            one.parsedCommands().ifPresent(all::addAll);
+          }
+        }
+        all.addAll(commands);
+        TrialMutation.run(
+            seen(part, List.of(), before),
+            checking,
+            concerning(all, part),
+            MutationOptions.of(table.create().settings()),
+            Surroundings.on(table.resources().config().time())
+                .atThisMoment()
+                .among(table.objects()),
+            table.allocator());
       }
     }
   }
@@ -125,8 +165,7 @@ public final class AlterPreflight {
       for (Part part : parts) {
         requireFollows(part, alteration, after);
         if (Replication.of(alteration.create()) && !part.name().patch()) {
-          requireUnwrappedDefaults(
-              seen(part, concerning(alteration.mutation(), part), after), after, settings);
+          requireUnwrappedDefaults(part, concerning(alteration.mutation(), part), after, settings);
         }
       }
       for (Part part : parts) {
@@ -173,11 +212,14 @@ public final class AlterPreflight {
 
   /** A replica's merges would store a new default without the checks of {@link CheckedDefaults}. */
   private void requireUnwrappedDefaults(
-      LoadedPart seen, TableDefinition after, Map<String, Literal> settings) throws IOException {
+      Part part, List<Command> commands, TableDefinition after, Map<String, Literal> settings)
+      throws IOException {
     TableDefinition checking = CheckedDefaults.of(after, settings);
     if (checking.equals(after)) {
       return;
     }
+    LoadedPart seen = seen(part, commands, after);
+    requireComputable(seen, commands, checking);
     for (ColumnDefinition column : after.storedColumns()) {
       if (column.expression().isPresent()
           && !seen.holds(column.name())

@@ -1,19 +1,26 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.alter.RowRules;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.TypeKeys;
+import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Lets an insert or a query of a replicated table fail where {@code toUnixTimestamp} would wrap in
- * a default. A plain table stores that check, but a replica's definition must equal those of
+ * Lets a statement on a replicated table fail where {@code toUnixTimestamp} would wrap in a
+ * default. A plain table stores that check, but a replica's definition must equal those of
  * ClickHouse and of earlier releases. A Distributed table may have copied that definition.
  * Stateless.
  */
@@ -45,6 +52,34 @@ public final class CheckedDefaults {
                         : one)
             .toList(),
         table.indexes());
+  }
+
+  /** Whether a mutation computes a column again that has such a check, or uses one. */
+  public static boolean concern(
+      TableDefinition table, List<Alter.Command> commands, Map<String, Literal> settings) {
+    TableDefinition checking = of(table, settings);
+    if (checking.equals(table)) {
+      return false;
+    }
+    Set<String> named = new HashSet<>();
+    Set<String> written = new HashSet<>();
+    for (Alter.Command command : commands) {
+      RowRules.collect(command, named);
+      if (command instanceof Alter.Update update) {
+        update.assignments().forEach(one -> written.add(one.column()));
+      } else if (command instanceof Alter.MaterializeElement one
+          && one.element() == Alter.Element.COLUMN) {
+        written.add(one.name());
+      }
+    }
+    TableDependencies dependencies = TableDependencies.of(table);
+    dependencies.materializedFrom(written).forEach(column -> written.add(column.name()));
+    named.addAll(written);
+    Predicate<ColumnDefinition> computed =
+        column -> column.defaultKind() == DefaultKind.ALIAS || written.contains(column.name());
+    return dependencies.closure(named, any -> true).stream()
+        .flatMap(name -> table.column(name).stream())
+        .anyMatch(column -> computed.test(column) && !checking.columns().contains(column));
   }
 
   /** A projection names its columns by the expression of an ALIAS. */
