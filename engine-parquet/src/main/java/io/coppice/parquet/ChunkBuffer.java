@@ -31,6 +31,7 @@ import org.apache.parquet.format.Util;
 final class ChunkBuffer implements PageWriter {
   private static final int MAX_BOUNDS_BYTES = 512;
 
+  final ChunkIndexes indexes;
   private final ColumnDescriptor column;
   private final PageCompression compression;
   private final List<byte[]> pages = new ArrayList<>();
@@ -43,6 +44,7 @@ final class ChunkBuffer implements PageWriter {
 
   ChunkBuffer(ColumnDescriptor column, PageCompression compression) {
     this.column = column;
+    this.indexes = new ChunkIndexes(column.getPrimitiveType());
     this.compression = compression;
     this.extremes = Statistics.createStats(column.getPrimitiveType());
   }
@@ -93,6 +95,7 @@ final class ChunkBuffer implements PageWriter {
       Encoding encoding)
       throws IOException {
     writePage(bytes, valueCount, statistics, repetition, definition, encoding);
+    indexes.addPage(pages.get(pages.size() - 1).length, rowCount, statistics);
   }
 
   @Override
@@ -106,7 +109,7 @@ final class ChunkBuffer implements PageWriter {
       Encoding definition,
       Encoding encoding)
       throws IOException {
-    writePage(bytes, valueCount, statistics, repetition, definition, encoding);
+    writePage(bytes, valueCount, rowCount, statistics, repetition, definition, encoding);
   }
 
   @Override
@@ -121,7 +124,7 @@ final class ChunkBuffer implements PageWriter {
       Encoding definition,
       Encoding encoding)
       throws IOException {
-    writePage(bytes, valueCount, statistics, repetition, definition, encoding);
+    writePage(bytes, valueCount, rowCount, statistics, repetition, definition, encoding);
   }
 
   @Override

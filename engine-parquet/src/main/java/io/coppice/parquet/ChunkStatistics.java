@@ -10,6 +10,7 @@ import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.apache.parquet.format.ColumnIndex;
 import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.SchemaElement;
@@ -27,12 +28,32 @@ final class ChunkStatistics {
   /** The statistics of a column outside of lists and groups; empty if they are of no use. */
   static Optional<ColumnarFile.Statistics> read(
       FileMetaData footer, Node node, ColumnMetaData chunk) {
-    Statistics stated = chunk.getStatistics();
+    return read(footer, node, chunk.getStatistics(), chunk.getNum_values());
+  }
+
+  /**
+   * The same for a page. Some writers mark a page of NaNs as one of NULLs, so only the count tells.
+   */
+  static Optional<ColumnarFile.Statistics> read(
+      FileMetaData footer, Node node, ColumnIndex index, int page, long count) {
+    Statistics stated = new Statistics();
+    if (index.isSetNull_counts()) {
+      stated.setNull_count(index.getNull_counts().get(page));
+    }
+    if (!index.getNull_pages().get(page)) {
+      stated.setMin_value(index.getMin_values().get(page));
+      stated.setMax_value(index.getMax_values().get(page));
+    }
+    return read(footer, node, stated, count);
+  }
+
+  private static Optional<ColumnarFile.Statistics> read(
+      FileMetaData footer, Node node, Statistics stated, long count) {
     if (stated == null) {
       return Optional.empty();
     }
     boolean counted = stated.isSetNull_count() && stated.getNull_count() >= 0;
-    if (node.optional() && counted && stated.getNull_count() == chunk.getNum_values()) {
+    if (node.optional() && counted && stated.getNull_count() == count) {
       return Optional.of(new ColumnarFile.Statistics(Optional.empty(), true));
     }
     boolean mayHaveNull = node.optional() && !(counted && stated.getNull_count() == 0);

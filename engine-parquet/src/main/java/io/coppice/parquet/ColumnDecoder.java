@@ -11,7 +11,7 @@ interface ColumnDecoder {
 
   BatchColumn read(int rows, BatchMemory memory) throws IOException;
 
-  /** Passes over whole pages at the start, of up to so many rows. Returns how many they have. */
+  /** Passes over up to so many rows, as far as the end of a page. Returns their number. */
   default long skipPages(long maxRows) throws IOException {
     return 0;
   }

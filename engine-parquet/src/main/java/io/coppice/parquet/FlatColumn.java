@@ -91,7 +91,11 @@ final class FlatColumn implements ColumnDecoder {
 
   @Override
   public long skipPages(long maxRows) throws IOException {
-    long skipped = 0;
+    if (maxRows < rowsLeft) {
+      return 0;
+    }
+    long skipped = rowsLeft;
+    rowsLeft = 0;
     for (int count; (count = pages.nextCount()) > 0 && skipped + count <= maxRows; ) {
       pages.skip();
       skipped += count;

@@ -3,6 +3,8 @@ package io.coppice.parquet;
 import io.coppice.parts.compress.PageCompression;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Iterator;
+import java.util.List;
 import java.util.function.IntFunction;
 import java.util.zip.CRC32;
 import org.apache.parquet.format.ColumnMetaData;
@@ -15,10 +17,16 @@ import org.apache.parquet.format.Util;
 final class PageStream {
   private static final int MAX_PAGE_BYTES = 512 << 20;
 
-  private final InputStream in;
+  private final ParquetFile file;
+  private final Iterator<PageIndex.Span> spans;
   private final PageCompression compression;
   private final String column;
   private final long values;
+  private InputStream in;
+
+  /** How many values have been read at the end of the present span. */
+  private long spanEnd;
+
   private long read;
   private PageHeader ahead;
 
@@ -37,7 +45,17 @@ final class PageStream {
   }
 
   PageStream(ParquetFile file, ColumnMetaData chunk, String column) throws IOException {
-    this.in = file.open(chunk);
+    this(file, chunk, column, List.of());
+  }
+
+  /**
+   * @param spans the pages to read; none stands for all
+   */
+  PageStream(ParquetFile file, ColumnMetaData chunk, String column, List<PageIndex.Span> spans)
+      throws IOException {
+    this.file = file;
+    this.spans = spans.iterator();
+    this.in = spans.isEmpty() ? file.open(chunk) : InputStream.nullInputStream();
     this.compression =
         switch (chunk.getCodec()) {
           case UNCOMPRESSED -> PageCompression.NONE;
@@ -53,7 +71,8 @@ final class PageStream {
                   chunk.getCodec(), String.join(".", chunk.getPath_in_schema()));
         };
     this.column = column;
-    this.values = chunk.getNum_values();
+    this.values =
+        spans.isEmpty() ? chunk.getNum_values() : PageIndex.rowCount(spans, 0, Long.MAX_VALUE);
     if (values < 0) {
       throw Damage.broken("a chunk of %d values", values);
     }
@@ -65,6 +84,14 @@ final class PageStream {
 
   private PageHeader peek() throws IOException {
     if (ahead == null) {
+      while (spans.hasNext() && in.available() == 0) {
+        if (read != spanEnd) {
+          throw Damage.broken("the pages of column %s have other rows than their index", column);
+        }
+        PageIndex.Span span = spans.next();
+        in = file.open(span.from(), span.to());
+        spanEnd += span.rows().to() - span.rows().from();
+      }
       ahead = Util.readPageHeader(in);
       int size = ahead.getCompressed_page_size();
       if (size < 0 || size > in.available()) {

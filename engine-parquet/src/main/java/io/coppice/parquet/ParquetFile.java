@@ -31,7 +31,7 @@ final class ParquetFile implements AutoCloseable {
   private static final int MAX_REQUEST_BYTES = 8 << 20;
 
   /** So many bytes between two chunks cost less than another request. */
-  private static final int MAX_GAP_BYTES = 64 << 10;
+  static final int MAX_GAP_BYTES = 64 << 10;
 
   private final ByteRanges bytes;
   private final long size;
@@ -45,7 +45,7 @@ final class ParquetFile implements AutoCloseable {
     return bytes.isRemote();
   }
 
-  private ByteBuffer bytes(long at, int count) throws IOException {
+  ByteBuffer bytes(long at, int count) throws IOException {
     byte[] read = Heap.bytes(count);
     bytes.read(at, read, 0, count);
     return ByteBuffer.wrap(read).order(ByteOrder.LITTLE_ENDIAN);
@@ -74,7 +74,7 @@ final class ParquetFile implements AutoCloseable {
     return Util.readFileMetaData(new Range(size - TAIL_BYTES - length, size - TAIL_BYTES, length));
   }
 
-  private static long start(ColumnMetaData chunk) {
+  static long start(ColumnMetaData chunk) {
     boolean dictionary =
         chunk.isSetDictionary_page_offset() && chunk.getDictionary_page_offset() > 0;
     long first = chunk.getData_page_offset();
@@ -83,7 +83,7 @@ final class ParquetFile implements AutoCloseable {
         : first;
   }
 
-  private long end(ColumnMetaData chunk) throws IOException {
+  long end(ColumnMetaData chunk) throws IOException {
     long from = start(chunk);
     long count = chunk.getTotal_compressed_size();
     if (from < MAGIC.length || count < 0 || count > size - TAIL_BYTES - from) {
@@ -119,7 +119,16 @@ final class ParquetFile implements AutoCloseable {
 
   /** The pages of a chunk, and a few bytes more. */
   InputStream open(ColumnMetaData chunk) throws IOException {
-    return new Range(start(chunk), end(chunk), isRemote() ? MAX_REQUEST_BYTES : LOCAL_BUFFER_BYTES);
+    return open(start(chunk), end(chunk));
+  }
+
+  InputStream open(long from, long to) {
+    return new Range(from, to, isRemote() ? MAX_REQUEST_BYTES : LOCAL_BUFFER_BYTES);
+  }
+
+  /** Whether so many bytes at an offset lie within the file. */
+  boolean has(long at, long count) {
+    return at >= MAGIC.length && count > 0 && count <= size - at;
   }
 
   /** Reads a range through a buffer. Larger reads pass it by. */

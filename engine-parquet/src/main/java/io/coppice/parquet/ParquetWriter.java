@@ -35,6 +35,7 @@ import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.TypeDefinedOrder;
 import org.apache.parquet.format.Util;
 import org.apache.parquet.schema.MessageType;
+import org.apache.parquet.schema.PrimitiveType.PrimitiveTypeName;
 
 /**
  * Writes batches to a Parquet file, a row group at a time, which is in memory until it is whole.
@@ -48,14 +49,20 @@ final class ParquetWriter implements BatchWriter {
   private static final long MIN_GROUP_BYTES = 1 << 20;
 
   private static final int CHECKED_ROWS = 128;
+  private static final int MAX_FILTER_BYTES = 1 << 20;
 
   private final OutputStream out;
   private final MessageType schema;
   private final List<Field> fields;
   private final PageCompression compression;
   private final long groupRows;
-  private final ParquetProperties properties =
-      ParquetProperties.builder().withWriterVersion(WriterVersion.PARQUET_1_0).build();
+  private final ParquetProperties properties;
+  private final boolean writesPageIndex;
+  private final int filterBytes;
+
+  /** The chunks whose page indexes go before the footer. */
+  private final List<Map.Entry<ColumnChunk, ChunkIndexes>> indexed = new ArrayList<>();
+
   private final Map<ColumnDescriptor, ChunkBuffer> chunks = new LinkedHashMap<>();
   private final List<RowShredder> shredders = new ArrayList<>();
   private final List<RowGroup> groups = new ArrayList<>();
@@ -71,12 +78,33 @@ final class ParquetWriter implements BatchWriter {
       MessageType schema,
       List<Field> fields,
       PageCompression compression,
-      long groupRows) {
+      FormatSettings settings) {
     this.out = out;
     this.schema = schema;
     this.fields = fields;
     this.compression = compression;
-    this.groupRows = groupRows;
+    this.groupRows = Math.max(1, settings.number(FormatSetting.PARQUET_ROW_GROUP));
+    this.writesPageIndex = settings.is(FormatSetting.PARQUET_PAGE_INDEX);
+    this.filterBytes =
+        settings.stated(FormatSetting.PARQUET_BLOOM_FILTER)
+                && settings.is(FormatSetting.PARQUET_BLOOM_FILTER)
+            ? 2
+                * Integer.highestOneBit(
+                    (int) Math.max(32, Math.min(groupRows, MAX_FILTER_BYTES / 2)))
+            : 0;
+    int pageBytes =
+        (int)
+            Math.max(
+                64, Math.min(MAX_GROUP_BYTES, settings.number(FormatSetting.PARQUET_PAGE_BYTES)));
+    this.properties =
+        ParquetProperties.builder()
+            .withWriterVersion(WriterVersion.PARQUET_1_0)
+            .withPageSize(pageBytes)
+            .withMinRowCountForPageSizeCheck(
+                Math.min(ParquetProperties.DEFAULT_MINIMUM_RECORD_COUNT_FOR_CHECK, pageBytes / 64))
+            .withBloomFilterEnabled(filterBytes > 0)
+            .withMaxBloomFilterBytes(filterBytes)
+            .build();
   }
 
   static ParquetWriter open(OutputStream out, Schema schema, FormatSettings settings)
@@ -92,7 +120,7 @@ final class ParquetWriter implements BatchWriter {
             new MessageType("schema", columns),
             fields,
             compression(settings.text(FormatSetting.PARQUET_COMPRESSION)),
-            Math.max(1, settings.number(FormatSetting.PARQUET_ROW_GROUP)));
+            settings);
     writer.put(ParquetFile.MAGIC);
     writer.begin();
     return writer;
@@ -125,7 +153,16 @@ final class ParquetWriter implements BatchWriter {
     for (ColumnDescriptor column : schema.getColumns()) {
       chunks.put(column, new ChunkBuffer(column, compression));
     }
-    store = new ColumnWriteStoreV1(schema, chunks::get, properties);
+    Heap.taking((long) filterBytes * chunks.size());
+    store =
+        new ColumnWriteStoreV1(
+            schema,
+            chunks::get,
+            column ->
+                column.getPrimitiveType().getPrimitiveTypeName() == PrimitiveTypeName.BOOLEAN
+                    ? null
+                    : chunks.get(column).indexes,
+            properties);
     Iterator<ColumnDescriptor> columns = schema.getColumns().iterator();
     for (Field field : fields) {
       shredders.add(
@@ -182,6 +219,15 @@ final class ParquetWriter implements BatchWriter {
     group.setOrdinal((short) Math.min(Short.MAX_VALUE, groups.size()));
     groups.add(group);
     allRows += rows;
+    Iterator<ColumnChunk> described = written.iterator();
+    for (ChunkBuffer chunk : chunks.values()) {
+      ColumnChunk own = described.next();
+      put(chunk.indexes.bloomFilter(own, this.written));
+      if (writesPageIndex) {
+        chunk.indexes.end();
+        indexed.add(Map.entry(own, chunk.indexes));
+      }
+    }
   }
 
   @Override
@@ -194,6 +240,12 @@ final class ParquetWriter implements BatchWriter {
       end();
     } finally {
       Heap.release(reservedBytes);
+    }
+    for (Map.Entry<ColumnChunk, ChunkIndexes> one : indexed) {
+      put(one.getValue().columnIndex(one.getKey(), written));
+    }
+    for (Map.Entry<ColumnChunk, ChunkIndexes> one : indexed) {
+      put(one.getValue().offsetIndex(one.getKey(), written));
     }
     FileMetaData footer = new FileMetaData(1, FooterSchema.of(schema), allRows, groups);
     footer.setColumn_orders(

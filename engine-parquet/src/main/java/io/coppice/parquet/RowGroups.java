@@ -11,12 +11,15 @@ import io.coppice.rowformat.columnar.ByteRanges;
 import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.OutOfMemoryException;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.util.OversizedAllocationException;
 import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
@@ -178,28 +181,78 @@ final class RowGroups implements ColumnarFile {
   @Override
   public GroupReader read(int group, Map<String, DataType> wanted, boolean nullAsDefault)
       throws IOException {
-    return Damage.named(name, () -> new Reader(group, wanted, nullAsDefault));
+    return read(group, wanted, nullAsDefault, List.of(new RowRange(0, rowCount(group))));
+  }
+
+  @Override
+  public GroupReader read(
+      int group, Map<String, DataType> wanted, boolean nullAsDefault, List<RowRange> ranges)
+      throws IOException {
+    return Damage.named(name, () -> new Reader(group, wanted, nullAsDefault, ranges));
+  }
+
+  private Optional<PageIndex> pageIndex(int group, Node node) throws IOException {
+    return node.leaf().isPresent() && chunk(group, node).getNum_values() == rowCount(group)
+        ? PageIndex.read(file, findChunk(group, node).orElseThrow(), rowCount(group))
+        : Optional.empty();
+  }
+
+  @Override
+  public NavigableMap<Long, Optional<Statistics>> pageStatistics(int group, String column)
+      throws IOException {
+    Node node = nodes.get(column);
+    return Damage.named(
+        name,
+        () -> {
+          Optional<PageIndex> index = pageIndex(group, node);
+          return index.isPresent()
+              ? index.get().statistics(footer, node)
+              : Collections.emptyNavigableMap();
+        });
+  }
+
+  @Override
+  public boolean mayContain(int group, String column, FieldVector values) throws IOException {
+    Node node = nodes.get(column);
+    return node.leaf().isEmpty()
+        || Damage.named(
+            name, () -> BloomFilters.mayContain(file, node, chunk(group, node), values));
   }
 
   /** A page of each wanted column is in memory. */
   private final class Reader implements GroupReader {
     private final List<ColumnDecoder> decoders = new ArrayList<>();
+
+    /** The pages that each decoder has; none stands for all. */
+    private final List<List<PageIndex.Span>> spans = new ArrayList<>();
+
+    private final long groupRows;
     private List<BatchColumn> columns = List.of();
     private long rowsLeft;
 
-    Reader(int group, Map<String, DataType> wanted, boolean nullAsDefault) throws IOException {
-      rowsLeft = rowCount(group);
+    Reader(int group, Map<String, DataType> wanted, boolean nullAsDefault, List<RowRange> ranges)
+        throws IOException {
+      groupRows = rowCount(group);
+      rowsLeft = groupRows;
       if (rowsLeft == 0) {
         return;
       }
       List<ColumnMetaData> chunks = new ArrayList<>();
-      for (Node leaf :
-          wanted.keySet().stream().map(nodes::get).flatMap(RowGroups::leaves).toList()) {
-        chunks.add(chunk(group, leaf));
+      boolean whole = ranges.equals(List.of(new RowRange(0, groupRows)));
+      for (String column : wanted.keySet()) {
+        Optional<PageIndex> index = whole ? Optional.empty() : pageIndex(group, nodes.get(column));
+        spans.add(index.map(known -> known.spans(ranges)).orElse(List.of()));
+        if (index.isEmpty()) {
+          for (Node leaf : leaves(nodes.get(column)).toList()) {
+            chunks.add(chunk(group, leaf));
+          }
+        }
       }
       ParquetFile fetched = file.fetching(chunks);
-      VectorColumn.Pages pages = leaf -> new PageStream(fetched, chunk(group, leaf), leaf.name());
       for (Map.Entry<String, DataType> column : wanted.entrySet()) {
+        List<PageIndex.Span> own = spans.get(decoders.size());
+        VectorColumn.Pages pages =
+            leaf -> new PageStream(fetched, chunk(group, leaf), leaf.name(), own);
         Node node = nodes.get(column.getKey());
         DataType type = LeafTypes.given(node, column.getValue(), nullAsDefault);
         decoders.add(
@@ -243,10 +296,14 @@ final class RowGroups implements ColumnarFile {
 
     @Override
     public void skip(long rows, BatchMemory memory) throws IOException {
-      for (ColumnDecoder decoder : decoders) {
+      long from = groupRows - rowsLeft;
+      for (int i = 0; i < decoders.size(); i++) {
+        ColumnDecoder decoder = decoders.get(i);
+        long own =
+            spans.get(i).isEmpty() ? rows : PageIndex.rowCount(spans.get(i), from, from + rows);
         decoding(
             () -> {
-              for (long left = rows - decoder.skipPages(rows); left > 0; memory.release()) {
+              for (long left = own - decoder.skipPages(own); left > 0; memory.release()) {
                 int some = (int) Math.min(left, Math.min(SKIPPED_BATCH_ROWS, decoder.available()));
                 Cancellation.spend(some);
                 decoder.read(some, memory);

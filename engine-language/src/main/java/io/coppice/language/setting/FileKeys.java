@@ -20,6 +20,24 @@ public final class FileKeys {
           "input_format_parquet_filter_push_down",
           true,
           "Row groups of Parquet are skipped by their statistics.");
+  public static final SettingKey<Boolean> INPUT_FORMAT_PARQUET_PAGE_FILTER_PUSH_DOWN =
+      KEYS.flag(
+          "input_format_parquet_page_filter_push_down",
+          true,
+          "Pages of Parquet are skipped by their page index.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_PARQUET_BLOOM_FILTER_PUSH_DOWN =
+      KEYS.flag(
+          "input_format_parquet_bloom_filter_push_down",
+          true,
+          "Row groups of Parquet are skipped by their Bloom filters.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_PARQUET_USE_OFFSET_INDEX =
+      KEYS.flag(
+          "input_format_parquet_use_offset_index",
+          true,
+          "Skipped pages of Parquet are passed by their offsets, and not fetched.");
+
   public static final SettingKey<Boolean> ENGINE_FILE_EMPTY_IF_NOT_EXISTS =
       KEYS.flag(
           "engine_file_empty_if_not_exists",

@@ -20,6 +20,21 @@ public final class FormatKeys {
               "zstd|none|snappy|lz4|gzip|brotli",
               "The codec of the pages of Parquet. A file with brotli is not written.")
           .with(ANY_CASE);
+  public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_DATA_PAGE_SIZE =
+      KEYS.count(
+          "output_format_parquet_data_page_size",
+          1048576,
+          "About how many bytes a page of Parquet has before compression. It has at most 20,000 rows.");
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_PARQUET_WRITE_PAGE_INDEX =
+      KEYS.flag("output_format_parquet_write_page_index", true, "Parquet files get a page index.");
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_PARQUET_WRITE_BLOOM_FILTER =
+      KEYS.flag(
+          "output_format_parquet_write_bloom_filter",
+          true,
+          "Only if it is set, Parquet files get Bloom filters, of up to 1 MiB for each column of a row group.");
+
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_ROW_GROUP_SIZE =
       KEYS.count(
           "output_format_parquet_row_group_size",

@@ -7,10 +7,13 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.apache.arrow.vector.FieldVector;
 
 /** An open file of row groups, whose columns are stored apart. Thread-safe; its owner closes it. */
 public interface ColumnarFile extends Closeable {
@@ -60,6 +63,36 @@ public interface ColumnarFile extends Closeable {
   GroupReader read(int group, Map<String, DataType> wanted, boolean nullAsDefault)
       throws IOException;
 
+  /** The same for a reader that skips all rows outside some ascending ranges. */
+  default GroupReader read(
+      int group, Map<String, DataType> wanted, boolean nullAsDefault, List<RowRange> ranges)
+      throws IOException {
+    return read(group, wanted, nullAsDefault);
+  }
+
+  /** The statistics of a column's pages, by their first rows; none without a page index. */
+  default NavigableMap<Long, Optional<Statistics>> pageStatistics(int group, String column)
+      throws IOException {
+    return Collections.emptyNavigableMap();
+  }
+
+  /** False if a Bloom filter shows that a column has none of some values of its own type. */
+  default boolean mayContain(int group, String column, FieldVector values) throws IOException {
+    return true;
+  }
+
+  /** The rows of a row group from one on, and before another. */
+  record RowRange(long from, long to) {
+    /** Adds this to ascending ranges, as part of the last if it begins where that ends. */
+    public void addTo(List<RowRange> ranges) {
+      int last = ranges.size() - 1;
+      ranges.add(
+          last >= 0 && ranges.get(last).to == from
+              ? new RowRange(ranges.remove(last).from, to)
+              : this);
+    }
+  }
+
   /** The type in which {@link #read} gives a column. */
   DataType givenType(String column, DataType wanted, boolean nullAsDefault);
 
@@ -79,7 +112,7 @@ public interface ColumnarFile extends Closeable {
     /** The wanted columns of those rows, in their order. They are valid as long as the memory. */
     List<BatchColumn> columns();
 
-    /** Passes over the first rows. */
+    /** Passes over the next rows. */
     void skip(long rows, BatchMemory memory) throws IOException;
 
     @Override

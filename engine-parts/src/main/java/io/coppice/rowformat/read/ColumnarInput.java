@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -18,6 +19,7 @@ import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.rowformat.columnar.ColumnarFile;
+import io.coppice.rowformat.columnar.ColumnarFile.RowRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -26,8 +28,11 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
@@ -123,9 +128,88 @@ public final class ColumnarInput {
    */
   public boolean mayPass(
       int group, ExtremesFilter filter, boolean inferred, BufferAllocator allocator) {
+    return mayPass(column -> file.statistics(group, column), filter, inferred, allocator);
+  }
+
+  /** The statistics of some rows, by the file's name of a column. */
+  private interface Stated {
+    Optional<ColumnarFile.Statistics> of(String column);
+  }
+
+  /** The ranges of some rows that may pass all filters, by the statistics of their pages. */
+  public List<RowRange> passingPages(
+      int group, RowRange rows, List<ExtremesFilter> filters, BufferAllocator allocator)
+      throws IOException {
+    Map<String, NavigableMap<Long, Optional<ColumnarFile.Statistics>>> pages = new HashMap<>();
+    NavigableSet<Long> ends = new TreeSet<>(Set.of(rows.to()));
+    for (String column :
+        filters.stream()
+            .flatMap(one -> one.columns().stream())
+            .filter(names::containsKey)
+            .map(names::get)
+            .distinct()
+            .toList()) {
+      var own = file.pageStatistics(group, column);
+      if (!own.isEmpty()) {
+        pages.put(column, own);
+        ends.addAll(own.subMap(rows.from(), false, rows.to(), false).keySet());
+      }
+    }
+    if (pages.isEmpty()) {
+      return List.of(rows);
+    }
+    List<RowRange> passing = new ArrayList<>();
+    long from = rows.from();
+    for (long end : ends) {
+      Cancellation.current().check();
+      Stated stated =
+          column ->
+              pages.containsKey(column)
+                  ? pages.get(column).lowerEntry(end).getValue()
+                  : file.statistics(group, column);
+      if (filters.stream()
+          .allMatch(one -> mayPass(stated, one, options.settings().inferred(), allocator))) {
+        new RowRange(from, end).addTo(passing);
+      }
+      from = end;
+    }
+    return passing;
+  }
+
+  /** False if a Bloom filter shows that a column has none of some values of the table's type. */
+  public boolean mayContain(int group, String column, Values values, BufferAllocator allocator)
+      throws IOException {
+    if (!names.containsKey(column) || defaulted.containsKey(column)) {
+      return true;
+    }
+    DataType own = fileTypes.get(names.get(column));
+    DataType type = types.get(column).bare();
+    Optional<ColumnarFile.Statistics> known =
+        statistics(any -> file.statistics(group, any), column, allocator);
+    boolean mayNotFit =
+        !own.bare().equals(type) && (known.isEmpty() || own.bare().scale() > type.scale());
+    boolean mayHaveDefaults =
+        own.nullable()
+            && !types.get(column).holdsNull()
+            && known.map(ColumnarFile.Statistics::mayHaveNull).orElse(true);
+    if (mayNotFit || mayHaveDefaults) {
+      return true;
+    }
+    try (FieldVector given = ArrowMapping.field(column, type).createVector(allocator)) {
+      ResultVectors.write(values, type, given, values.size());
+      try (FieldVector converted = convert(given, type, column, own.bare(), allocator)) {
+        return file.mayContain(group, names.get(column), converted);
+      }
+    } catch (RefusedValue e) {
+      return true; // the file's type may hold the other values
+    }
+  }
+
+  private boolean mayPass(
+      Stated rows, ExtremesFilter filter, boolean inferred, BufferAllocator allocator) {
     Map<String, Optional<ColumnarFile.Statistics>> statistics = new HashMap<>();
     for (String column : filter.named()) {
-      statistics.put(column, statistics(group, column, allocator));
+      statistics.put(column, statistics(rows, column, allocator));
       if (names.containsKey(column)) {
         DataType from = fileTypes.get(names.get(column)).bare();
         DataType to = types.get(column).bare();
@@ -139,14 +223,14 @@ public final class ColumnarInput {
   }
 
   private Optional<ColumnarFile.Statistics> statistics(
-      int group, String column, BufferAllocator allocator) {
+      Stated rows, String column, BufferAllocator allocator) {
     if (!names.containsKey(column) || defaulted.containsKey(column)) {
       return Optional.empty();
     }
     DataType from = fileTypes.get(names.get(column)).bare();
     DataType to = types.get(column).bare();
     Optional<ColumnarFile.Statistics> stated =
-        keepsOrder(from, to) ? file.statistics(group, names.get(column)) : Optional.empty();
+        keepsOrder(from, to) ? rows.of(names.get(column)) : Optional.empty();
     if (from.equals(to) || stated.flatMap(ColumnarFile.Statistics::extremes).isEmpty()) {
       return stated;
     }
@@ -185,10 +269,22 @@ public final class ColumnarInput {
    */
   public ColumnarFile.GroupReader read(int group, List<String> columns, long rowsBefore)
       throws IOException {
+    return read(group, columns, rowsBefore, List.of());
+  }
+
+  /** The same for a reader that skips all rows outside some ranges. None stands for all rows. */
+  public ColumnarFile.GroupReader read(
+      int group, List<String> columns, long rowsBefore, List<RowRange> ranges) throws IOException {
     Map<String, DataType> wanted = new LinkedHashMap<>();
     List<String> all = withInputs(columns);
     all.forEach(column -> wanted.put(names.get(column), readAs(column)));
-    return new Converting(file.read(group, wanted, nullAsDefault), all, columns.size(), rowsBefore);
+    return new Converting(
+        ranges.isEmpty()
+            ? file.read(group, wanted, nullAsDefault)
+            : file.read(group, wanted, nullAsDefault, ranges),
+        all,
+        columns.size(),
+        rowsBefore);
   }
 
   private DataType readAs(String column) {

@@ -17,7 +17,6 @@ import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
-import io.coppice.parts.scan.ExtremesFilter;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -30,10 +29,13 @@ import io.coppice.query.exec.ColumnRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.source.ReaderRows;
+import io.coppice.rowformat.columnar.ColumnarFile.RowRange;
 import io.coppice.rowformat.read.ColumnarInput;
 import java.io.EOFException;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -75,8 +77,7 @@ final class FilePieces {
   private final List<OutputColumn> columns;
   private final Schema schema;
 
-  /** One for each operand of the filter's ANDs about which statistics tell something. */
-  private final List<ExtremesFilter> groupFilters;
+  private final GroupFilter groupFilter;
 
   /** The filter of the rows, if it gives the same answer each time. The caller applies it too. */
   private final Optional<TypedExpression> condition;
@@ -121,7 +122,7 @@ final class FilePieces {
       PathColumns paths,
       List<FileEntry> files,
       List<OutputColumn> columns,
-      List<ExtremesFilter> groupFilters,
+      GroupFilter groupFilter,
       Optional<TypedExpression> condition) {
     this.condition = condition.filter(TypedExpression::repeatable);
     this.context = context;
@@ -140,7 +141,7 @@ final class FilePieces {
     this.severalFiles = files.size() > 1;
     this.columns = columns;
     this.schema = Batches.schema(columns);
-    this.groupFilters = groupFilters;
+    this.groupFilter = groupFilter;
     this.listed =
         inferred
                 || paths.partitions().keySet().stream().allMatch(key -> table.column(key).isEmpty())
@@ -185,7 +186,7 @@ final class FilePieces {
     for (int group = 0; group < file.columnar.groupCount(); group++) {
       Cancellation.current().check();
       long rows = file.columnar.rowCount(group);
-      if (rows > 0 && groups.mayPass(group)) {
+      if (rows > 0 && groupFilter.mayPass(groups.input, group, inferred)) {
         pieces.add(new GroupPiece(groups, group, rowsBefore, 0, rows));
       }
       rowsBefore += rows;
@@ -352,11 +353,6 @@ final class FilePieces {
           new GroupColumns(context, table, input, own, together ? List.of() : leads.get(false));
       this.read = Stream.concat(leading.read().stream(), rest.read().stream()).toList();
     }
-
-    boolean mayPass(int group) {
-      return groupFilters.stream()
-          .allMatch(filter -> input.mayPass(group, filter, inferred, context.allocator()));
-    }
   }
 
   /** The rows of a row group from one on, and before another. */
@@ -402,10 +398,13 @@ final class FilePieces {
     }
 
     @Override
-    public Rows open(boolean alone) {
+    public Rows open(boolean alone) throws IOException {
       // The batches of a piece that is read alone are copied, which costs less if they are large.
       int batchRows = alone || groups.read.isEmpty() ? Scan.DEFAULT_BATCH_ROWS : BATCH_ROWS;
-      return new FilteredGroup(this, Math.min(context.blockRows(), batchRows));
+      return new FilteredGroup(
+          this,
+          groupFilter.passing(groups.input, group, new RowRange(from, to)),
+          Math.min(context.blockRows(), batchRows));
     }
   }
 
@@ -416,6 +415,10 @@ final class FilePieces {
   private final class FilteredGroup extends PieceRows {
     private final GroupPiece piece;
     private final int batchRows;
+
+    /** The rows that the indexes leave, from the range of the last batch on. */
+    private final Deque<RowRange> ranges;
+
     private final BatchMemory leadingMemory = new BatchMemory(context.allocator());
 
     /** Null until they are needed. */
@@ -431,36 +434,44 @@ final class FilePieces {
     /** The row after that batch. */
     private long next;
 
-    FilteredGroup(GroupPiece piece, int batchRows) {
+    FilteredGroup(GroupPiece piece, List<RowRange> ranges, int batchRows) {
       super(Map.of());
       this.piece = piece;
       this.batchRows = batchRows;
-      this.next = piece.from;
+      this.ranges = new ArrayDeque<>(ranges);
     }
 
-    private GroupColumns.Reader open(GroupColumns some, long from) throws IOException {
-      return some.open(piece.group, piece.rowsBefore, from);
+    private GroupColumns.Reader open(GroupColumns some) throws IOException {
+      List<RowRange> left = new ArrayList<>(ranges);
+      left.set(0, new RowRange(next, left.get(0).to()));
+      return some.open(piece.group, piece.rowsBefore, left);
     }
 
     @Override
     protected ColumnBatch nextBatch() throws IOException {
       while (ahead == null || given == ahead.rows()) {
         leadingMemory.release();
-        if (next == piece.to || context.read().exhausted()) {
+        if (!ranges.isEmpty() && next == ranges.element().to()) {
+          ranges.remove();
+        }
+        if (ranges.isEmpty() || context.read().exhausted()) {
           return null;
         }
-        leading = leading != null ? leading : open(piece.groups.leading, next);
-        ahead = leading.next((int) Math.min(batchRows, piece.to - next), leadingMemory);
+        next = Math.max(next, ranges.element().from());
+        leading = leading != null ? leading : open(piece.groups.leading);
+        ahead =
+            leading.next(
+                next, (int) Math.min(batchRows, ranges.element().to() - next), leadingMemory);
         given = 0;
         if (rest == null && (piece.groups.rest.read().isEmpty() || mayPass(ahead))) {
-          rest = open(piece.groups.rest, next);
+          rest = open(piece.groups.rest);
         } else if (rest == null) {
           context.read().add(ahead.rows(), 0);
           given = ahead.rows();
         }
         next += ahead.rows();
       }
-      ColumnBatch others = rest.next(ahead.rows() - given, memory);
+      ColumnBatch others = rest.next(next - ahead.rows() + given, ahead.rows() - given, memory);
       int rows = others.rows();
       ColumnBatch own =
           rows == ahead.rows() ? ahead : ahead.pick(Selection.range(given, given + rows), memory);

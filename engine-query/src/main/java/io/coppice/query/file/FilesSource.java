@@ -10,12 +10,10 @@ import io.coppice.language.setting.FileKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.OrderedTasks;
-import io.coppice.parts.scan.ExtremesFilter;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.StructureReader;
 import io.coppice.query.context.Conditions;
-import io.coppice.query.context.Conjuncts;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
@@ -275,7 +273,7 @@ public final class FilesSource implements Source {
             pathColumns,
             passing,
             read,
-            groupFilters(filter),
+            new GroupFilter(context, filter, table, types, pathColumns),
             condition);
     Rows rows = new FileRows(context, call, location, passing, Optional.ofNullable(first), pieces);
     opened = true;
@@ -283,19 +281,6 @@ public final class FilesSource implements Source {
       rows = new FilterRows(rows, condition.get(), context.allocator());
     }
     return new RunRows(rows, true, context.workers(), context.read(), context.allocator());
-  }
-
-  private List<ExtremesFilter> groupFilters(Optional<Expression> filter) {
-    if (!FileKeys.INPUT_FORMAT_PARQUET_FILTER_PUSH_DOWN.in(context.settings())) {
-      return List.of();
-    }
-    return Conjuncts.of(context, filter).stream()
-        .flatMap(
-            condition ->
-                ExtremesFilter.of(
-                    condition, table, types, name -> !pathColumns.has(name), context.surroundings())
-                    .stream())
-        .toList();
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.language.setting.FileKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
@@ -15,6 +16,7 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.source.ColumnSupply;
 import io.coppice.query.source.DeclaredColumns;
 import io.coppice.rowformat.columnar.ColumnarFile;
+import io.coppice.rowformat.columnar.ColumnarFile.RowRange;
 import io.coppice.rowformat.read.ColumnarInput;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -111,35 +113,34 @@ final class GroupColumns {
   }
 
   /**
-   * Reads a row group from one of its rows on. The caller closes the result.
+   * Reads some ranges of a row group. The caller closes the result.
    *
    * @param rowsBefore how many rows the earlier row groups have
    */
-  Reader open(int group, long rowsBefore, long from) throws IOException {
-    ColumnarFile.GroupReader reader = input.read(group, read, rowsBefore);
-    try (BatchMemory memory = new BatchMemory(context.allocator())) {
-      if (from > 0) {
-        reader.skip(from, memory);
-      }
-      return new Reader(reader);
-    } catch (IOException | RuntimeException | Error e) {
-      reader.close();
-      throw e;
-    }
+  Reader open(int group, long rowsBefore, List<RowRange> ranges) throws IOException {
+    boolean byOffsets = FileKeys.INPUT_FORMAT_PARQUET_USE_OFFSET_INDEX.in(context.settings());
+    return new Reader(input.read(group, read, rowsBefore, byOffsets ? ranges : List.of()));
   }
 
   /** Confined to one thread. */
   final class Reader implements AutoCloseable {
     private final ColumnarFile.GroupReader reader;
     private final DictionaryResults results = new DictionaryResults();
+    private long position;
 
     private Reader(ColumnarFile.GroupReader reader) {
       this.reader = reader;
     }
 
-    /** The next rows, one at least. The row group must have so many left. */
-    ColumnBatch next(int maxRows, BatchMemory memory) throws IOException {
+    /** The rows from one on, and one at least. Its range must have so many left. */
+    ColumnBatch next(long from, int maxRows, BatchMemory memory) throws IOException {
+      if (from > position) {
+        try (BatchMemory skipped = new BatchMemory(context.allocator())) {
+          reader.skip(from - position, skipped);
+        }
+      }
       int rows = reader.next(maxRows, memory);
+      position = from + rows;
       ColumnBatch stored = new ColumnBatch(readSchema, reader.columns(), rows, results);
       for (RandomDefault column : random) {
         List<BatchColumn> more = new ArrayList<>(stored.columns());

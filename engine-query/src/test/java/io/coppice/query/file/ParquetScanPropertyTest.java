@@ -6,6 +6,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
+import io.coppice.fixtures.peer.ChdbPeer;
+import io.coppice.fixtures.peer.FileServer;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -13,9 +15,11 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -82,6 +86,16 @@ class ParquetScanPropertyTest extends FileStatements {
               "DateTime64(3)|DateTime|DateTime('Asia/Tokyo')|DateTime64(6, 'Europe/Berlin')",
               "'2024-10-26 14:59:59'|'2024-10-26 15:00:00'|'2024-10-26 23:59:59'|'2024-10-27"
                   + " 00:30:00'|'2024-10-27 01:30:00'|'2024-10-27 09:00:00'"),
+          column("tiny", "Int8", "Int8|Int64", "-128|-1|0|127"),
+          column("big", "Int64", "Int64|Int256", "-7|0|1|9007199254740992|9007199254740993"),
+          column("code", "FixedString(2)", "FixedString(2)|String", "''|'a'|'ab'|'é'"),
+          column("kind", "Enum8('b' = 0, 'a' = 1)", "Enum8('b' = 0, 'a' = 1)|String", "'b'|'a'"),
+          column("ip", "IPv4", "IPv4", "'0.0.0.0'|'1.2.3.4'|'200.0.0.1'"),
+          column(
+              "uid",
+              "UUID",
+              "UUID",
+              "'00000000-0000-0000-0000-000000000000'|'01234567-89ab-cdef-0011-223344556677'|'f1234567-89ab-cdef-8011-223344556677'"),
           column("yes", "Bool", "Bool|UInt8", "false|true"));
 
   private static final int ROWS = 160;
@@ -153,6 +167,112 @@ class ParquetScanPropertyTest extends FileStatements {
     }
     session.dropTemporaryTables();
     assertThat(skipping).as("queries that skipped a row group").isGreaterThan(seeds / 2 * 10L);
+  }
+
+  @Test
+  void ownIndexesLoseNoRow() throws IOException {
+    compareWithoutIndexes(this::run);
+  }
+
+  @Test
+  @Tag("peer")
+  void theIndexesOfClickHouseLoseNoRow() throws IOException {
+    try (ChdbPeer peer = ChdbPeer.start()) {
+      compareWithoutIndexes(sql -> peer.run(filled(sql)));
+    }
+  }
+
+  private interface Writing {
+    void run(String sql) throws IOException;
+  }
+
+  private void compareWithoutIndexes(Writing writer) throws IOException {
+    List<String> indexes = List.of("page_filter_push_down", "bloom_filter_push_down");
+    Set<String> skipping = new HashSet<>();
+    run(
+        "SET engine_file_truncate_on_insert = 1, input_format_parquet_filter_push_down = 0, input_format_parquet_page_filter_push_down = 0, input_format_parquet_bloom_filter_push_down = 0");
+    for (long seed = Seeds.seed(); seed < Seeds.seed() + Seeds.count(Sweep.size(3, 40)); seed++) {
+      random = new Random(new SplittableRandom(seed).nextLong());
+      writeRows();
+      run(
+          "INSERT INTO FUNCTION file('DIR/rows.native') SELECT *, range(id % 3) AS list, toInt256(i) AS wide, toDecimal256(d, 2) AS huge FROM source");
+      writer.run(
+          "INSERT INTO FUNCTION file('DIR/a.parquet') SELECT * FROM file('DIR/rows.native') SETTINGS engine_file_truncate_on_insert = 1, output_format_parquet_write_bloom_filter = 1, output_format_parquet_batch_size = 3, output_format_parquet_data_page_size = %d, output_format_parquet_row_group_size = %d"
+              .formatted(pick(List.of(1, 20, 70)), pick(List.of(40, 80))));
+      run("SET session_timezone = '" + pick(List.of("UTC", "Asia/Tokyo", "Europe/Berlin")) + "'");
+      for (int i = 0; i < 100; i++) {
+        String declared =
+            COLUMNS.stream()
+                .map(
+                    one ->
+                        one.name()
+                            + " "
+                            + pick(List.of("%s", "Nullable(%s)")).formatted(pick(one.declared())))
+                .collect(
+                    Collectors.joining(
+                        ", ",
+                        "id UInt32, list Array(UInt8), wide Int256, huge Decimal(76, 2), ",
+                        ""))
+                .replace("Nullable(LowCardinality(", "LowCardinality(Nullable(");
+        Column column = COLUMNS.get(i % COLUMNS.size());
+        String query =
+            "SELECT * FROM file('DIR/a.parquet', Parquet, '%s') WHERE %s"
+                .formatted(
+                    i % 3 == 0 ? "auto" : declared.replace("'", "''"),
+                    i == 0
+                        ? "id = 5"
+                        : random.nextBoolean()
+                            ? condition(2)
+                            : pick(List.of(
+                                    "%s = %s",
+                                    "%s IN (%s)",
+                                    "%s = %s OR id IN (7, 99)",
+                                    "%s = %s OR huge = 0 OR wide = 9"))
+                                .formatted(column.name(), pick(column.values())));
+        String expected;
+        try {
+          expected = rows(query);
+        } catch (EngineException e) {
+          continue; // the declared type has no such comparison
+        }
+        for (String index : indexes) {
+          String indexed =
+              query
+                  + " SETTINGS input_format_parquet_%s = 1, input_format_parquet_use_offset_index = %d"
+                      .formatted(index, random.nextInt(2));
+          assertThat(rows(indexed)).as("seed %d: %s", seed, indexed).isEqualTo(expected);
+          if (session.read().rows() < ROWS) {
+            skipping.add(index);
+          }
+        }
+      }
+    }
+    session.dropTemporaryTables();
+    assertThat(skipping).containsAll(indexes);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "page_filter_push_down | k IN (5, 30000, 59999)",
+        "use_offset_index | k IN (5, 30000, 59999)",
+        "bloom_filter_push_down | h = intHash64(7)",
+        "bloom_filter_push_down | s = toString(intHash64(7))"
+      })
+  void anIndexSavesBytes(String setting, String condition) throws IOException {
+    run(
+        "INSERT INTO FUNCTION file('DIR/a.parquet') SELECT number AS k, intHash64(k) AS h, toString(h) AS s FROM numbers(60000) SETTINGS output_format_parquet_compression_method = 'none', output_format_parquet_write_bloom_filter = 1, output_format_parquet_data_page_size = 4096, output_format_parquet_row_group_size = "
+            + (setting.startsWith("bloom") ? 2048 : 60000));
+    try (FileServer server = new FileServer(directory)) {
+      String query =
+          "SELECT * FROM url('%s') WHERE %s SETTINGS input_format_parquet_%s = "
+              .formatted(server.url("a.parquet"), condition, setting);
+      String expected = rows(query + 0);
+      long sizeBytes = server.takeSentBytes();
+      assertThat(rows(query + 1)).isNotEmpty().isEqualTo(expected);
+      assertThat(server.takeSentBytes()).isLessThan(sizeBytes / 3);
+    }
   }
 
   private static String structure(Function<Column, String> type) {
